@@ -64,7 +64,7 @@ impl ComplaintLimiter {
         Ok(place)
     }
 
-    /// Uncounts a complaint that was admitted here and shed later.
+    /// Reverses the count for a complaint that was admitted here but shed later.
     pub(crate) fn refund(&self, address: IpAddr) {
         let mut counts = self.counts.lock();
         counts.node = counts.node.decremented();

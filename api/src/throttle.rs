@@ -1,6 +1,6 @@
-//! Counts failed sign-ins and complaints in windows of time.
+//! Counts failed sign-ins and complaints in time windows.
 //!
-//! Invariant: a table has a fixed size. When two callers fall into one cell, the later one takes it.
+//! Invariant: a table has a fixed size. When two keys hash to the same cell, the later key takes it over.
 
 use std::net::IpAddr;
 
@@ -39,7 +39,7 @@ impl Window {
         Self { count: self.count.saturating_sub(1), ..self }
     }
 
-    /// Seconds until it ends, at least one.
+    /// Seconds until the window ends, at least one.
     pub(crate) fn ends_in_s(self, now: LogTime, length_ms: u64) -> u32 {
         let left_ms = self.ends_ms(length_ms).saturating_sub(now.0);
         u32::try_from(left_ms.div_ceil(1_000).max(1)).unwrap_or(u32::MAX)

@@ -26,7 +26,7 @@ pub(crate) struct FormSnapshot {
     /// The second reading, while it differs from the form.
     read: Option<u64>,
     pub(crate) author: u64,
-    /// A large change may wait for an approval.
+    /// Whether the form was corrected, so that a large change may be waiting for approval.
     pub(crate) corrected: bool,
 }
 

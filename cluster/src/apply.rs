@@ -55,7 +55,7 @@ struct Applier<E: Engine> {
 impl<E: Engine> Applier<E> {
     fn apply(&self, round: Round) -> Result<(), StoreError> {
         let answered = self.machine.apply(round.entries).map(|answers| {
-            // The index must cover every answer that is sent. Its watchers are woken after the callers.
+            // Update the applied index before any answer is sent. Its watchers are notified only after the callers.
             self.applied.send_if_modified(|applied| {
                 *applied = index_of(&self.machine);
                 false

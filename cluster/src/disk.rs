@@ -82,7 +82,7 @@ impl<E: Engine> DiskMonitor<E> {
 
     /// Whether a majority of the voters is at this level or worse.
     pub(crate) fn majority_is(&self, pressure: DiskLevel) -> bool {
-        // Every write asks, and nearly always no disk is short.
+        // Fast path: every write calls this, and disks are rarely low on space.
         if self.pressure() < pressure && !self.greetings.any_report(|report| report.pressure >= pressure) {
             return false;
         }

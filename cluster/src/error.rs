@@ -22,7 +22,7 @@ pub enum ProposeError {
     /// A majority is low on disk space. Nothing was written.
     #[error("a majority of the voters is low on disk space")]
     DiskFull,
-    /// It may or may not have been written: send it again with the same key.
+    /// The item may or may not have been written. Send it again with the same key.
     #[error("the outcome is not known")]
     Unknown,
     /// No reachable node stores a referenced attachment. Nothing was written.
@@ -54,7 +54,7 @@ pub enum ReadError {
     BehindIndex { wanted: u64, applied: u64 },
     #[error("the last contact with the leader is older than the read allows")]
     TooOld {
-        /// Its age in milliseconds, or -1 if there was none.
+        /// The age of the last contact with the leader in milliseconds, or -1 if there was none.
         age_ms: i64,
     },
     #[error("no leader confirmed the read in time")]

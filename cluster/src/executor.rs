@@ -80,7 +80,8 @@ impl AsyncRuntime for Runtime {
         match simulation::current() {
             None => TokioRuntime::spawn(future),
             Some(process) => {
-                // Without its type, the compiler need not generate tokio's task code a second time for each future.
+                // Boxing erases the future's type, so the compiler does not generate tokio's task code twice per
+                // future.
                 let future: BoxFuture<'static, T::Output> = Box::pin(future);
                 TokioRuntime::spawn(process.within(future))
             }

@@ -70,12 +70,13 @@ impl Echo {
     /// Builds the pulse for the next message to the peer.
     pub(crate) fn pulse(&self, freshness: &Freshness) -> Pulse {
         let newest = *self.0.lock();
-        // Read this before the age: a pause between the two then overestimates the peer's age, which is safe.
+        // Read `held_ms` before the age. A pause between the two reads then overestimates the peer's age, which is
+        // safe.
         let (stamp, held_ms) =
             newest.map_or((0, 0), |(stamp, at)| (stamp, units::millis(runtime::since(at))));
         let age_ms = u32::try_from(freshness.age_ms()).unwrap_or(u32::MAX);
         let held_ms = u32::try_from(held_ms).unwrap_or(u32::MAX);
-        // After the age, for the same reason.
+        // Read the applied index after the age, so that a pause between the two reads is safe too.
         Pulse { age_ms, stamp, held_ms, applied: freshness.applied() }
     }
 }
@@ -103,7 +104,7 @@ impl Freshness {
         self.run_bits | ((self.elapsed_us() / 1_000) & STAMP_MASK)
     }
 
-    /// Accounts for the pulse of an accepted leader.
+    /// Updates the age from the pulse of an accepted leader.
     pub(crate) fn count(&self, pulse: Pulse) {
         if pulse.age_ms == u32::MAX || pulse.stamp & !STAMP_MASK != self.run_bits {
             return;

@@ -55,7 +55,7 @@ pub struct AttachmentRates {
 }
 
 impl Default for AttachmentRates {
-    /// 127 GB are read in a little over four hours, and fetched in about as long.
+    /// At these rates, scrubbing or fetching 127 GB takes a little over four hours.
     fn default() -> Self {
         const RATE: u64 = 8 * 1024 * 1024;
         Self { pull_bytes_per_s: RATE, scrub_bytes_per_s: RATE, scrub_pause_ms: 3_600_000 }
@@ -66,7 +66,7 @@ impl Default for AttachmentRates {
 #[derive(Clone)]
 pub struct Settings {
     pub node: NodeId,
-    /// Its name, for the logs of its peers.
+    /// The node's name, for the logs of its peers.
     pub name: String,
     /// A random number of this process. Without it, peers cannot tell the node from a clone.
     pub run: Option<u64>,

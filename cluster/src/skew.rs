@@ -46,8 +46,8 @@ struct MajorityTime {
     at: Instant,
 }
 
-/// The latest time that a majority of the voters' clocks has reached, assuming that this node's has. `None` if too few
-/// clocks are known.
+/// The latest time that a majority of the voters' clocks has reached. This node counts towards that majority. `None` if
+/// too few clocks are known.
 fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
     let mut clocks = others_ms.to_vec();
     clocks.sort_unstable_by(|one, other| other.cmp(one));

@@ -23,7 +23,7 @@ pub enum Role {
 pub struct MemberStatus {
     pub member: Member,
     pub role: Role,
-    /// Whether this node has a connection to it or a recent acknowledgement from it. Always true for this node.
+    /// Whether this node has a connection to the member or a recent acknowledgement from it. Always true for this node.
     pub reachable: bool,
     /// Its last known log index. The leader knows it from replication. Other nodes use the applied index from its last
     /// report.
@@ -36,7 +36,7 @@ pub struct MemberStatus {
     pub draining: bool,
     /// Its last reported disk space level.
     pub disk_pressure: DiskLevel,
-    /// The acknowledged index that it lost, if this node fenced it as leader.
+    /// The acknowledged index that the member lost, if this node fenced the member as leader.
     pub lost_index: Option<u64>,
     /// Its clock minus this node's at its last report, in milliseconds.
     pub clock_offset_ms: Option<i64>,

@@ -17,7 +17,7 @@ use crate::runtime;
 
 /// Interval between two scans.
 const ROUND: Duration = Duration::from_secs(5);
-/// Sessions per scan. A million take an hour and a half.
+/// Sessions per scan. At this rate, scanning a million sessions takes an hour and a half.
 const SCAN_SESSIONS_MAX: usize = EXPIRED_SESSIONS_MAX;
 
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {

@@ -72,7 +72,7 @@ impl<E: Engine> Timekeeper<E> {
         let wanted = self.last_point().saturating_add(POINT_ENTRIES);
         let mut applied = self.node.applied();
         if *applied.borrow() >= wanted {
-            // The due mark is still missing. Do not retry at once.
+            // A mark is due but was not written. Wait one round before retrying.
             self.node.pause(ROUND).await;
             return;
         }

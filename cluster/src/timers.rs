@@ -15,7 +15,7 @@ pub struct Timers {
 }
 
 impl Timers {
-    /// Quiet disks on one switch.
+    /// For idle disks and nodes on one network switch.
     pub const FAST: Self = Self { heartbeat_ms: 30, election_min_ms: 100, election_max_ms: 150 };
     /// One site, shared disks: the default.
     pub const LAN: Self = Self { heartbeat_ms: 50, election_min_ms: 150, election_max_ms: 200 };

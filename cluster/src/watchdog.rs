@@ -16,9 +16,10 @@ use crate::local::LocalNode;
 use crate::{runtime, simulation};
 
 const ROUND: Duration = Duration::from_millis(50);
-/// The round while no write waits. The first step comes after twice the election timeout, 300 ms at the earliest.
+/// Check interval while no write is unsynced. The first reaction is due only after twice the election timeout, 300 ms
+/// at the earliest.
 const IDLE_ROUND: Duration = Duration::from_millis(200);
-/// A round that is this late means that the process was paused. Load alone does not explain it.
+/// A check that is this late means that the process was paused. Load alone does not explain such a delay.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
 /// A write stalled for this long ends the process. Only that guarantees that another node takes over.
 const EXIT_MS: u64 = 10_000;

@@ -51,9 +51,9 @@ pub struct Runtimes {
     ops: Runtime,
     /// Does the handshakes of the peer listener, which anyone can start.
     handshakes: Runtime,
-    /// Signs the totals. It recomputes them itself only when they are late.
+    /// Signs the totals. Their recomputation runs here only when they are late; otherwise on a low-priority thread.
     totals: Runtime,
-    /// Renders public pages for the officers' listener. A flood there must not delay the publisher either.
+    /// Renders public pages for the officer listener, so that a flood there delays neither officers nor the publisher.
     readers: Runtime,
     /// Talks to the object store, and checks its hashes.
     bucket: Runtime,
@@ -163,7 +163,7 @@ pub fn start(
     configuration.name.clone_from(&settings.node.name);
     configuration.run = getrandom::u64().ok();
     configuration.timers = Timers::profile(&settings.timers.profile).unwrap_or_default();
-    // The other half is left for the network round trip to the peers.
+    // A flush may take half of the answer timeout. The other half is for the round trip to the peers.
     let enough = configuration.timers.answer_max() / 2;
     let flush = store::slowest_flush(&settings.node.data, enough);
     configuration.slowest_flush = flush.map_err(|error| Failure::precondition(error.to_string()))?;

@@ -22,7 +22,7 @@ pub fn allocate(settings: &mut Settings) -> Result<(), Failure> {
     let all = Rlimit { current: allowed.maximum, maximum: allowed.maximum };
     let descriptors =
         if setrlimit(Resource::Nofile, all).is_ok() { allowed.maximum } else { allowed.current };
-    // None is no limit.
+    // `None` means unlimited.
     let Some(descriptors) = descriptors else { return Ok(()) };
     let (for_bucket, limits) = (for_bucket(settings), &mut settings.limits);
     let wanted = (limits.public_connections, limits.officer_connections);
@@ -49,7 +49,8 @@ const fn for_bucket(settings: &Settings) -> u64 {
     if settings.bucket.url.is_empty() { 0 } else { BUCKET }
 }
 
-/// Uploads get the descriptors that connections leave, and leave a quarter of the officers' connections to forms.
+/// The upload limit: the descriptors left after all connections, but at most three quarters of the officer connections.
+/// The last quarter stays free for forms.
 fn uploads_within(limits: &Limits, descriptors: u64) -> usize {
     let available = usize::try_from(descriptors.saturating_sub(RESERVED)).unwrap_or(usize::MAX);
     let connections = limits.public_connections + limits.officer_connections + limits.ops_connections;

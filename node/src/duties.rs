@@ -29,7 +29,7 @@ pub(crate) async fn missing_file(cluster: &Cluster<RocksEngine>) -> String {
     loop {
         tokio::time::sleep(FILES_INTERVAL).await;
         let log = cluster.log().clone();
-        // A disk that fails or hangs is the watchdog's to report.
+        // Ignore errors: the watchdog reports a disk that fails or hangs.
         if let Ok(Ok(Some(name))) = tokio::task::spawn_blocking(move || log.missing_file()).await {
             return name;
         }
@@ -120,7 +120,8 @@ pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding,
 async fn found_once(cluster: &Cluster<RocksEngine>, plan: &Founding) -> Result<(), String> {
     let ledger = cluster.view().ledger().map_err(|error| error.to_string())?;
     if ledger.cluster == [0; 16] {
-        // The raises share the founding entry, so a crash cannot leave the cluster at a level in between.
+        // The level raises are part of the founding entry, so a crash cannot leave the cluster at an intermediate
+        // level.
         let raises =
             (2..=plan.level).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
         let founded = cluster.initialize(plan.cluster_members(), plan.name.clone(), raises.collect()).await;

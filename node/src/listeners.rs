@@ -26,7 +26,7 @@ use crate::waiting::{Halt, Waiter};
 
 /// Connections waiting to be accepted.
 const BACKLOG: i32 = 1_024;
-/// Unfinished handshakes at the peer listener. `cluster` limits the connections that have shown a certificate.
+/// Limit for unfinished handshakes at the peer listener. `cluster` limits the authenticated connections.
 const PEER_HANDSHAKES_MAX: usize = 128;
 /// Longest handshake of a peer.
 const PEER_HANDSHAKE_MAX: Duration = Duration::from_secs(5);
@@ -129,7 +129,8 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
     )))
 }
 
-/// The oldest handshake of the address that has the most. So a flood from strangers cannot evict a slow peer.
+/// Picks the oldest handshake of the address that has the most, so that a flood from other hosts cannot evict a slow
+/// peer.
 fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
     for (place, (address, _)) in unfinished.iter().enumerate() {
@@ -173,7 +174,7 @@ pub async fn serve_peers<E: Engine>(
         }
         let (configuration, cluster) = (Arc::clone(&tls.now().peer_server), cluster.clone());
         let reminders = Arc::clone(&reminders);
-        // Any client can start a handshake, so it must not take Raft's thread.
+        // Any client can start a handshake, so handshakes must not run on Raft's threads.
         let handshake =
             handshakes.spawn(tokio::time::timeout(PEER_HANDSHAKE_MAX, accept_peer(configuration, stream)));
         unfinished.push_back((remote.ip(), handshake.abort_handle()));

@@ -26,12 +26,12 @@ const PART_BYTES: usize = 64 * 1024;
 /// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
 
-/// The reply of `clamd` 1.5 and later with `EnableVersionCommand no`, and the engine that is then recorded.
+/// The reply of `clamd` 1.5 and later with `EnableVersionCommand no`. The engine is then recorded as `UNKNOWN_ENGINE`.
 const VERSION_REFUSED: &str = "COMMAND UNAVAILABLE";
 const UNKNOWN_ENGINE: &str = "ClamAV";
 const NO_SCANNER: &str = "no scanner is set (scanner.address)";
 
-/// How long a failed scan raises the alarm. Phones with a waiting photo try again sooner than that.
+/// How long the alarm stays on after a failed scan. Phones with a pending photo retry within this time.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
 /// How long a scanner that failed is tried only after all others.
@@ -131,7 +131,7 @@ impl Daemon {
     async fn ask(&self, content: &dyn Content) -> Result<Finding, ScannerError> {
         let _permit = self.permits.acquire().await.map_err(|error| ScannerError(error.to_string()))?;
         match self.session(content, true).await {
-            // It closes the session after that refusal.
+            // `clamd` closes the session after refusing the version command, so open a new one without it.
             Err(error) if error.0 == VERSION_REFUSED => self.session(content, false).await,
             verdict => verdict,
         }

@@ -20,7 +20,7 @@ use crate::waiting::{Halt, Waiter};
 use crate::{descriptors, duties, supervisor};
 
 pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
-    // Before any thread: it changes the environment.
+    // Call this before any thread starts, because it changes the environment.
     let inherited = InheritedSockets::take()?;
     let runtimes = Runtimes::start()?;
     shutdown::survive_hangups(runtimes.main().handle())?;
@@ -89,7 +89,7 @@ fn start(
     }
     let running = supervisor::starting(|| {
         if bound.officer.is_some() {
-            // The officers' router waits for this thread, so the node is not ready before it ends.
+            // The officer router waits for these files, so the node is not ready until this thread ends.
             drop(std::thread::Builder::new().name("rakit-entry".into()).spawn(api_site::web::entry::prepare));
         }
         let data = waiter.until(|| data::open(&settings.node.data, name))?;

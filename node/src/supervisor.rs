@@ -11,14 +11,14 @@ use sd_notify::NotifyState;
 use store::RocksEngine;
 use tokio::runtime::Runtime;
 
-/// Time that each report adds to the limit of a start, in microseconds: ten minutes.
+/// Each notification extends the startup timeout by this many microseconds: ten minutes.
 const START_EXTENSION_US: u32 = 600_000_000;
-/// Time between two checks of a long start.
+/// Interval between progress checks during startup.
 const START_CHECK_INTERVAL: Duration = Duration::from_secs(2);
-/// A start that moved fewer bytes between two checks is stuck; the check itself reads a hundred.
+/// Startup counts as stuck if it reads and writes fewer bytes between two checks. A check itself reads about 100.
 const START_PROGRESS_BYTES_MIN: u64 = 4_096;
 
-/// Reports what the start waits for, and asks for more time.
+/// Reports what startup is waiting for, and extends the startup timeout.
 pub fn waiting(reason: &str) {
     send_states(&[
         NotifyState::Status(&format!("waiting: {reason}")),
@@ -26,7 +26,7 @@ pub fn waiting(reason: &str) {
     ]);
 }
 
-/// Runs the long part of a start, and asks for more time as long as it reads or writes.
+/// Runs the slow part of startup, and extends the startup timeout while the process reads or writes.
 pub fn starting<T>(work: impl FnOnce() -> T) -> T {
     let (_working, ended) = mpsc::channel::<()>();
     let watch = move || {
@@ -38,7 +38,7 @@ pub fn starting<T>(work: impl FnOnce() -> T) -> T {
             }
         }
     };
-    // Without the thread, the start has the time that the unit gives it.
+    // If the thread cannot start, the unit's own startup timeout applies.
     drop(std::thread::Builder::new().name("rakit-start".into()).spawn(watch));
     work()
 }

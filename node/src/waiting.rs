@@ -33,7 +33,7 @@ impl From<Failure> for Halt {
     }
 }
 
-/// Repeats steps of the start until they succeed.
+/// Retries startup steps until they succeed.
 #[derive(Debug)]
 pub struct Waiter<'r> {
     runtime: &'r Runtime,
@@ -70,7 +70,7 @@ impl<'r> Waiter<'r> {
             if left_s == 0 {
                 return Err(failure.into());
             }
-            // Before the report: a signal that follows it must be caught.
+            // Install the handlers before logging the wait, so that a signal sent after the log line is caught.
             let signals = self.take_signals()?;
             if reported_at.is_none_or(|at| at.elapsed() >= REMINDER_INTERVAL) {
                 reported_at = Some(Instant::now());

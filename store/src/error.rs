@@ -28,7 +28,7 @@ pub enum StoreError {
         "{what} needs feature level {found}, this release knows levels up to {known}; nothing was changed: start the release that the rest of the cluster runs, or a newer one"
     )]
     LevelNewer {
-        /// The data, or an entry.
+        /// Names the data directory, snapshot or log entry that needs the level.
         what: String,
         found: u32,
         known: u32,
@@ -45,7 +45,7 @@ pub enum StoreError {
     #[error("{dir} is not empty: it holds {names}; move that away, or choose an empty directory")]
     NotEmpty {
         dir: String,
-        /// Its first entries.
+        /// The first few names in the directory.
         names: String,
     },
     /// Creation was interrupted.

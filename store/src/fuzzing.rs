@@ -39,7 +39,7 @@ fn round_trip<T: Debug + PartialEq, F: AsRef<[u8]>>(
     Some(value)
 }
 
-/// A key of each kind, and the body of the row under it: the first byte is the key's, the length of the key follows.
+/// Fuzzes a row and its key. The input is the key's length (one byte), the key, then the body of the row.
 pub fn rows(data: &[u8]) {
     let Some((length, rest)) = data.split_first() else { return };
     let Some((key, body)) = rest.split_at_checked(usize::from(*length)) else { return };

@@ -9,7 +9,6 @@ pub struct Identity {
     pub cluster: [u8; 16],
     /// Epoch of the cluster's history, from 1.
     pub epoch: u64,
-    /// Number of the node.
     pub node: u64,
     /// Random at creation. Distinguishes a wiped node from its predecessor with the same number.
     pub incarnation: [u8; 16],

@@ -1,7 +1,7 @@
-//! Every key of both databases, in byte order, once. Integers are big-endian, so that byte order is number order.
+//! All keys of both databases, listed in byte order. Integers are big-endian, so that byte order is number order.
 //!
 //! Invariant: the first byte is the family. Families from [`ROWS_FIRST`] on are hashed rows of the state (see
-//! `machine::hash`); family 0 is about this node and is not. A retired family's number is never used again.
+//! `machine::hash`). Family 0 describes this node and is not hashed. A retired family's number is never used again.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use tally::amendment::Subject;
@@ -21,29 +21,29 @@ pub(crate) const COMMITTED: [u8; 2] = [0x00, 0x04];
 pub(crate) const PURGED: [u8; 2] = [0x00, 0x05];
 /// State: last entry applied, membership, running hash.
 pub(crate) const APPLIED: [u8; 2] = [0x00, 0x06];
-/// State: sums at an index, 8 bytes more.
+/// State: prefix of the sums at a hash point. The index follows (8 bytes).
 pub(crate) const HASH_POINT: [u8; 2] = [0x00, 0x07];
-/// State: after the last hash point.
+/// State: exclusive upper bound of the hash points.
 pub(crate) const HASH_POINT_END: [u8; 2] = SUMS;
 /// State: running sums by bucket.
 pub(crate) const SUMS: [u8; 2] = [0x00, 0x08];
-/// Log: entries, 8 bytes more.
+/// Log: prefix of the entries. The index follows (8 bytes).
 const ENTRY: u8 = 0x01;
 
 /// First family of hashed rows.
 pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
-/// After the last family of hashed rows.
+/// Exclusive upper bound of the hashed rows.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
-/// The families in which a first form looks for rows that are not there, in order.
+/// The families that the Bloom filter covers, in order. A station's first form looks up absent rows in them.
 pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
-/// After the last key of the contests.
+/// Exclusive upper bound of the contests.
 pub(crate) const CONTESTS_END: [u8; 1] = [CONTEST + 1];
 
 pub(crate) const SESSIONS_FIRST: [u8; 1] = [SESSION];
-/// After the last key of the sessions.
+/// Exclusive upper bound of the sessions.
 pub(crate) const SESSIONS_END: [u8; 1] = [SESSION + 1];
 
 const LEDGER: u8 = 0x10;
@@ -81,7 +81,7 @@ const SIGNATURES: u8 = 0x2a;
 /// From level 9 on.
 const STORAGE: u8 = 0x2b;
 
-/// Bytes of a key by family; a user name takes as many as it has.
+/// The key length of a family, in bytes. The keys of user names vary in length.
 const fn length(family: u8) -> Option<usize> {
     const CODE: usize = 8;
     const REGION_CODE: usize = 1 + CODE;
@@ -145,7 +145,7 @@ impl Key {
         self.with(&[region.level().number()]).number(region.number())
     }
 
-    /// One byte for the kind, then a fixed width: that of a contest identifier.
+    /// One byte for the subject's kind, then its identifier, padded to the width of a contest identifier.
     fn subject(self, subject: Subject) -> Self {
         match subject {
             Subject::Contest(contest) => self.with(&[1]).with(contest.bytes()),
@@ -322,7 +322,7 @@ pub(crate) fn is_tally(key: &[u8]) -> bool {
     key.first() == Some(&TALLY)
 }
 
-/// The end of a range that includes a key: the key with a zero byte more.
+/// The exclusive upper bound of a range whose last key is `key`: the key with a zero byte appended.
 pub(crate) fn after(mut key: Vec<u8>) -> Vec<u8> {
     key.push(0);
     key

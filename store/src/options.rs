@@ -28,9 +28,9 @@ pub(crate) const SEGMENT_BYTES_DEFAULT: u32 = 4 * 1024 * 1024;
 pub struct StateMemory {
     /// Bytes of rows that are not flushed yet. Beyond them, applying waits for a flush.
     pub buffer_bytes_max: usize,
-    /// Accounts and sessions that stay decoded.
+    /// Most account and session rows in the cache of decoded rows.
     pub cached_rows_max: usize,
-    /// Bytes of the sums that changed last.
+    /// Size limit of the cache of recently changed sums, in bytes.
     pub recent_sums_bytes_max: usize,
     /// Size of the filter of stored keys.
     pub filter_bytes: usize,
@@ -86,7 +86,7 @@ impl Default for Options {
 
 /// Ends the process with exit code 5, after which the shipped units do not restart it.
 ///
-/// Runs no exit handlers: RocksDB's wait for its threads, which may wait for the disk.
+/// Runs no exit handlers. RocksDB's handlers wait for its threads, which may be blocked on the disk.
 pub fn exit_after_disk_failure() -> ! {
     signal_hook::low_level::exit(5)
 }

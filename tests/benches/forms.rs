@@ -12,10 +12,10 @@ use crate::load::Writer;
 
 const VILLAGES: u32 = 20_000;
 const STATIONS_PER_VILLAGE: u32 = 10;
-/// Forms that a station cycles through, so that each correction changes something.
+/// The number of different forms that a station cycles through, so that each correction changes something.
 const REVISIONS: u32 = 4;
 
-/// The JSON of every form. Those of a village differ from each other.
+/// The JSON of every form. The stations of a village all have different forms.
 static FORMS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let form = |number| form::of_votes([100 + number, 60, 20], 4).to_string();
     (0..STATIONS_PER_VILLAGE * REVISIONS).map(form).collect()
@@ -65,7 +65,7 @@ pub(crate) fn stations() -> Vec<Station> {
 /// The stations that one client writes to, in turn.
 pub(crate) struct Share<'a> {
     stations: &'a mut [Station],
-    /// The positions of the stations in random order, first those with the fewest forms.
+    /// The stations' positions, shuffled. Stations with the fewest forms come first.
     shuffled: Vec<usize>,
     place: usize,
 }

@@ -124,14 +124,14 @@ impl Setup {
         (0..self.cluster.nodes().len()).filter_map(|node| self.cluster.pid(node))
     }
 
-    /// Of the nodes, the scanner and the store, in milliseconds.
+    /// Processor time of the nodes, the scanner and the object store, in milliseconds.
     fn cpu_ms(&self) -> [f64; 3] {
         let of = |pid: Option<u32>| pid.and_then(|pid| process::cpu_ms(pid.try_into().ok()?)).unwrap_or(0);
         let nodes = self.node_pids().filter_map(process::cpu_ms).sum();
         [nodes, of(self.clamd.pid()), of(self.store.as_ref().and_then(Seaweed::pid))].map(number)
     }
 
-    /// The officer at the node whose turn it is.
+    /// The officer's client for this turn's node, in round-robin order.
     fn at(&self, officer: &Officer, turn: usize) -> Officer {
         officer.at(&self.cluster.nodes()[turn % self.cluster.nodes().len()].officer)
     }

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 
-/// One client of a store.
 pub(crate) trait Writer {
     /// Sends one request and waits for the answer. Returns the number of rows made durable.
     async fn write(&mut self) -> Result<u32, String>;

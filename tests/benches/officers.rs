@@ -34,11 +34,8 @@ const REVOCATIONS: u32 = 20;
 
 /// The load to put on the officer listener.
 pub(crate) struct OfficerLoad {
-    /// Forms a second.
     pub(crate) forms: u32,
-    /// Clients that send the forms.
     pub(crate) clients: usize,
-    /// Sign-ins a second.
     pub(crate) sign_ins: u32,
     /// Duration of each measurement.
     pub(crate) seconds: u64,

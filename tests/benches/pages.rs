@@ -162,7 +162,7 @@ async fn unchanged_per_second(http: &Client, url: &str, seconds: u64, pid: i32) 
     panic!("{url}: its tag changed in each of {ATTEMPTS_MAX} attempts");
 }
 
-/// Connections of the open loop.
+/// Number of connections in the open-loop run.
 const LINES: u32 = 64;
 
 /// Open-loop run at half the peak rate. Latency counts from each request's due time. The generator's timer has a

@@ -30,7 +30,6 @@ impl Spread {
     }
 }
 
-/// One line of the report.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Row {
     part: String,

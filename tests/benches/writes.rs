@@ -20,7 +20,7 @@ use crate::postgres;
 use crate::report::{Report, Row};
 use crate::servers::Rakit;
 
-/// Opens caches and windows before anything is counted.
+/// Unmeasured load that warms up caches and flow-control windows.
 const WARM_UP: Duration = Duration::from_millis(300);
 /// Threads below this share of the servers' time are not listed.
 const THREAD_SHARE_MIN: f64 = 0.005;
@@ -137,7 +137,7 @@ async fn turn<W: Writer>(
     let sample = drive(writers, time).await;
     let (server_us, own_us) = (used_us(pids) - before.1, used_us(&own) - before.2);
     let mut threads = threads_since(&before.0, pids);
-    // Such as those that recompute the totals at low priority.
+    // The remaining time belongs to threads that have exited, such as those that recompute the totals.
     threads.insert("(exited)".to_owned(), server_us.saturating_sub(threads.values().sum()));
     let flushes = flushes().await.zip(flushed_before).map(|(after, before)| after - before);
     Turn { sample, server_us, own_us, threads, flushes }

@@ -40,7 +40,7 @@ async fn command(cluster: &Cluster, words: &[&str]) -> serde_json::Value {
     rakit(words.iter().copied().chain(more)).await.expect_code(0).json()
 }
 
-/// The fingerprints of a node's certificates, by name.
+/// The SHA-256 fingerprint of the node's certificate with this name.
 async fn fingerprint(cluster: &Cluster, node: usize, name: &str) -> Option<serde_json::Value> {
     let status = cluster.ops(node, "/api/v1/cluster").await?.json();
     Some(status["certificates"].as_array()?.iter().find(|entry| entry["name"] == name)?["sha256"].clone())

@@ -1,4 +1,4 @@
-//! Short runs of kills and power losses under load; `make chaos` runs them for longer. Also checks the judges: nodes
+//! Short runs of kills and power losses under load; `make chaos` runs them for longer. Also tests the checkers: nodes
 //! that skip flushes must fail.
 
 use kit::command::CommandOutput;
@@ -43,7 +43,7 @@ async fn leader_with_a_hung_disk_loses_leadership() {
 
 #[tokio::test]
 async fn restart_after_a_failed_flush_trusts_only_the_disk() {
-    // One round with the log in its database, one with segments.
+    // One round keeps the Raft log in RocksDB, the other in segment files.
     let ended = crash(&["--rounds", "2", "--fault", "fail-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(0);

@@ -108,7 +108,7 @@ async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) 
 
 #[tokio::test]
 async fn damaged_node_names_the_file_while_its_peers_serve() {
-    // The last level whose log is in RocksDB. The next test damages segments.
+    // Level 5 is the last that keeps the Raft log in RocksDB. The next test damages segment files.
     let mut cluster = Cluster::with_register_at(5).await;
     let leader = cluster.leader().await;
     let hurt_node = (leader + 1) % 3;
@@ -120,7 +120,7 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
     cluster.ready(hurt_node).await;
     let index = report(&cluster, leader, 10..19).await;
     cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
-    // `SYNCED` follows a flush within 20 ms. Until then only the leader can notice that the log was cut.
+    // `SYNCED` is updated within 20 ms of a flush. Until then, only the leader can detect a truncated log.
     let mark = || fs::read(directory.join("data/SYNCED")).unwrap();
     let earlier = mark();
     report(&cluster, leader, 19..20).await;

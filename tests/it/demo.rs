@@ -52,7 +52,7 @@ impl Demo {
         if !dir.exists() {
             demo.args(["--base-port", &kit::ports::free(3).unwrap().to_string()]);
         }
-        // No scanner listens there, whatever the machine has.
+        // Point to a socket that does not exist, so that the demo ignores any scanner on this machine.
         demo.env("RAKIT_SCANNER_ADDRESS", format!("unix:{}/none", folder.display()));
         let process = Interrupted::spawn(demo.stdout(fs::File::create(&output).unwrap()));
         let text = wait::until_within(Duration::from_mins(4), "the end of the play", async || {
@@ -80,7 +80,7 @@ async fn demo_with_faults_loses_no_form_and_marks_its_responses() {
     let folder = tempfile::tempdir().unwrap();
     let demo = Demo::played(folder.path(), &["--faults"]).await;
     let output = fs::read_to_string(&demo.output).unwrap();
-    // 600 first forms and the corrections of two misread ones.
+    // The 602 forms are 600 first reports and two corrections of misread forms.
     for line in [
         "2 of 3 nodes run",
         "new leader: node-",
@@ -124,7 +124,7 @@ async fn demo_lists_its_nodes_and_stops_restarted_ones_too() {
     Officer::login(&http, &text(&node["officer"]), &text(&admin["username"]), &text(&admin["password"]))
         .await;
 
-    // The command in the file needs neither an environment nor a working directory.
+    // The node's command in `cluster.json` needs neither an environment nor a working directory.
     let pid = |node: &Value| i32::try_from(node["pid"].as_u64().unwrap()).unwrap();
     process::signal(pid(node), Signal::KILL);
     process::gone(pid(node)).await;

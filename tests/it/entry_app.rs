@@ -141,13 +141,13 @@ async fn limited_browsers_work_or_explain_why_not() {
 
 #[tokio::test]
 async fn photos_are_scaled_and_kept_on_the_phone() {
-    // The last level with at most 16 photos in a form.
+    // Level 2 is the last that limits a form to 16 photos.
     play_on(cluster_at(Vec::new(), Some(2)).await, "photos").await;
 }
 
 #[tokio::test]
 async fn photos_are_uploaded_before_the_form_that_names_them() {
-    // From level 5 on, photos follow their form.
+    // Use level 4: from level 5 on, photos are uploaded after their form.
     let scanner = Clamd::start().await.unwrap();
     play_on(cluster_at(vec![scanner.setting()], Some(4)).await, "upload").await;
 }

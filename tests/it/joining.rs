@@ -35,7 +35,7 @@ async fn node_joins_votes_rejoins_and_leaves() {
     let guest = cluster.guest("guest", false);
     join(&guest, &invitation, &[]).await.expect_code(0);
     assert_eq!(host.guest().await.unwrap(), 4);
-    // One invitation, one node.
+    // An invitation admits only one node.
     let second = cluster.guest("second", false);
     let refused = join(&second, &invitation, &[]).await.expect_code(5);
     assert!(refused.stderr.contains("invalid-state"), "{refused:?}");

@@ -110,7 +110,7 @@ async fn founding_needs_the_first_node_and_a_majority_and_skips_lower_levels() {
 #[tokio::test]
 async fn founding_plan_of_an_older_release_starts_at_level_1() {
     let (_folder, nodes) = init(1).await;
-    // Releases up to 0.3.0 write the same plan, without this file.
+    // Releases up to 0.3.0 write the same founding plan, but no `founding-level.json`.
     std::fs::remove_file(nodes[0].dir.join("data/founding-level.json")).unwrap();
     let _processes = serve(&nodes).await;
     assert_eq!(levels(&nodes[0]).await.unwrap().0, 1);

@@ -104,7 +104,7 @@ async fn older_release_refuses_a_raised_level_and_changes_nothing() {
 /// The releases differ in their style of compaction.
 #[tokio::test]
 async fn each_release_continues_a_state_that_the_other_one_compacted() {
-    /// More than either release lets pile up.
+    /// More SST files than either release allows before it compacts.
     const FLUSHES: usize = 14;
     for release in releases::with_programs() {
         let mut cluster = Cluster::with_register_at(release.level).await;

@@ -100,10 +100,10 @@ async fn checkers_catch_bugs_injected_into_photos() {
     }
 }
 
-/// A planted fault, the report line of the promise it breaks, and the expected text of the judge.
+/// An injected bug, the report line of the promise it breaks, and the checker's expected text.
 type PlantCase = (&'static str, &'static str, &'static str);
 
-/// Plants each fault and checks that the right judge detects it and that no other promise breaks.
+/// Injects each bug. The right checker must detect it, and no other promise may break.
 async fn notices(scenario: &str, planted: &[PlantCase]) {
     notices_with(&[scenario], planted).await;
 }

@@ -27,10 +27,10 @@ const VICTIM: &str = "korban";
 const PASSWORD: &str = "kata-sandi-yang-rahasia";
 const DESK_PAGES: &str =
     " formulir sahkan laporan rekap akun akun/korban akun/wali sesi sms catatan transaksi perawatan profil";
-/// These wait, or hand out the whole state on purpose.
+/// Routes that are not searched: they block, or return the whole state by design.
 const SKIPPED: [&str; 3] = ["/api/v1/events", "/api/v1/profile", "/api/v1/backup"];
 
-/// Each secret's name, and one way to write it.
+/// Pairs of a secret's name and one of its encodings.
 #[derive(Default)]
 struct Secrets(Vec<(String, String)>);
 
@@ -39,7 +39,7 @@ impl Secrets {
         self.0.push((name.to_owned(), text.to_owned()));
     }
 
-    /// Its last twelve bytes, as hexadecimal, base64, the end of a UUID, and in the two debug formats.
+    /// Adds the secret's last twelve bytes: as hexadecimal, base64, the end of a UUID, and in the two debug formats.
     fn bytes(&mut self, name: &str, bytes: &[u8]) {
         let end = &bytes[bytes.len() - 12..];
         let listed = format!("{end:?}");
@@ -93,7 +93,8 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
-    // No route returns the key. It follows its command's number in the Raft log, and it gives the app's secret.
+    // No route returns the SMS key, so find it in the Raft log. It follows its command's number (32), and the app's
+    // secret is derived from it.
     let numbers =
         [own["account"].as_u64().unwrap(), 0, own["expires_day"].as_u64().unwrap()].map(u64::to_be_bytes);
     let gives_secret = |key: &&[u8]| {
@@ -210,7 +211,7 @@ async fn no_response_log_metric_or_bundle_holds_a_secret() {
             let (base, tokens) = match listener.as_str() {
                 "officer" => (&node.officer, &tokens[..]),
                 "public" => (&node.public, &tokens[..1]),
-                // An operator's writes would take the cluster apart.
+                // Send only GETs to the operator listener: its writes would break the cluster.
                 "ops" => (&node.ops, &tokens[..usize::from(method == Method::GET)]),
                 other => panic!("{path} is at the unknown listener {other}"),
             };

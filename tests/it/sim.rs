@@ -1,5 +1,5 @@
-//! Short simulation runs; `make chaos` runs more seeds. Also checks that runs are deterministic and that the judges
-//! detect planted faults.
+//! Short simulation runs; `make chaos` runs more seeds. Also checks that runs are deterministic and that the checkers
+//! detect injected bugs.
 
 use kit::command::CommandOutput;
 use serde_json::Value;

@@ -14,11 +14,8 @@ use crate::wait;
 /// An answer, read to its end.
 #[derive(Clone, Debug)]
 pub struct Answer {
-    /// HTTP status.
     pub status: u16,
-    /// Headers.
     pub headers: HeaderMap,
-    /// Body as text.
     pub text: String,
 }
 

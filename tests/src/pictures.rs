@@ -12,9 +12,9 @@ use sha2::{Digest as _, Sha256};
 /// Exif data of a phone: rotate 90 degrees clockwise, and a GPS position.
 fn note() -> Vec<u8> {
     let mut bytes = b"II*\0\x08\0\0\0\x02\0".to_vec();
-    // Orientation, SHORT, one, 6.
+    // EXIF tag Orientation: type SHORT, count 1, value 6.
     bytes.extend_from_slice(&[0x12, 0x01, 3, 0, 1, 0, 0, 0, 6, 0, 0, 0]);
-    // GPSInfo, LONG, one, offset of the next directory.
+    // EXIF tag GPSInfo: type LONG, count 1, offset of the next directory.
     bytes.extend_from_slice(&[0x25, 0x88, 4, 0, 1, 0, 0, 0, 38, 0, 0, 0]);
     bytes.extend_from_slice(&[0, 0, 0, 0]);
     // GPSLatitudeRef, ASCII, "S".

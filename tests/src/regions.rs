@@ -8,7 +8,6 @@ use std::io::Read as _;
 use flate2::read::GzDecoder;
 use serde_json::Value;
 
-/// A region with its name.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ShippedRegion {
     /// 2, 4, 6 or 10 digits.

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-/// A released version.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Release {
     /// The version, as `rakit --version` prints it.
@@ -25,7 +24,7 @@ pub fn folder() -> PathBuf {
     package.map_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).to_owned(), PathBuf::from)
 }
 
-/// All of them, oldest first.
+/// All releases, oldest first.
 pub fn all() -> Vec<Release> {
     let path = folder().join("releases.toml");
     let text = std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));

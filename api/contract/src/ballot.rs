@@ -11,7 +11,7 @@ use crate::dto::contests;
 
 /// The data printed on the ballot for an option.
 pub trait BallotOption {
-    /// Its number within its party, or on the whole ballot.
+    /// The option's number within its party, or on the whole ballot.
     fn order(&self) -> u32;
     fn name(&self) -> &str;
     fn party(&self) -> Option<&str>;
@@ -48,9 +48,9 @@ impl BallotOption for contests::ContestOption {
 /// An option with its number.
 pub struct Choice<'a, O> {
     pub option: &'a O,
-    /// Its index in the contest's options.
+    /// The index in the contest's options.
     pub position: usize,
-    /// Its own number, or the party's number and the candidate's.
+    /// The option's own number, or the party's number and the candidate's.
     number: (u32, Option<u32>),
 }
 

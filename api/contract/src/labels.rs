@@ -36,7 +36,7 @@ const PARTIES: [(&str, &str, &[&str]); 24] = [
     ("SIRA", "#4A90A4", &["Soliditas Independen Rakyat Aceh"]),
     ("Ummat", "#4A4A4A", &[]),
 ];
-/// By ballot number, for contestants that name no colour. The first three are KPU's neutral ones.
+/// Default colours by ballot number, for contestants without their own. The first three are KPU's neutral colours.
 const COLORS: [&str; 12] = [
     "#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483", "#5B7FA6", "#C98B9B", "#5F8F7B",
     "#8A7B9E", "#9A9A5A", "#7D8B94",
@@ -46,7 +46,7 @@ const SEPARATORS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", 
 /// Titles and ranks that are written without a dot.
 const TITLES: &str = "akbp brigjen dr dra drs haji hajjah hj ir irjen jenderal kapten kh kolonel kombes komjen laksamana letjen letkol \
     letnan marsekal mayjen mayor pol polisi prof purn tni";
-/// First words that many people share. A short name has the next word too.
+/// Name prefixes that many people share. A short name includes the word after them.
 const COMMON_PREFIXES: &str =
     "abdul andi i ida la mochamad mohamad mohammad muhamad muhammad ni ode siti sri teuku";
 
@@ -126,7 +126,8 @@ fn people_name(name: &str) -> String {
             (head, deputy) if head.is_empty() || deputy.is_empty() => String::new(),
             (head, deputy) => format!("{head}\u{2013}{deputy}"),
         },
-        // It may be a pair whose second person would be cut off with the degrees.
+        // The name may be a pair with an unknown separator. Removing the first person's degrees would then drop the
+        // second person too.
         None if name.contains(['-', '/', '&', '\u{2013}']) => String::new(),
         None => without_titles(name).collect::<Vec<_>>().join(" "),
     }
@@ -136,14 +137,15 @@ fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
 }
 
-/// Degrees follow the first comma. Other titles and initials have a dot or brackets.
+/// The words of a name without titles. Academic degrees follow the first comma. Other titles and initials have a dot or
+/// brackets, or are in `TITLES`.
 fn without_titles(person: &str) -> impl Iterator<Item = &str> {
     let words = person.split(',').next().unwrap_or_default().split_whitespace();
     words.filter(|word| !word.contains(['.', '(', ')']) && !is_among(TITLES, word))
 }
 
 fn first_name(person: &str) -> String {
-    // A title may have no space after its dot, and an initial no dot.
+    // A title may lack the space after its dot, and an initial may lack its dot.
     let person = person.replace('.', ". ");
     let words =
         || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(COMMON_PREFIXES, word));

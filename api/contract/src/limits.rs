@@ -1,4 +1,4 @@
-//! The limits of the HTTP API, each with its unit. docs/start/limits.md lists those that clients meet.
+//! The limits of the HTTP API, each with its unit. docs/start/limits.md lists the limits that affect clients.
 
 use tally::account::Role;
 
@@ -50,7 +50,7 @@ pub const WALKS_PER_ADDRESS_MAX: u32 = 16;
 pub const WALKERS_MAX: usize = 2;
 /// Maximum queued and running reads of tiles and proofs. Each reads hundreds of rows.
 pub const PROOFS_MAX: usize = 512;
-/// Maximum of those per address. Phones share the address of their carrier.
+/// Maximum queued and running reads of tiles and proofs per address. Many phones share their carrier's address.
 pub const PROOFS_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum running reads of tiles and proofs.
 pub const PROVERS_MAX: usize = 2;

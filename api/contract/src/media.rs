@@ -1,4 +1,4 @@
-//! The kinds of file that a form may name.
+//! The file types of attachments.
 
 /// An attachment's type, detected from its bytes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

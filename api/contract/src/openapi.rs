@@ -106,7 +106,7 @@ fn operation(route: &Route, schemas: &mut Schemas) -> OperationBuilder {
     operation.response("default", response.content("application/problem+json", problem.build()))
 }
 
-/// What the `officer` listener requires. The token is optional where `public` has the same operation.
+/// The credential that the `officer` listener requires. The token is optional where `public` has the same operation.
 fn security(route: &Route) -> Option<Vec<SecurityRequirement>> {
     let scheme = match route.access(Listener::Officer)? {
         Access::Token => "token",
@@ -181,7 +181,8 @@ fn parameter(parameter: &Parameter) -> ParameterBuilder {
     } else {
         (!parameter.example.is_empty()).then(|| Value::from(parameter.example))
     };
-    // Renderers send every `example` when a reader tries a call, but leave out the `examples` of a schema.
+    // When a reader tries a call, OpenAPI viewers send each parameter's `example`. They do not send the `examples` of a
+    // schema.
     let (sent, shown) = if parameter.in_example { (example, None) } else { (None, example) };
     ParameterBuilder::new()
         .name(parameter.name)
@@ -227,7 +228,7 @@ fn contents(content: Content, schemas: &mut Schemas) -> Vec<(&'static str, Conte
 
 /// One operation as listed on the documentation page.
 pub struct Line {
-    /// Its `operationId`.
+    /// The OpenAPI `operationId`.
     pub id: String,
     pub method: String,
     /// The path, with parameters in braces.

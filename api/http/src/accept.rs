@@ -18,7 +18,6 @@ pub trait Stream: AsyncRead + AsyncWrite + Any + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 
-/// A stream of any kind.
 pub type BoxedStream = Box<dyn Stream>;
 
 /// The HTTP version of a connection.

@@ -146,7 +146,7 @@ impl<B: Body + Unpin> Body for ResponseBody<B> {
     }
 }
 
-/// Turns the response to a GET into that to a HEAD, which states the same length (RFC 9110, 8.6).
+/// Turns a GET response into a HEAD response with the same length header (RFC 9110, 8.6).
 pub fn without_body<B: Body + Default>(response: &mut http::Response<B>) {
     let length = std::mem::take(response.body_mut()).size_hint().exact();
     if let Some(length) = length.filter(|length| *length > 0) {

@@ -29,7 +29,7 @@ pub(super) fn is_plain(header: &httparse::Header<'_>) -> bool {
     !OTHERS.iter().any(|name| header.name.eq_ignore_ascii_case(name))
 }
 
-/// The `If-Match` of a read. Writes give it their own meaning.
+/// The `If-Match` headers of a GET or HEAD request. Write handlers interpret the header themselves.
 pub(super) struct IfMatch(Vec<HeaderValue>);
 
 impl IfMatch {
@@ -38,7 +38,8 @@ impl IfMatch {
         Self(headers.get_all(header::IF_MATCH).iter().filter(|_| reads).cloned().collect())
     }
 
-    /// RFC 9110, 13.1.1 and 13.2.1: tags are compared strongly, and an error stays as it is.
+    /// Whether the precondition fails. Entity tags use strong comparison, and an error response is never replaced (RFC
+    /// 9110, 13.1.1 and 13.2.1).
     pub(super) fn fails<B>(&self, response: &Response<B>) -> bool {
         let has_content = response.status().is_success() || response.status() == StatusCode::NOT_MODIFIED;
         if self.0.is_empty() || !has_content {

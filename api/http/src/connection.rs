@@ -290,7 +290,7 @@ where
                 Some(closing) if *closing.borrow() => {
                     response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
                 }
-                // HTTP/2 forbids the header, and says the same with GOAWAY.
+                // HTTP/2 forbids the `Connection` header, so remove it and close with GOAWAY instead.
                 None if response.headers_mut().remove(header::CONNECTION).is_some() => {
                     activity.closing.notify_one();
                 }

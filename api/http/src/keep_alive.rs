@@ -52,7 +52,7 @@ pub(super) struct PendingIo {
     pub(super) body: Option<ReadyBody>,
 }
 
-/// A socket on loan, with the channel that returns it to its task.
+/// A socket that a task has lent to the loop, with the channel that returns it.
 struct KeepAliveSocket {
     socket: TcpStream,
     back: oneshot::Sender<(TcpStream, PendingIo)>,

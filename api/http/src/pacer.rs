@@ -13,17 +13,19 @@ use tokio::time::Instant;
 use crate::per_address::cell_of;
 
 const CELLS: usize = 1 << 10;
-/// 2,000 responses or 50 MB a second. Either takes about a tenth of a core, with TLS.
+/// The time charged per response, and per byte in nanoseconds. They allow 2,000 responses or 50 MB a second. Either
+/// rate takes about a tenth of a core, with TLS.
 const RESPONSE_COST: Duration = Duration::from_micros(500);
 const BYTE_COST_NS: u64 = 20;
-/// Unused time that is saved up, so that the files of one page are not delayed.
+/// Burst allowance, so that the files of one page are not delayed.
 const BURST: Duration = Duration::from_millis(50);
 
 /// The queue of one listener.
 pub struct Pacer {
     secret: RandomState,
     by_address: Box<[Mutex<()>]>,
-    /// When the responses so far are paid for. Its lock is the common queue.
+    /// The instant at which the time charged for all responses so far runs out. Waiting for this lock is the common
+    /// queue.
     paid_until: Mutex<Instant>,
 }
 
@@ -39,7 +41,7 @@ impl Pacer {
     pub async fn wait(&self, address: IpAddr, bytes: u64) {
         let Some(queue) = self.by_address.get(cell_of(&self.secret, CELLS, address)) else { return };
         let _turn = queue.lock().await;
-        // Charged after the wait, so that a client which cancels its requests leaves no debt for others.
+        // The cost is charged after the wait, so that cancelled requests do not delay other clients.
         let mut paid_until = self.paid_until.lock().await;
         let debt = paid_until.duration_since(Instant::now());
         if let Some(delay) = debt.checked_sub(BURST) {

@@ -20,14 +20,14 @@ const BEGIN_BYTES: usize = 8;
 const LINE_BYTES_MAX: usize = 107;
 /// Length of the fixed part of a version 2 header.
 const FIXED_BYTES: usize = 16;
-/// Maximum length of its variable part: addresses and TLVs.
+/// Maximum length of the variable part of a version 2 header: addresses and TLVs.
 const REST_BYTES_MAX: usize = 2_048;
 
 /// The trusted proxies of a listener.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Proxies {
     networks: Vec<IpNet>,
-    /// Whether their connections start with a PROXY header.
+    /// Whether connections from these proxies start with a PROXY header.
     headers: bool,
 }
 

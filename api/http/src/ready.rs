@@ -26,7 +26,8 @@ use super::{BoxedStream, Counters, Limits, ReadyBody};
 const READ_BYTES: usize = 2 * 1024;
 /// After this many responses a connection moves to the shared event loop, [`KeepAliveHandle`].
 const BUSY_RESPONSES_MIN: u64 = 16;
-/// Idle time is checked in quarters, so that responding never reads the clock. Four quiet ones close the connection.
+/// Idle time is checked in quarters, so that responding never reads the clock. A connection that stays quiet for all
+/// four is closed.
 const IDLE_PARTS: u32 = 4;
 
 /// How a connection left the fast path.
@@ -60,7 +61,8 @@ pub(super) async fn serve(
     let interrupts = Interrupts { timer, stop, stop_flag, armed: false };
     let header_timeout = limits.header_timeout;
     let mut timeouts = ReadTimeouts { interrupts, idle_part, header_timeout, idle_checks: 0, begun: None };
-    // Responses since the last return from the shared event loop, and whether none was ever sent.
+    // `answered` counts responses since the last return from the shared event loop. `fresh` is true until the first
+    // response.
     let (mut answered, mut fresh) = (0_u64, true);
     loop {
         let (ending, body, answers) = io.answer(ready);
@@ -186,7 +188,8 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<WakeReason> {
-        // Check their state on every poll: one may have fired in the same wake-up that delivered input.
+        // Check the timer and the shutdown flag on every poll: either may have fired in the wake-up that delivered
+        // input.
         if self.armed && !self.timer.is_elapsed() && matches!(self.stop_flag.has_changed(), Ok(false)) {
             return Poll::Pending;
         }

@@ -1,4 +1,4 @@
-//! The results of an earlier election: checks new ones against the contests of this one, and reads stored ones.
+//! The results of an earlier election: validates uploads against the current contests, and reads stored results.
 
 use api_contract::dto::earlier::{EarlierBody, EarlierPage, StoredEarlier};
 use api_contract::error::Problem;

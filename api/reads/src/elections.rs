@@ -1,7 +1,7 @@
 //! Reads that work alike for a contest and for an election.
 //!
-//! Invariant: an election appears as its summary, a contest whose options are the parties. Only [`find`] returns
-//! one, and no write uses it.
+//! Invariant: an election appears as its summary, a contest whose options are the parties. Only [`find`] returns a
+//! summary, and no write uses it.
 
 use std::sync::Arc;
 
@@ -36,18 +36,19 @@ pub fn held_in(view: &dyn StateView, contest: &Contest, region: RegionCode) -> b
     }
 }
 
-/// The constituency, for an election that has only one in the region. Otherwise the argument.
+/// If `contest` is an election with only one constituency in the region, returns that constituency. Otherwise returns
+/// `contest`.
 pub fn narrowed<'v>(view: &'v dyn StateView, contest: &'v Contest, region: RegionCode) -> &'v Contest {
     let only = view.catalog().election(&contest.id).and_then(|election| election.only_contest_in(region));
     only.map_or(contest, AsRef::as_ref)
 }
 
-/// The ballot's contest that covers the whole region: its only constituency there, or else the election.
+/// The contest of the same ballot that covers the whole region: the only constituency there, or else the election.
 pub fn covering<'v>(view: &'v dyn StateView, contest: &'v Contest, region: RegionCode) -> &'v Contest {
     narrowed(view, related(view, &contest.id).map_or(contest, Election::summary), region)
 }
 
-/// The stations of a region that take part.
+/// The stations of a region that take part in the contest.
 pub(crate) fn coverage(
     view: &dyn StateView,
     contest: &Contest,
@@ -95,7 +96,7 @@ pub(crate) fn tallies_of(
     Ok(tallies)
 }
 
-/// Replaces the votes of a constituency's form by those of the election's parties.
+/// Replaces the votes on a constituency's form with their sums by party.
 fn sum_by_party(election: &Election, contest: &ContestId, tally: &mut Tally) {
     let Some(constituency) = election.constituency(contest) else { return };
     let sums = constituency.by_party(tally.form.votes.iter().copied().map(u64::from));
@@ -129,7 +130,7 @@ pub fn with_disqualified<'v>(
     parts.iter().map(AsRef::as_ref).filter(|part| part.contest.has_disqualified()).collect()
 }
 
-/// Takes those of a constituency's votes that do not count out of the totals of its election.
+/// Subtracts a constituency's void votes from the counted votes of its election.
 pub(crate) fn subtract_void_votes(
     totals: &mut Totals,
     part: &Constituency,

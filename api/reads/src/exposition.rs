@@ -17,7 +17,6 @@ pub enum Figure {
     Count(u64),
     Milliseconds(i64),
     Microseconds(u64),
-    /// Positive infinity.
     Infinity,
 }
 

@@ -84,6 +84,6 @@ pub fn closed_children(view: &dyn StateView, code: RegionCode) -> Result<Vec<Clo
             closure: Closure::of_region(region.successor?),
         })
     };
-    // The codes below one region are bounded.
+    // No row limit is needed: a region has a bounded number of child codes.
     Ok(view.range(&first, &last, usize::MAX)?.into_iter().filter_map(closed).collect())
 }

@@ -1,4 +1,4 @@
-//! Seat plans and the seats that the current votes give.
+//! Seat plans, and seat estimates from the current votes.
 
 use api_contract::dto::seats::{MissingSeats, PartySeats, SeatAllocation, SeatQuotient, SeatsPage};
 use tally::contest::{Contest, ContestOption};
@@ -14,12 +14,13 @@ const SUCCESSORS_MAX: usize = 16;
 
 /// The seats of one council.
 pub struct Council {
-    /// The stored plan, in which a contest that replaced another has its seats.
+    /// The stored plan. A contest that replaced another inherits that contest's seats.
     pub plan: SeatPlan,
     missing: Vec<MissingSeats>,
 }
 
-/// The constituency that replaced a contest in all its regions, directly or through others.
+/// The constituency that replaced a contest, directly or through a chain of successors. `None` unless it covers the
+/// same regions.
 fn successor_constituency(
     view: &dyn StateView,
     election: &Election,
@@ -36,7 +37,8 @@ fn successor_constituency(
     Ok(None)
 }
 
-/// The council of this region; `None` if its estimate is off, or never had the seats of every constituency.
+/// The council of this region. `None` if there is no such council or its estimate is off. Also `None` if the plan lacks
+/// the seats of a constituency, unless a planned constituency was closed.
 pub fn council(
     view: &dyn StateView,
     election: &Election,

@@ -1,8 +1,8 @@
 //! The turnout and the share of invalid votes of a region, over the forms that have both numbers.
 //!
-//! Invariant: the result depends only on the view. The stored sums give it where all forms are whole. Elsewhere it is
-//! added up from the forms and cached, so it needs no feature level. A first read may take seconds: call it only on a
-//! blocking thread.
+//! Invariant: the result depends only on the view. Where no form is partial, it comes from the stored sums. Elsewhere
+//! it is added up from the forms and cached, so it needs no feature level. A first read may take seconds: call it only
+//! on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -65,7 +65,8 @@ fn of_region(
     Ok(shares)
 }
 
-/// Adds up the forms of some villages of one district. It takes one scan, because a seek costs more than their forms.
+/// Adds up the forms of some villages of one district. Uses a single scan, because a seek costs more than reading a
+/// village's forms.
 fn of_villages(
     view: &dyn StateView,
     contest: &ContestId,

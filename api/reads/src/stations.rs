@@ -93,7 +93,7 @@ pub fn count_kinds(
     Ok(kinds)
 }
 
-/// An event without a form repeats the form that is current at that point.
+/// The history of a form. An event without its own form shows the form that was current at the time.
 fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
     let mut form = None;
     let mut entries = Vec::with_capacity(events.len());

@@ -79,7 +79,7 @@ impl Walk<'_> {
             return Ok(());
         }
         let Some(region) = self.view.region(code)? else { return Ok(()) };
-        // If the contest covers only part of the region, use the region's station count: too high is safe.
+        // If the contest covers only part of the region, use the region's station count: an overestimate is safe.
         let stations =
             if elections::held_in(self.view, self.contest, code) { region.stations } else { return Ok(()) };
         let sums = elections::aggregate(self.view, &self.contest.id, code)?;

@@ -1,7 +1,7 @@
-//! The answers to officers, in Indonesian.
+//! The SMS replies to officers, in Indonesian.
 //!
-//! Invariant: an answer fits into one SMS, and says what to do next. Of the sender's text it repeats only letters and
-//! digits.
+//! Invariant: a reply fits into one SMS, and says what to do next. It quotes only letters and digits from the sender's
+//! text.
 
 use tally::ids::hex;
 use tally::rules::RuleId;
@@ -17,9 +17,9 @@ const QUOTE_CHARACTERS_MAX: usize = 16;
 /// Why a message is not accepted.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Rejection {
-    /// The text is no form.
+    /// The text is not a form.
     Unknown,
-    /// A message of the app was changed on its way.
+    /// A message from the entry app was corrupted in transit.
     Damaged,
     /// A wrong MAC, or an expired secret.
     Key,
@@ -27,7 +27,7 @@ pub enum Rejection {
     CodeLength,
     /// The printed code fails its check digit.
     CodeTypo,
-    /// The printed code is not an account's.
+    /// The printed code matches no account.
     Code,
     /// An unknown or repeated word.
     Word(String),
@@ -37,7 +37,7 @@ pub enum Rejection {
     Station,
     /// The station is outside the gateway's scope.
     OtherGateway,
-    /// The station's ballots, if the message does not name one of them.
+    /// The message names none of the station's ballots. Holds the words that the sender can choose from.
     Ballot(Vec<&'static str>),
     /// Too few or too many numbers.
     Count {
@@ -52,34 +52,34 @@ pub enum Rejection {
         /// The largest one allowed.
         count_max: u32,
     },
-    /// The check number is not the sum.
+    /// The typed total is not the sum of the valid and invalid votes.
     Sum {
         /// The votes as typed.
         votes: Vec<u32>,
         invalid: u32,
-        /// The check number.
+        /// The typed total.
         total: u32,
     },
-    /// A rehearsal runs, and the message is not marked for it.
+    /// A rehearsal is running, but the message is not marked as a rehearsal.
     RehearsalRuns,
-    /// The message is marked for a rehearsal, and none runs.
+    /// The message is marked as a rehearsal, but no rehearsal is running.
     RehearsalOver,
-    /// A typed message without that mark was sent before the polling day.
+    /// A typed message that is not marked as a rehearsal was sent before the polling day.
     BeforePoll,
-    /// A typed correction meets no form.
+    /// The message is a typed correction, but the station has no form.
     NothingToReplace,
-    /// A typed form meets a partial one that it does not name.
+    /// The station has a partial form, and the typed message does not name its revision.
     Replaceable {
         /// The stored revision.
         revision: u32,
-        /// Its votes in the order of the paper.
+        /// The stored votes, in ballot order.
         votes: Vec<u32>,
-        /// Its invalid votes.
+        /// The stored invalid votes.
         invalid: Option<u32>,
     },
-    /// A typed form meets a whole one.
+    /// The station has a complete form, which a typed message cannot replace.
     WholeFormExists,
-    /// A form of the app meets another revision than it expects.
+    /// The stored revision is not the one that the entry app's message expects.
     Stale,
     /// These rules need a confirmation.
     Rules(Vec<RuleId>),
@@ -104,7 +104,7 @@ fn invalid_votes(invalid: Option<u32>) -> String {
     invalid.map(|invalid| format!(", tidak sah {invalid}")).unwrap_or_default()
 }
 
-/// How to replace a revision. A late message gets this too, so the officer may have nothing to do.
+/// Explains how to replace a revision. The wording is conditional, because a delayed message gets this hint too.
 fn replace_hint(revision: u32) -> String {
     let word = if revision == 1 { "RALAT".to_owned() } else { format!("RALAT{revision} (tanpa spasi)") };
     format!("Jika itu salah, kirim ulang dengan kata {word} setelah kode.")
@@ -121,7 +121,7 @@ fn first_that_fits(texts: impl IntoIterator<Item = String>) -> String {
 }
 
 impl Rejection {
-    /// The stable word of the API.
+    /// The stable `cause` value in the API.
     pub const fn cause(&self) -> &'static str {
         match self {
             Self::Unknown => "unknown",
@@ -145,7 +145,7 @@ impl Rejection {
         }
     }
 
-    /// Whether the sender has proved to be an officer.
+    /// Whether the sender was authenticated as an officer.
     pub const fn is_authenticated(&self) -> bool {
         !matches!(
             self,
@@ -153,7 +153,7 @@ impl Rejection {
         )
     }
 
-    /// The answer.
+    /// The text of the reply.
     pub fn text(&self) -> String {
         let opening = if *self == Self::Unknown { "" } else { "DITOLAK. " };
         let without_votes = if let Self::Replaceable { revision, .. } = self {
@@ -200,7 +200,7 @@ impl Rejection {
     }
 }
 
-/// The answer while a form of the app lacks the parts with these numbers.
+/// The reply for a form from the entry app whose parts `numbers` have not arrived.
 pub fn parts_missing(numbers: &[usize], count: usize) -> String {
     let numbers = numbers.iter().map(usize::to_string).collect::<Vec<_>>().join(" dan ");
     format!(
@@ -218,21 +218,22 @@ pub fn receipt_code(receipt: &Receipt) -> String {
 #[derive(Clone, Debug)]
 pub struct Acceptance<'a> {
     pub receipt: &'a Receipt,
-    /// The ballot in a word.
+    /// The one-word name of the ballot.
     pub ballot: &'a str,
     /// The votes in the order of the paper.
     pub votes: Vec<u32>,
     pub invalid: Option<u32>,
-    /// Whether a rule keeps it out of the sums.
+    /// Whether a rule holds the form, which keeps it out of the sums.
     pub held: bool,
-    /// The newest revision, if a later one has replaced it.
+    /// The newest revision, if this form has since been replaced.
     pub replaced_by: Option<u32>,
     /// The public site, without a slash at the end.
     pub site_url: &'a str,
 }
 
 impl Acceptance<'_> {
-    /// The answer. If not all fits, it drops the address, and then the single votes.
+    /// The text of the reply. To fit one SMS, it first drops the site's URL, and then replaces the votes per option
+    /// with their sum.
     pub fn text(&self) -> String {
         let Self { receipt, ballot, votes, invalid, held, replaced_by, site_url } = self;
         let opening = match replaced_by {

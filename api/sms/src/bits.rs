@@ -14,7 +14,7 @@ pub(crate) fn character_of(value: u64) -> Option<char> {
     ALPHABET.get(usize::try_from(value).ok()?).copied().map(char::from)
 }
 
-/// The first characters of a hash.
+/// The start of a hash, encoded as `characters` characters.
 pub(crate) fn prefix(hash: &[u8], characters: usize) -> String {
     let mut writer = Writer::default();
     writer.bytes(hash);
@@ -38,7 +38,7 @@ impl Writer {
         self.0.len()
     }
 
-    /// The lowest `width` bits of a number.
+    /// Writes the lowest `width` bits of a number.
     pub(crate) fn number(&mut self, number: u64, width: u32) {
         self.0.extend((0..width).rev().map(|bit| number.checked_shr(bit).unwrap_or(0) & 1 == 1));
     }
@@ -47,7 +47,7 @@ impl Writer {
         self.0.push(flag);
     }
 
-    /// A flag, and the number if there is one.
+    /// Writes a presence flag, then the number if there is one.
     pub(crate) fn optional(&mut self, number: Option<u64>, width: u32) {
         self.flag(number.is_some());
         if let Some(number) = number {
@@ -61,7 +61,7 @@ impl Writer {
         }
     }
 
-    /// The exponential Golomb code of an order below 32.
+    /// Writes a number in the exponential Golomb code. `order` must be below 32.
     pub(crate) fn golomb(&mut self, number: u64, order: u32) {
         let shifted = number.saturating_add(1 << order);
         let width = width_of(shifted);
@@ -80,7 +80,7 @@ pub(crate) struct Reader(std::vec::IntoIter<bool>);
 
 #[warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 impl Reader {
-    /// `None` if a character is not of the alphabet.
+    /// `None` if a character is not in the alphabet.
     pub(crate) fn new(text: &str) -> Option<Self> {
         let mut writer = Writer::default();
         for character in text.bytes() {

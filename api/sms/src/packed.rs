@@ -1,6 +1,6 @@
-//! A write of the entry app as bits, with its MAC.
+//! The bit encoding of a write from the entry app, with its MAC.
 //!
-//! Invariant: it holds all of the write's request, so that the same request online is a retry.
+//! Invariant: the encoding holds the whole request, so the same request sent later over HTTP counts as a retry.
 
 use subtle::ConstantTimeEq as _;
 use tally::calendar::Day;
@@ -15,7 +15,7 @@ use crate::bits::{self, Reader, Writer};
 use crate::part::{self, MAC_CHARACTERS, VERSION};
 use crate::secret::hmac;
 
-/// Golomb orders that suit the number of an account, and the number of options.
+/// Orders of the exponential Golomb codes for the account number and the option count.
 const ACCOUNT_ORDER: u32 = 20;
 const OPTIONS_ORDER: u32 = 2;
 const DAY_BITS: u32 = 16;
@@ -28,13 +28,13 @@ const SIZE_BITS: u32 = 5;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct PackedWrite {
     pub account: AccountId,
-    /// The last day of the secret.
+    /// The last day on which the secret is valid.
     pub expires: Day,
     /// The write's `Idempotency-Key`.
     pub key: RequestKey,
     pub contest: ContestId,
     pub station: StationCode,
-    /// The revision that it replaces; 0 for a first form.
+    /// The revision that this write replaces; 0 for a first form.
     pub revision: u32,
     /// The form, without photos. Its votes are in the byte order of the option identifiers.
     pub submission: Submission,
@@ -43,13 +43,14 @@ pub struct PackedWrite {
 /// A decoded write whose MAC is not verified yet.
 #[derive(Clone, Debug)]
 pub struct SealedWrite {
-    /// The claimed write.
+    /// The write as decoded; not authenticated.
     pub write: PackedWrite,
     fields: String,
     mac: String,
 }
 
-/// The MAC covers the options, so that a phone with an outdated ballot cannot give votes to the wrong ones.
+/// The MAC covers the option identifiers, so that a phone with an outdated ballot cannot give votes to the wrong
+/// options.
 fn mac(secret: &[u8; 32], fields: &str, options: &[&str]) -> Option<String> {
     let mut options = options.to_vec();
     options.sort_unstable();
@@ -94,7 +95,8 @@ fn read_form(reader: &mut Reader) -> Option<Form> {
     let known: Vec<bool> = (0..7).map(|_| reader.flag()).collect::<Option<_>>()?;
     let [registered, turnout, ballots, disabled, valid, invalid, total] = known.try_into().ok()?;
     let width = reader.small(SIZE_BITS)?;
-    // The fields below are evaluated as written: in the order of the paper. Missing bits fail at the next field.
+    // The fields below are read in source order, which is the order on the paper form. If the bits run out, a count
+    // reads as 0 and a later read fails.
     let count = |reader: &mut Reader| reader.small(width).unwrap_or(0);
     let people =
         |reader: &mut Reader| People { male: count(reader), female: count(reader), total: count(reader) };
@@ -173,8 +175,8 @@ impl PackedWrite {
         reader.is_finished().then_some(Self { account, expires, key, contest, station, revision, submission })
     }
 
-    /// Its messages, given the contest's option identifiers. `None` if it needs more than four, or has a value that the
-    /// format cannot hold.
+    /// Encodes the write as SMS messages, given the contest's option identifiers. `None` if it needs more than four
+    /// messages, or has a value that the format cannot hold.
     pub fn messages(&self, secret: &[u8; 32], options: &[&str]) -> Option<Vec<String>> {
         let fields = self.fields().filter(|fields| Self::read(fields).as_ref() == Some(self))?;
         part::split(&fields, &mac(secret, &fields, options)?)

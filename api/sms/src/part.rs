@@ -1,45 +1,45 @@
 //! One SMS of the entry app: a numbered piece of the content, with a checksum.
 //!
-//! Invariant: the checksum only tells damage from forgery, and keeps a damaged copy from displacing a good one. The MAC
-//! decides whether a form is accepted.
+//! Invariant: the checksum only distinguishes damage from forgery, and keeps a damaged copy from displacing a good one.
+//! The MAC decides whether a form is accepted.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use sha2::{Digest as _, Sha256};
 
 use crate::bits;
 
-/// The first characters of version 1.
+/// The prefix of a message in format version 1.
 pub(crate) const VERSION: &str = "RK1";
-/// Most parts of one form.
+/// Maximum number of parts of one form.
 pub const PARTS_MAX: usize = 4;
 /// Characters of the MAC: 66 bits. Each guess costs an SMS.
 pub(crate) const MAC_CHARACTERS: usize = 11;
 const GROUP_CHARACTERS: usize = 4;
 const CHECKSUM_CHARACTERS: usize = 3;
-/// Content characters in a single message, and in one of several.
+/// Maximum content characters in a single-part message, and in each part of a multi-part message.
 const SINGLE_PIECE_MAX: usize = 152;
 const PIECE_MAX: usize = SINGLE_PIECE_MAX - GROUP_CHARACTERS;
 /// No typed message has this many letters in one word.
 const WORD_LETTERS_MAX: usize = 30;
 
-/// A message with a right checksum.
+/// A message with a valid checksum.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Part {
-    /// Its number, from 1.
+    /// The part's number, from 1.
     pub number: usize,
     /// The number of parts.
     pub count: usize,
-    /// The same in all parts of one form; empty for a single message.
+    /// An identifier that all parts of one form share; empty for a single-part message.
     pub group: String,
     piece: String,
 }
 
-/// Why a text is no part.
+/// Why a text is not a valid part.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum PartError {
-    /// It is not from the entry app. It may be a typed form.
+    /// The text is not from the entry app. It may be a typed form.
     OtherText,
-    /// It is from the entry app, and was changed on its way.
+    /// The text is from the entry app, but was corrupted in transit.
     Damaged,
 }
 

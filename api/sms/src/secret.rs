@@ -1,6 +1,6 @@
-//! The two credentials of an officer for SMS: the entry app's secret, and the code on the sheet.
+//! The two credentials of an officer for SMS: the entry app's secret, and the code on the printed sheet.
 //!
-//! Invariant: both are derived from the account's row, and a reset ends both.
+//! Invariant: both are derived from the account's row, and an account reset invalidates both.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
@@ -33,7 +33,7 @@ pub(crate) fn hmac(key: &[u8], parts: &[&[u8]]) -> Option<[u8; 32]> {
     Some(parts.iter().fold(mac, hmac::Mac::chain_update).finalize().into_bytes().into())
 }
 
-/// The check digit of digits; 0 if they end with their own.
+/// The Damm check digit of `digits`. It is 0 if they already end with their check digit.
 pub(crate) fn damm(digits: &str) -> Option<u8> {
     digits.bytes().try_fold(0, |state: u8, digit| {
         DAMM.get(usize::from(state))?.get(usize::from(digit.checked_sub(b'0')?)).copied()
@@ -44,17 +44,19 @@ const fn may_send(account: &Account) -> bool {
     account.active && matches!(account.role, Role::Officer)
 }
 
-/// The key of an account's secrets at a feature level.
+/// The key from which the entry app's secret is derived. Its source depends on the feature level.
 fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
     if level >= SMS_KEY_LEVEL {
         return account.current_sms_key().map(Vec::from);
     }
-    // The code's digest would not do: the sheet reveals it. Only the state holds a password's salt and a session's id.
+    // The one-time code's digest cannot be the key, because the printed sheet reveals it. A password's salt and a
+    // session's id exist only in the replicated state.
     let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
     account.password_hash.clone().map(String::into_bytes).or(session)
 }
 
-/// The entry app's secret until a day. `None` unless the account is an active officer's and has a key.
+/// The entry app's secret that is valid until `expires`. `None` unless the account is an active officer's and has a
+/// key.
 pub fn of_app(account: &Account, expires: Day, level: u32) -> Option<[u8; 32]> {
     let key = key_of(account, level)?;
     let numbers = [account.id.0, account.sessions_after.0, expires.0.into()].map(u64::to_be_bytes);
@@ -67,14 +69,15 @@ fn code_digits(account: AccountId, code_digest: &[u8; 32]) -> Option<String> {
     Some(format!("{digits}{}", damm(&digits)?)).filter(|code| code.len() == CODE_DIGITS)
 }
 
-/// The code as printed, in four groups, from the digest of the account's one-time code. `None` from account
-/// 10,000,000 on.
+/// The code as printed, in four groups, derived from the digest of the account's one-time code. `None` for account
+/// numbers of 10,000,000 and above.
 pub fn printed_code(account: AccountId, code_digest: &[u8; 32]) -> Option<String> {
     let digits: Vec<char> = code_digits(account, code_digest)?.chars().collect();
     Some(digits.chunks(4).map(String::from_iter).collect::<Vec<_>>().join(" "))
 }
 
-/// Whether these digits are the account's code. A code would bypass a second factor, so such an account has none.
+/// Whether these digits are the account's printed code. An account with a second factor has no code, because the code
+/// would bypass the factor.
 pub fn is_code_of(account: &Account, digits: &str) -> bool {
     let own = account.code.as_ref().and_then(|code| code_digits(account.id, &code.digest));
     may_send(account)

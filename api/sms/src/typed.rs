@@ -1,6 +1,7 @@
-//! Reads a form that an officer typed on any phone.
+//! Parses a form that an officer typed on any phone.
 //!
-//! Invariant: a repair never guesses. The check digit covers the code, and the check number all counts.
+//! Invariant: the parser never guesses when it repairs a typo. The check digit protects the code, and the typed total
+//! protects all counts.
 
 use tally::contest::Contest;
 use tally::form::Form;
@@ -33,7 +34,7 @@ pub struct TypedMessage {
     pub ballot: Option<&'static str>,
     /// The digits after `TPS`.
     pub station: Option<String>,
-    /// The revision that it replaces; 0 for a first form.
+    /// The revision that this message replaces; 0 for a first form.
     pub revision: u32,
     /// Whether it is marked for a rehearsal.
     pub rehearsal: bool,
@@ -44,16 +45,16 @@ pub struct TypedMessage {
     code_overruns: bool,
 }
 
-/// The digits of a token in capitals, if it is a number.
+/// The digits of an uppercase token, if it is a number. Reads O as 0, and I and L as 1.
 fn digits_of(token: &str) -> Option<String> {
-    // The paper fills empty boxes with X.
+    // On the paper form, empty boxes are filled with X.
     let rest = token.trim_start_matches('X');
     if matches!(rest, "" | "NOL" | "NIHIL") {
         return Some("0".to_owned());
     }
     let digits = rest.replace('O', "0").replace(['I', 'L'], "1");
     let is_number = digits.bytes().all(|byte| byte.is_ascii_digit());
-    // I and L alone may be a word or a Roman number.
+    // A token with I or L but no digit may be a word or a Roman numeral.
     let is_meant = rest.bytes().any(|byte| byte.is_ascii_digit()) || rest.bytes().all(|byte| byte == b'O');
     (is_number && is_meant).then_some(digits)
 }
@@ -168,7 +169,7 @@ pub(crate) fn masked(text: &str) -> String {
     let is_read = damm(&message.code) == Some(0) && message.wrong_word.is_none();
     let hide = |character: char| if character.is_numeric() { '*' } else { character };
     if !is_read {
-        // The secret may be anywhere.
+        // The code was not recognised, so any digit may be part of the secret. Hide them all.
         return text.chars().map(hide).collect();
     }
     let words = [
@@ -178,7 +179,7 @@ pub(crate) fn masked(text: &str) -> String {
         message.ballot.and_then(ballot_word).map(str::to_owned),
         message.station.map(|digits| format!("TPS {digits}")),
     ];
-    // A longer number may be the code, typed twice or at the end.
+    // A number of more than three digits may be part of the code, typed twice or at the end.
     let shown = |digits: String| if digits.len() > 3 { digits.chars().map(hide).collect() } else { digits };
     words.into_iter().flatten().chain(message.numbers.into_iter().map(shown)).collect::<Vec<_>>().join(" ")
 }

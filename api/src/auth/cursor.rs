@@ -1,8 +1,8 @@
 //! A position in the list of sessions that does not reveal a session's id.
 //!
-//! Invariant: neither a cursor nor the page that follows any cursor shows more than four bytes of an id. A cursor
-//! that held a whole position would give away the rest by bisection. Below feature level 9 the id is the key of an
-//! officer's SMS.
+//! Invariant: neither a cursor nor the page that follows any cursor shows more than four bytes of an id. If a cursor
+//! held a whole id, a client could find the other bytes by bisection. Below feature level 9, an officer's SMS secret
+//! can be derived from the id.
 
 use tally::ids::SessionId;
 
@@ -10,7 +10,7 @@ use super::token::public_name;
 
 const PREFIX_BYTES: usize = 4;
 
-/// The first bytes of the last session of a page, and then a hash of its id.
+/// The first four bytes of the id of a page's last session, followed by part of a hash of that id.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct SessionCursor(pub [u8; 16]);
 
@@ -22,12 +22,14 @@ impl SessionCursor {
         Self(bytes)
     }
 
-    /// Whether the page ended with this session. If that session is gone, others with its prefix may be listed twice.
+    /// Whether the page ended with this session. If that session is gone, other sessions with the same id prefix may be
+    /// listed twice.
     pub fn names(self, id: SessionId) -> bool {
         self.0.starts_with(&id.0[..PREFIX_BYTES]) && self == Self::of(id)
     }
 
-    /// Scan from here, and skip everything up to the session that the cursor names.
+    /// The id at which the next page's scan starts. The caller skips everything up to the session that the cursor
+    /// names.
     pub fn scan_start(mut self) -> SessionId {
         self.0[PREFIX_BYTES..].fill(0);
         SessionId(self.0)

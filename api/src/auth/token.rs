@@ -32,7 +32,7 @@ pub fn session_of(token: &str) -> Option<SessionId> {
     digest.first_chunk().copied().map(SessionId)
 }
 
-/// Stands for a session where its id must not appear, as in a log line.
+/// A substitute for a session's id where the id must not appear, as in a log line.
 pub fn public_name(session: SessionId) -> [u8; 16] {
     Sha256::digest(session.0).first_chunk().copied().unwrap_or_default()
 }

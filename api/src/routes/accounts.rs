@@ -131,7 +131,8 @@ async fn read_request(request: Request) -> Result<AccountWrite, Problem> {
     Ok(AccountWrite { key, fingerprint, body })
 }
 
-/// The account of that name, if the caller may change it: 404, then 403.
+/// The account with this name, if the caller may change it. Fails with 404 if it does not exist, and with 403 if the
+/// caller may not change it.
 async fn account_to_change(
     state: &HandlerState,
     caller: &Caller,
@@ -264,7 +265,7 @@ pub(super) async fn reset(
     Ok(with_no_store(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
 }
 
-/// Ends all its sessions, on every node.
+/// Ends all sessions of an account, on every node.
 pub(super) async fn end_sessions(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

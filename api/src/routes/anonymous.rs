@@ -27,7 +27,7 @@ pub(super) fn is_guarded(path: &str) -> bool {
     path == const { PublicCall::GetOpenApi.route().path } || is_below(path, "/api/v1")
 }
 
-/// Whether a path is neither of the API, nor of the entry app's files, nor of the back office, nor the health check.
+/// Whether a path is a public page: not the API, the entry app's files, the back office or the health check.
 pub(super) fn is_public(path: &str) -> bool {
     !is_guarded(path) && !is_below(path, "/entri") && !is_below(path, "/meja") && path != health::READY
 }
@@ -40,15 +40,15 @@ pub(super) async fn on_readers(
     let Some(readers) = &api.0.readers else { return handler.await };
     let mut task = JoinSet::new();
     task.spawn_on(handler, readers);
-    // The thread has stopped, so the node is stopping.
+    // The task is cancelled if the readers' thread has stopped, which means that the node is stopping.
     task.join_next()
         .await
         .and_then(Result::ok)
         .unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
 }
 
-/// The queue for a path. Health checks have their own: behind large pages they would time out, and a flood would take
-/// every node out of the officers' rotation.
+/// The pacing queue for a request. Health checks have their own queue. Otherwise they would time out behind large
+/// pages, and a flood would take every node out of the officers' rotation.
 pub(super) fn pacer(api: &Api, is_check: bool) -> &Pacer {
     if is_check { &api.0.health_checks } else { &api.0.anonymous }
 }

@@ -65,7 +65,8 @@ fn withdrawn() -> Problem {
     Problem::with_detail(Code::Gone, texts::attachment_withdrawn())
 }
 
-/// Pages are rendered from the state, which does not know what is lost. Browsers show a picture whatever its status.
+/// A 404 with a placeholder image for a lost photo. Pages still link to the photo, because the replicated state does
+/// not record losses. Browsers show an image whatever its HTTP status.
 fn lost_picture() -> Response {
     const PICTURE: &str = concat!(
         r##"<svg xmlns="http://www.w3.org/2000/svg" width="600" height="200" font-family="sans-serif" "##,
@@ -95,7 +96,8 @@ pub(super) async fn download(
     let place = state.downloads().take(address)?;
     let wants_picture =
         request_headers.get(ACCEPT).is_some_and(|kinds| kinds.as_bytes().starts_with(b"image/"));
-    // Only for pictures in pages. Programs get checked bytes, and need not follow redirects.
+    // Redirect to the CDN only for images in pages. API clients get verified bytes from the node, and need not follow
+    // redirects.
     if wants_picture && let Some(url) = state.ports().attachments.cdn_url(id).await {
         let headers = [(LOCATION, url.as_str()), (CACHE_CONTROL, "private, max-age=3600")];
         return Ok((StatusCode::FOUND, headers).into_response());

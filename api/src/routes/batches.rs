@@ -97,7 +97,7 @@ pub(super) async fn write(
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
                 let view = view.as_deref().filter(|_| outcome.as_ref().is_ok_and(|answer| answer.replay));
                 let mut result = result(key, &ready, outcome, id);
-                // An earlier refusal names the form that was stored then.
+                // A replayed refusal carries the digest of the form that was stored at the time.
                 let named = || result.problem.as_ref()?.extra.digest.as_ref()?.as_ref();
                 let digest = result.receipt.as_ref().map(|receipt| &receipt.digest).or_else(named);
                 if let (Some(view), Some(digest)) = (view, digest) {
@@ -117,7 +117,7 @@ pub(super) async fn write(
     json(StatusCode::OK, &BatchResults { results })
 }
 
-/// Whether the form with this digest still counts as the station's.
+/// Whether the form with this digest is still the station's current form, and the station is not withdrawn.
 fn is_current(view: &dyn StateView, target: &Target, digest: &str) -> Result<bool, Problem> {
     let station = target.station.code;
     let is_open = view.station(station)?.is_some_and(|station| station.withdrawal.is_none());
@@ -186,7 +186,8 @@ fn validate(view: &dyn StateView, caller: &Caller, raw: &RawItem<'_>) -> Result<
     Ok(valid_item(request, target, named.if_revision, submission))
 }
 
-/// `None` unless every item is plain and passes every check in the local view.
+/// Validates a batch with the plain parser. `None` unless that parser reads every item and each passes every check in
+/// the local view.
 fn validate_plain(state: &HandlerState, caller: &Caller, bytes: &[u8]) -> Option<Validated> {
     let view = state.ports().queries.local().ok()?;
     let validate = |(named, body): &(PlainTarget<'_>, PlainBody<'_>)| {

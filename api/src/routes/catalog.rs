@@ -42,7 +42,7 @@ fn one_by_one<S: Serializer>(contests: &[Arc<contest::Contest>], serializer: S) 
     serializer.collect_seq(contests.iter().map(|contest| Contest::of(contest)))
 }
 
-/// A long list takes a download slot.
+/// Lists all contests. A large response takes a download slot.
 pub(super) async fn all(
     State(state): State<HandlerState>,
     ClientAddress(address): ClientAddress,
@@ -54,7 +54,7 @@ pub(super) async fn all(
 
 async fn full_list(state: &HandlerState) -> Result<Response, Problem> {
     let mut cache = Arc::clone(&state.api.0.contests.0).lock_owned().await;
-    // Pinned under the lock, so that a waiting request never replaces the copy with an older one.
+    // Pin the view under the lock, so that a waiting request never replaces the cached body with an older one.
     let view = state.ports().queries.local()?;
     let (pinned, version) = (ViewStamp::of(&*view), view.catalog().version());
     if let Some((_, body)) = cache.as_ref().filter(|(cached, _)| *cached == version) {

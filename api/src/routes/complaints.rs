@@ -83,7 +83,7 @@ pub(super) async fn waiting(
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| WaitingComplaints { region, complaints, next })
 }
 
-/// Needs no account.
+/// Files a complaint. Needs no account.
 pub(super) async fn submit(
     State(state): State<HandlerState>,
     Path(station): Path<String>,

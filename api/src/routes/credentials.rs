@@ -27,7 +27,8 @@ pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result
     if level < SMS_LEVEL { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) } else { Ok(()) }
 }
 
-/// Hashes plain passwords, keeping a hash that still matches. A code goes only to a new account, or with `reset`.
+/// Hashes plain passwords, keeping a stored hash that still matches. A one-time code is set only for a new account, or
+/// with `reset`.
 pub(super) async fn credentials(
     state: &HandlerState,
     requests: Vec<AccountRequest>,
@@ -63,7 +64,7 @@ pub(super) async fn credentials(
             }
         }
     }
-    // Released versions accept these, so a refusal would break their clients.
+    // Weak hashes only cause a warning. Released versions accept them, so a refusal would break existing clients.
     let weak =
         requests.iter().filter(|request| matches!(&request.secret, Secret::Hash(hash) if is_weak(hash)));
     if let count @ 1.. = weak.count() {

@@ -15,7 +15,7 @@ use super::{
 
 type Handler = MethodRouter<HandlerState>;
 
-/// Routes those of the operations that the state's listener serves. Adds no layers.
+/// A router for the given operations that the state's listener serves. Adds no layers.
 pub(super) fn router(state: &HandlerState, operations: impl Iterator<Item = Operation>) -> Router {
     let served = operations.filter(|operation| operation.route().access(state.listener).is_some());
     let add = |router: Router<HandlerState>, operation: Operation| {

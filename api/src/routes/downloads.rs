@@ -33,7 +33,7 @@ const _: () = assert!(UPLOAD_BYTES_MAX <= PACE_BYTES);
 struct Download {
     content: Arc<dyn Content>,
     offset: u64,
-    /// The offset that it must reach by the deadline, unless it ends first.
+    /// The offset that the download must reach by the deadline, unless it ends first.
     due: u64,
     ends: Instant,
     _place: SlotPermit,
@@ -76,7 +76,8 @@ pub(super) fn body(content: Arc<dyn Content>, place: SlotPermit) -> Body {
     }))
 }
 
-/// Gives a long response a download slot, which bounds the memory and bandwidth that its readers take.
+/// Takes a download slot for a response larger than one chunk. The slots bound the memory and bandwidth that such
+/// responses use.
 pub(super) fn in_slot(
     state: &HandlerState,
     address: IpAddr,

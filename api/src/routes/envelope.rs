@@ -28,13 +28,13 @@ use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compre
 /// Public responses expire quickly, but caches may serve them while revalidating, and for a day if no node answers.
 const PUBLIC_CACHING: &str = "public, max-age=2, stale-while-revalidate=15, stale-if-error=86400";
 
-/// A node that refuses a request, and has not heard a leader for this many milliseconds, counts as cut off.
+/// A node that returns 503, and has had no leader contact for this many milliseconds, counts as partitioned.
 const CUT_OFF_MS: i64 = 1_500;
 
 const KEY: &str = "idempotency-key";
 
-/// The layer around a router. Its span ties handlers' log lines to the request, and the key in it identifies the stored
-/// outcome on every node.
+/// The layer around a router. Its span ties handlers' log lines to the request. The span's idempotency key identifies
+/// the stored outcome on every node.
 pub(super) async fn envelope(State(state): State<HandlerState>, request: Request, next: Next) -> Response {
     let id = RequestId::new();
     let (key, method, path) = (key_of(request.headers().get(KEY)), request.method(), request.uri().path());
@@ -100,7 +100,7 @@ pub(super) async fn around<F: Future<Output = Response>>(
     response
 }
 
-/// The public listener's response to a request that is no read: a CORS preflight, or else a refusal.
+/// The public listener's response to a request that is not a read: a CORS preflight response, or else a refusal.
 fn other_method(request: &Request, id: &str) -> Response {
     if request.method() != Method::OPTIONS || !request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD) {
         return Problem { allow: Some("GET, HEAD".to_owned()), ..Problem::new(Code::MethodNotAllowed) }
@@ -185,7 +185,7 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     let is_cut_off = is_unavailable && !(0..CUT_OFF_MS).contains(&freshness.leader_age_ms);
     let headers = response.headers_mut();
     headers.reserve(8);
-    // A phone retries on its open connection. Only a new one can reach another node.
+    // Close the connection. A phone retries on its open connection, and only a new connection can reach another node.
     if state.listener == Listener::Officer && (freshness.draining || is_cut_off) {
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
     }

@@ -57,7 +57,8 @@ pub(super) async fn download(
     let Ledger { epoch, master_data, .. } = view.ledger()?;
     let stamp = ViewStamp::of(view.as_ref());
     drop(view);
-    // The sums do not reflect changes to names and stations. Only a file's own index shows whether it includes those.
+    // The version of the sums does not change when names or stations do. Only a file's log index shows whether it
+    // includes such changes.
     let index = match options.consistency {
         Consistency::Local => options.min_index.unwrap_or_default().max(master_data.index),
         Consistency::Bounded { .. } | Consistency::Linearizable => stamp.index,

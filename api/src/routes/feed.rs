@@ -74,7 +74,7 @@ pub(super) async fn changes(
         }
     }
     let EncodedFeedPage { response, .. } = encoded;
-    // A thousand forms take a megabyte.
+    // A page of a thousand forms is a megabyte, so large pages take a download slot.
     downloads::in_slot(&state, address, response)
 }
 
@@ -112,7 +112,8 @@ impl Feed {
         encoded.await.map_err(|_| Problem::new(Code::Internal))?
     }
 
-    /// Resolves when there may be events after `after`, an index up to which there were none.
+    /// Resolves when there may be events after the log index `after`. The caller has found no new events up to that
+    /// index.
     async fn wait_for_events(&self, queries: &Arc<dyn Queries>, after: u64) -> Result<(), ReadError> {
         let mut news = self.news.subscribe();
         tokio::select! {

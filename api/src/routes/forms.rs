@@ -24,7 +24,7 @@ use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed};
 use crate::auth::Caller;
 
-/// The newest events of a form that are searched for the caller's reading.
+/// How many of a form's newest events are searched for a reading by the caller.
 const EVENTS_MAX: usize = 16;
 
 /// The filters of a list request.

@@ -12,7 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 
 use super::{HandlerState, Listener, PlainTextError};
 
-/// Where `public` and `officer` report their own readiness.
+/// The path of the readiness check on `public` and `officer`.
 pub(super) const READY: &str = PublicCall::GetReadiness.route().path;
 
 fn plain(status: StatusCode, text: String) -> Response {

@@ -28,7 +28,7 @@ const TEXT: &str = "text/plain; charset=utf-8";
 const BINARY: &str = "application/octet-stream";
 /// A tile never changes within a log, but a new log reuses its path.
 const TILE_CACHING: &str = "public, max-age=300, stale-if-error=86400";
-/// tlog-tiles lets caches keep a checkpoint for seconds only.
+/// The tlog-tiles specification lets caches keep a checkpoint for seconds only.
 const CHECKPOINT_CACHING: &str = "public, max-age=2";
 /// When to ask again for a proof that no checkpoint covers yet, in seconds.
 const RECEIPT_RETRY_S: u32 = 2;
@@ -81,7 +81,7 @@ pub(super) async fn contest_options(
     Ok(file(ViewStamp::of(&*view), TEXT, forms::options_text(&*contest_named(&*view, &contest)?)))
 }
 
-/// Runs a long read on a view that is pinned only when its turn has come.
+/// Runs a long read in the bounded pool. The view is pinned when the read starts, not while it is queued.
 pub(super) async fn in_pool<T: Send + 'static>(
     state: &HandlerState,
     address: std::net::IpAddr,

@@ -88,7 +88,8 @@ pub(super) async fn regions_by_operator(
     define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
-/// The contests of a body. One that an earlier release stored keeps its names, so that the same body changes nothing.
+/// Parses the contests of a body. A contest that an earlier release stored with uncleaned names keeps those names, so
+/// that resending the same body changes nothing.
 fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Problem> {
     let mut definitions = contests::Contests::parse(value)?;
     let Ok(view) = state.ports().queries.local() else { return Ok(definitions) };

@@ -26,7 +26,7 @@ pub(super) async fn cluster(State(state): State<HandlerState>) -> Result<Respons
     page(pinned, &cluster)
 }
 
-/// A running node belongs to a cluster already; founding one is `rakit init`.
+/// Always refuses: a running node already belongs to a cluster. `rakit init` founds a new cluster.
 pub(super) async fn initialize() -> Problem {
     Problem::with_detail(Code::InvalidState, texts::already_in_cluster())
 }

@@ -44,7 +44,7 @@ pub(super) struct ResponseSample {
     pub(super) status: StatusCode,
     /// Whether the request could change anything.
     pub(super) writes: bool,
-    /// How long it took; `None` if the client asked to wait.
+    /// The response time; `None` if the client asked to wait.
     pub(super) took: Option<Duration>,
 }
 
@@ -160,7 +160,7 @@ impl Meters {
         );
         for (listener, answers) in &answers {
             answers.reads.expose(&[("listener", listener), ("kind", "read")], &mut durations);
-            // Nothing behind `public` writes.
+            // The `public` listener has no writes.
             if *listener != "public" {
                 answers.writes.expose(&[("listener", listener), ("kind", "write")], &mut durations);
             }

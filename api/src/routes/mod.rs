@@ -92,8 +92,8 @@ use crate::throttle::FailureTable;
 use crate::write_rate::WriteRateLimiter;
 use api_site::web::console::History;
 
-/// Timeout for a write in milliseconds. It exceeds the port's own deadline, so it fires only if the port fails to keep
-/// that.
+/// Timeout for a write in milliseconds. It exceeds the port's own deadline, so it fires only if the port misses that
+/// deadline.
 const SUBMIT_MS_MAX: u64 = 6_000;
 
 /// Operator settings of the HTTP layer.
@@ -105,7 +105,7 @@ pub struct ApiSettings {
     pub common_url: Option<String>,
     /// The phone numbers of the SMS gateways. Without any, no SMS is accepted.
     pub sms_numbers: Vec<String>,
-    /// Where the `officer` listener renders public pages. Without it they run on the caller's thread.
+    /// The runtime on which the `officer` listener renders public pages. If `None`, they render on the caller's thread.
     pub readers: Option<tokio::runtime::Handle>,
     /// Concurrent uploads. Each holds a temporary file.
     pub uploads_max: usize,
@@ -345,7 +345,7 @@ impl ViewStamp {
         (Self { index: index(&value), confirmed }, value)
     }
 
-    /// For an old index, whose age is unknown.
+    /// The stamp for a past index, whose data age is unknown.
     fn past(index: u64) -> Self {
         Self { index, confirmed: ConfirmationTime::default() }
     }

@@ -37,7 +37,7 @@ pub(crate) fn router(api: &Api) -> Router {
     whole(calls().merge(pages))
 }
 
-/// What a request must present. A method that a path does not have is treated like the path's first row.
+/// The credential that a request must present. An unsupported method needs the same as the path's first route.
 fn required_access(route: Option<&str>, method: &Method, path: &str) -> Access {
     let of_row = route.and_then(|route| {
         let first = || routes::access_at(Listener::Officer, route).next().map(|(_, access)| access);
@@ -61,7 +61,8 @@ async fn authenticated(
         Access::SignIn => {
             let mut response = next.run(request).await;
             if response.status().is_success() {
-                // A district may share its address with a flood.
+                // Exempt a successful sign-in from pacing: a district's officers may share their address with a
+                // flooding client.
                 response.extensions_mut().insert(anonymous::Authenticated);
             }
             Ok(response)

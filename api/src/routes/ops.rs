@@ -55,7 +55,7 @@ async fn enforce_role(request: Request, next: Next) -> Response {
     let (method, path) = (request.method(), request.uri().path());
     let matched = request.extensions().get::<MatchedPath>();
     let access = matched.and_then(|matched| routes::access(Listener::Ops, matched.as_str(), method));
-    // Pages, and paths or methods that do not exist, have no row.
+    // Pages, and paths or methods that do not exist, have no row in the table of routes.
     let needed =
         if let Some(Access::Operator(role)) = access { role } else { OperatorRole::needed_for(method, path) };
     if account.role < needed {

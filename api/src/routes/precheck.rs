@@ -27,16 +27,16 @@ use super::HandlerState;
 /// How the body of a form or batch is read.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Parser {
-    /// Through a tree of JSON values.
+    /// Parses the body into a tree of JSON values.
     General,
-    /// Straight from its bytes. Anything that would be refused is read again by the general parser.
+    /// Reads the body straight from its bytes. The general parser rereads any body that would be refused.
     PlainFirst,
 }
 
 /// The revision that the caller expects the form to have.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Precondition {
-    /// `If-None-Match: *`: none.
+    /// `If-None-Match: *`: the form does not exist yet.
     Absent,
     /// `If-Match: "n"`: this revision.
     Revision(u32),
@@ -52,7 +52,7 @@ impl Precondition {
     }
 }
 
-/// Reads a JSON body: 415, then 413, then 400.
+/// Reads a JSON body. Checks the media type (415), then the size (413), then the syntax (400).
 pub(super) async fn body(headers: &HeaderMap, body: Body, bytes_max: usize) -> Result<Value, Problem> {
     parse(&bytes(headers, body, bytes_max).await?)
 }

@@ -28,7 +28,7 @@ pub(crate) fn router(api: &Api) -> Router {
         .merge(lapor::redirects(&state))
         .fallback(api_site::web::fallback)
         .layer(from_fn_with_state(state.clone(), limit_per_address))
-        // Outside the limit for each address, which a proxy's other requests may have used up.
+        // The readiness check is exempt from the per-address limit, which a proxy's other requests may have used up.
         .route(ready.route().path, dispatch::handler(ready, Listener::Public).with_state(state.clone()))
         .layer(from_fn_with_state(state, envelope))
 }

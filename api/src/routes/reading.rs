@@ -29,7 +29,7 @@ pub(super) fn contest_named(view: &dyn StateView, text: &str) -> Result<Arc<Cont
     contest.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::contest_unknown()))
 }
 
-/// The same for reads of sums, which elections have too.
+/// A contest or an election's summary by the text of its identifier, or 404. For reads of sums.
 pub(super) fn contest_or_election(view: &dyn StateView, text: &str) -> Result<Arc<Contest>, Problem> {
     let found = ContestId::parse(text).map(|id| elections::find(view, &id)).transpose()?.flatten();
     found.map_or_else(|| contest_named(view, text), Ok)

@@ -145,7 +145,7 @@ struct NewSession {
 enum OpenSessionError {
     /// The credential has become invalid since it was checked.
     Wrong,
-    /// Anything else.
+    /// Any other failure.
     Problem(Problem),
 }
 
@@ -159,7 +159,8 @@ async fn open_session(state: &HandlerState, session: NewSession) -> Result<Respo
     let NewSession { account, proof, second_factor_step, address } = session;
     let (token, id) = token::new()?;
     let (lifetime_ms, idle_ms) = session_ms(account.role);
-    // The cluster may retry the proposal, and it logs the key.
+    // The proposal needs an idempotency key, because the cluster may retry it. The key is logged, so it must not be the
+    // session id.
     let key = token::public_name(id);
     let item = Item {
         request: Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) }),

@@ -29,7 +29,7 @@ pub struct OfficerService {
     router: Router,
 }
 
-// Taken from the table at compile time, so that a request costs only the comparisons.
+// Taken from the table of routes at compile time, so that matching a request costs only a few comparisons.
 const FORM_METHOD: Method = OfficerCall::PutTally.route().verb.method();
 const FORM_PREFIX: &str = OfficerCall::PutTally.route().prefix();
 const BATCH_METHOD: Method = OfficerCall::SubmitBatch.route().verb.method();
@@ -73,7 +73,6 @@ impl Call {
 }
 
 impl OfficerService {
-    /// The service of a node's HTTP layer.
     pub fn new(api: &Api) -> Self {
         Self { state: HandlerState::new(api, Listener::Officer), router: officer::router(api) }
     }

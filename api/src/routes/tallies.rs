@@ -33,7 +33,7 @@ pub(super) struct Target {
     pub(super) station: Station,
 }
 
-/// 404 and 403, in this order.
+/// Looks up the contest and station (404 if unknown), then checks the account's role and scope (403).
 pub(super) fn target(
     view: &dyn StateView,
     (contest, station): (&str, &str),
@@ -97,7 +97,7 @@ pub(super) fn command(target: &Target, expected: Precondition, submission: Submi
     }
 }
 
-/// A report or correction that passed all checks before the log.
+/// A report or correction that passed all checks and can be proposed.
 struct CheckedForm {
     request: RequestIdentity,
     expected: Precondition,
@@ -105,7 +105,8 @@ struct CheckedForm {
     submission: Submission,
 }
 
-/// `None` unless the request is plain and passes every check in the local view.
+/// Checks a request with the plain parser. `None` unless that parser reads the body and it passes every check in the
+/// local view.
 fn check_plain(
     state: &HandlerState,
     caller: &Caller,
@@ -168,7 +169,7 @@ pub(super) async fn write(
         Some(checked) => checked,
         None => Box::pin(check(state, caller, names, parse_request(&parts, &bytes)?)).await?,
     };
-    // Gives the connection its read buffer back before the long wait.
+    // Release the connection's read buffer before the long wait for the commit.
     drop((parts, bytes));
     state.limit_write_rate(&caller.account, expected != Precondition::Absent, request.key, address)?;
     let form = submission.form.clone();

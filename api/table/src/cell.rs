@@ -1,4 +1,5 @@
-//! The text of one cell: numbers and codes as spreadsheets write them, and text that stays text.
+//! Parses one cell: numbers and codes as spreadsheets write them. Also escapes text that a spreadsheet would take for a
+//! formula.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::borrow::Cow;
@@ -10,10 +11,10 @@ use crate::{Cause, cause};
 const SUM_WORDS: [&str; 7] = ["jumlah", "jml", "total", "subtotal", "sub", "grand", "sum"];
 /// Words that mark the row of all valid or invalid votes.
 const VALIDITY_WORDS: [&str; 3] = ["sah", "valid", "invalid"];
-/// Other words of such labels, as in `Jumlah seluruh suara sah`.
+/// Other words that may appear in the label of a sum, as in `Jumlah seluruh suara sah`.
 const LABEL_WORDS: [&str; 8] = ["suara", "tidak", "dan", "seluruh", "semua", "keseluruhan", "akhir", "votes"];
 
-/// Whether the first word of a text is one such as `Jumlah`.
+/// Whether a text starts with a word for a sum, such as `Jumlah`.
 pub fn begins_like_sum(text: &str) -> bool {
     let word = text.split(|letter: char| !letter.is_alphabetic()).next().unwrap_or_default();
     SUM_WORDS.iter().any(|sum| word.eq_ignore_ascii_case(sum))
@@ -30,12 +31,12 @@ pub fn is_sum_label(text: &str) -> bool {
 /// Placeholders that people and programs write for an unknown number.
 const UNKNOWN: [&str; 11] =
     ["", "-", "--", "\u{2013}", "\u{2014}", "n/a", "#n/a", "na", "nan", "null", "none"];
-/// A spreadsheet computes a cell that starts with one of these.
+/// A spreadsheet treats a cell that starts with one of these as a formula.
 const FORMULA_STARTS: [char; 4] = ['=', '+', '-', '@'];
 /// Some spreadsheets start a new cell after each of these, even inside quotes.
 const CELL_BREAKS: [char; 4] = [';', '\t', '\r', '\n'];
 
-/// Without spaces and invisible marks around it.
+/// Trims spaces and invisible marks from both ends.
 pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|letter: char| letter.is_whitespace() || ['\u{feff}', '\u{200b}'].contains(&letter))
 }
@@ -54,7 +55,8 @@ pub fn name(text: &str) -> Option<String> {
     (!words.iter().any(is_broken)).then(|| words.join(" "))
 }
 
-/// Without the marks that keep digits as text: `'12`, `'12'` and `="12"`. Full-width digits become plain ones.
+/// Strips the marks that make a spreadsheet keep digits as text: `'12`, `'12'` and `="12"`. Converts full-width digits
+/// to ASCII.
 fn strip_text_marks(text: &str) -> String {
     let text = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"')).unwrap_or(text);
     let text = text.trim_matches('\'');
@@ -70,12 +72,13 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Without `.0` or `,00` at the end.
+/// Strips a trailing zero fraction, such as `.0` or `,00`.
 fn without_zero_fraction(text: &str) -> &str {
     [".0", ",0", ".00", ",00"].iter().find_map(|ending| text.strip_suffix(ending)).unwrap_or(text)
 }
 
-/// The digits of a whole number such as `2.40E+02`, if it shows all of them. `None` for any other text.
+/// The digits of a whole number in scientific notation, such as `2.40E+02`. An error if rounding has lost digits;
+/// `None` for any other text.
 fn scientific(text: &str) -> Option<Result<String, Cause>> {
     let (mantissa, exponent) = text.split_once("E+").or_else(|| text.split_once("e+"))?;
     let (first, rest) = mantissa.split_once(['.', ',']).unwrap_or((mantissa, ""));

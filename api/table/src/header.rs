@@ -26,12 +26,11 @@ pub fn normalised(text: &str) -> String {
 /// A column that a reader wants.
 #[derive(Clone, Debug)]
 pub struct Column {
-    /// Its accepted names. Messages and [`crate::Row::cell`] use the first. If a file has two of them, the earlier
-    /// wins.
+    /// The column's accepted names. Messages and [`crate::Row::cell`] use the first. If a file has two of them, the
+    /// earlier wins.
     pub names: Vec<String>,
-    /// Whether a table must have it.
     pub required: bool,
-    /// Its name in one file, in place of `names`.
+    /// The column's name in one particular file. Overrides `names`.
     pub mapped: Option<String>,
 }
 
@@ -59,16 +58,16 @@ impl Column {
 #[derive(Clone, Debug)]
 pub struct Shape {
     pub columns: Vec<Column>,
-    /// Whether keys are numbers. Then every key that begins like `Jumlah` marks a row of sums.
+    /// Whether row keys are numbers. If so, a key that starts with a word such as `Jumlah` marks a row of sums.
     pub skips_sums: bool,
 }
 
 /// How well a file fits a shape.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Fit {
-    /// Whether it has all required columns.
+    /// Whether the file has all required columns.
     pub complete: bool,
-    /// How many of the columns it has.
+    /// How many of the shape's columns the file has.
     pub columns: usize,
 }
 
@@ -78,15 +77,15 @@ pub struct Header {
     pub line: u64,
     /// The separator of cells.
     pub separator: u8,
-    /// Its cells, as they are spelled.
+    /// The column names as the file spells them.
     pub names: Vec<String>,
     pub(crate) shape: Shape,
     /// For each column of the shape, its position in the file.
     pub(crate) positions: Vec<Option<usize>>,
-    /// Cells up to the last one with a name.
+    /// The number of cells up to the last named column.
     pub(crate) width: usize,
     pub(crate) converted: bool,
-    /// Cells before the first one of the original file, in a file of rejects.
+    /// In a file of rejects, the number of cells before those of the original file.
     pub(crate) reject_cells: usize,
 }
 
@@ -249,7 +248,7 @@ fn listed<'n>(mut names: impl Iterator<Item = &'n str>) -> String {
 
 /// Names a column of the shape: by its position there, or by its first name.
 pub trait ColumnKey: Copy {
-    /// Its position in the file.
+    /// The column's position in the file.
     fn position(self, header: &Header) -> Option<usize>;
 }
 

@@ -1,6 +1,6 @@
 //! A file as text: unpacked, decoded, and readable as often as needed.
 //!
-//! Invariant: the content decides what a file is, never its name.
+//! Invariant: a file's format is detected from its content, never from its name.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read};
@@ -163,7 +163,7 @@ impl Input {
         convert().map_err(|error| limit.fault().unwrap_or_else(|| io_fault(&error)))
     }
 
-    /// What a JSON export says about itself: `contest`, or a key below `as_of` such as `as_of.rehearsal`.
+    /// A metadata value of a JSON export: `contest`, or a key below `as_of` such as `as_of.rehearsal`.
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.facts.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }

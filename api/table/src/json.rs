@@ -17,12 +17,13 @@ use crate::{Fault, cause};
 const LISTS: [&str; 3] = ["stations", "regions", "accounts"];
 /// The column limit of a spreadsheet.
 const COLUMNS_MAX: usize = 16_384;
-/// Keys next to the list that say where it comes from.
+/// Metadata keys next to the list, which describe its origin.
 const FACTS: [&str; 2] = ["contest", "as_of"];
 const FACTS_MAX: usize = 32;
-/// An object below a longer name stays one cell. Each of its keys would copy that name.
+/// An object whose dotted name is longer than this stays one cell. Flattening it would copy the long name for each of
+/// its keys.
 const NAME_BYTES_MAX: usize = 256;
-/// The same as for a line of text.
+/// Size limit of one entry in bytes, the same as for a line of a text file.
 const ENTRY_BYTES_MAX: usize = 1 << 20;
 
 /// Limits the bytes of one entry of a JSON file. Parsed, an entry takes many times its size.
@@ -46,7 +47,7 @@ impl EntryLimit {
         LimitedReader(text, self)
     }
 
-    /// Call it after each entry.
+    /// Restarts the byte count. Call it after each entry.
     pub fn reset(&self) {
         self.0.set(0);
     }

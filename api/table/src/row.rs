@@ -16,7 +16,7 @@ pub struct Table {
     header: Arc<Header>,
     records: Option<Records>,
     spellings: Spellings,
-    /// Each name that a later header may have.
+    /// The normalised column names by which a second header in the file is recognised.
     names: BTreeSet<String>,
 }
 
@@ -28,7 +28,8 @@ impl Table {
         let mut records = Records::new(input, header.separator);
         let (spellings, mut first_key) = (Spellings::of(shape), None);
         while let Some(record) = records.next()?.filter(|record| record.line < header.line) {
-            // The best header may be that of a second table. The first table must not pass for a title.
+            // The best header may belong to a second table. Refuse data above it instead of skipping that data as a
+            // title.
             let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
             if has_key || is_row_of_counts(&record) {
                 let line = header.line;
@@ -55,7 +56,8 @@ impl Table {
         Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
     }
 
-    /// Whether most cells of a row are names of columns, or its key is the name of the key.
+    /// Whether a row is a header: most of its cells are column names, or it has the key column's name where keys are
+    /// numbers.
     fn is_header(&self, row: &Row) -> bool {
         if is_number(row.cell(0)) {
             return false;
@@ -127,12 +129,11 @@ pub struct Row {
 }
 
 impl Row {
-    /// Its first line in the file, from 1.
+    /// The row's first line in the file, from 1.
     pub const fn line(&self) -> u64 {
         self.record.line
     }
 
-    /// The header above it.
     pub fn header(&self) -> &Header {
         &self.header
     }
@@ -145,7 +146,7 @@ impl Row {
         let sums = if self.header.shape.skips_sums {
             is_sum(key) || key.is_empty() && cells().any(is_sum)
         } else {
-            // A key may be a word here, so only numbers may stand with it.
+            // Keys may be words here, so a row of sums must have only its label and numbers.
             let mut words = cells().filter(|cell| cell.contains(char::is_alphabetic));
             words.next().is_some_and(cell::is_sum_label) && words.next().is_none()
         };
@@ -209,7 +210,7 @@ impl Row {
         count.map(Some).ok_or_else(|| self.fault(column, cause!("lebih dari {most}", "is more than {most}")))
     }
 
-    /// A code without dots and without what spreadsheets add. Fails only for one that lost digits.
+    /// A code without dots and without the marks that spreadsheets add. Fails only if rounding has lost digits.
     pub fn code(&self, column: impl ColumnKey) -> Result<String, Fault> {
         cell::code(self.cell(column)).map_err(|cause| self.fault(column, cause))
     }

@@ -27,7 +27,8 @@ impl Content {
         Self { storage: Arc::new(Storage::File(file)), position: 0 }
     }
 
-    /// An empty spool of the same kind: a node has no directory for temporary files.
+    /// An empty spool with the same kind of storage. Content in memory stays in memory, because a node has no directory
+    /// for temporary files.
     pub(crate) fn spool(&self, bytes_max: u64) -> io::Result<Spool> {
         let target = match *self.storage {
             Storage::Memory(_) => Target::Memory(Vec::new()),
@@ -118,7 +119,7 @@ impl Write for Spool {
 pub(crate) fn write_row(rows: &mut RowWriter, cells: &[String]) -> io::Result<()> {
     let cells = cells.iter().map(|cell| cell.replace(['\r', '\n'], " "));
     rows.write_record(cells).map_err(|error| {
-        // Keeps the kind, which says that the limit was reached.
+        // Preserve the I/O error kind: `FileTooLarge` shows the caller that the size limit was reached.
         let kind =
             if let csv::ErrorKind::Io(error) = error.kind() { error.kind() } else { io::ErrorKind::Other };
         io::Error::new(kind, error)

@@ -14,7 +14,7 @@ use crate::spool::{Content, RowWriter, too_large, write_row};
 use crate::{Cause, cause};
 
 const ODS_CONTENT: &str = "content.xml";
-/// The parser holds an `.ods` in memory, at about this much for each cell.
+/// Approximate bytes of memory per cell. The parser holds a whole `.ods` file in memory.
 const ODS_CELL_BYTES: u64 = 64;
 const ODS_BYTES_MAX: u64 = 1 << 30;
 
@@ -31,7 +31,8 @@ pub(crate) fn convert(content: Content, bytes_max: u64, rows: &mut RowWriter) ->
     }
     let mut grid = Grid { rows, row: 0, cells: Vec::new(), filled: false };
     let content = BufReader::new(content);
-    // The parser indexes by numbers from the file, and a damaged one must not end the process.
+    // The parser uses numbers from the file as indices, so a damaged file can make it panic. Catch the panic to keep
+    // the process alive.
     let read = AssertUnwindSafe(|| if is_ods { ods(content, &mut grid) } else { xlsx(content, &mut grid) });
     let unread = catch_unwind(read).unwrap_or_else(|_| Err(io::Error::other("the workbook is damaged")))?;
     write_row(grid.rows, &grid.cells)?;

@@ -243,7 +243,7 @@ fn repeated_header_is_skipped_different_header_is_refused() {
         let read = rows(CLEAN.replace("1234\n", &format!("1234\n{other}\n")));
         assert!(matches!(&read[..], [Ok(_), Err(fault)] if fault.starts_with(refusal)), "{other}: {read:?}");
     }
-    // The second header fits better.
+    // With two tables in one file, the second header fits better. The first table's data must be refused, not skipped.
     for first in ["kode,nama\n31,DKI", "TPS;p1;p2\n3101011001003;5;6"] {
         let read = rows(format!("{first}\n{CLEAN}"));
         assert!(

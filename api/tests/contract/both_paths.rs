@@ -1,4 +1,4 @@
-//! The short path for forms and the router give the same answers, and store the same.
+//! The short path for forms and the router return the same responses and store the same rows.
 
 use std::process::Command;
 
@@ -53,7 +53,7 @@ fn variants(body: &Value) -> Vec<String> {
     ];
     let mut places = Vec::new();
     pointers(body, "", &mut places);
-    // All rows of men, women and sum are read alike, so one of them is enough.
+    // All rows with men, women and total use the same parser, so testing one row is enough.
     places.retain(|place| {
         !["/turnout/dp", "/turnout/total/", "/disabled/"].iter().any(|row| place.contains(row))
     });
@@ -64,7 +64,7 @@ fn variants(body: &Value) -> Vec<String> {
         let (parent, key) = place.rsplit_once('/').unwrap();
         let more =
             [format!("{old},\"{key}\":{old}"), format!("{old},\"{key}\":null"), format!("{old},\"x\":1")];
-        // Votes in the order of the ballot are read in another way than those in any other.
+        // The parser has a separate path for votes in ballot order, so also test the reverse order.
         let reversed =
             old.as_object().map(|members| members.clone().into_iter().rev().collect::<Value>().to_string());
         let values = values.into_iter().chain(more.iter().chain(&reversed).map(String::as_str));
@@ -77,7 +77,7 @@ fn variants(body: &Value) -> Vec<String> {
     texts
 }
 
-/// An answer without what differs between any two requests.
+/// A response without the values that differ between any two requests.
 fn comparable(reply: &Reply) -> (u16, Vec<String>, String) {
     let id = reply.header("request-id");
     let headers = reply.headers.iter().map(|(name, value)| format!("{name}: {value:?}").replace(id, ""));

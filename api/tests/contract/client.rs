@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use super::world::{FAR, PASSWORD, SECOND, STATION, World, form, tally};
 
-/// One router under many names, some of which do not answer; time passes only in pauses.
+/// One router behind many host names, some of which do not answer. The clock advances only in pauses.
 struct FakeTransport {
     router: Router,
     dead: Mutex<Vec<String>>,

@@ -136,9 +136,9 @@ async fn country_of_the_examples() -> World {
 #[tokio::test]
 async fn example_requests_are_well_formed() {
     let skipped = [
-        // It never ends.
+        // The event stream never ends.
         Operation::Public(PublicCall::StreamResults),
-        // These need a file, a witness's signature, and the constituencies of a council.
+        // These need, in order: a file, a witness's signature, and the constituencies of a council.
         Operation::Officer(OfficerCall::UploadAttachment),
         Operation::Officer(OfficerCall::SubmitCosignature),
         Operation::Officer(OfficerCall::DefineSeats),

@@ -11,7 +11,6 @@ use super::world::{SECOND, STATION, World, form, refused, tally};
 
 const NATION: &str = "/api/v1/events?contest=ppwp&region=0";
 
-/// An event stream.
 struct Stream(Body);
 
 impl Stream {

@@ -1,4 +1,4 @@
-//! Same key, same body: one effect, one answer.
+//! Requests with the same idempotency key and body take effect once and get the same response.
 
 use serde_json::json;
 

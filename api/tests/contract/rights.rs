@@ -190,7 +190,7 @@ fn calls() -> Vec<RightsCase> {
     reads().into_iter().chain(writes()).chain(maintenance()).collect()
 }
 
-/// `-` if the response is a refusal by role or scope, else `x`. For a batch, its item decides.
+/// `-` if the response is a refusal by role or scope, else `x`. For a batch, the first item's status decides.
 fn verdict(status: u16, body: &Value, path: &str) -> char {
     let status = if path.ends_with("/batches") && status == 200 {
         body["results"][0]["status"].as_u64().unwrap_or_default()

@@ -157,7 +157,7 @@ async fn node_without_leader_contact_refuses_ended_session() {
     refused(&me().await, 401, "unauthenticated");
     world.node.leader_age_ms.store(-1, Ordering::Relaxed);
     refused(&me().await, 401, "unauthenticated");
-    // Without a leader the node does not guess.
+    // Without a leader the node cannot check the session, so it returns 503 instead of 401.
     *world.node.read_fault.lock().unwrap() = Some(api_reads::ports::ReadError::NoLeader);
     refused(&me().await, 503, "no-leader");
 }

@@ -13,7 +13,7 @@ use super::world::{
     FAR, Reply, SECOND, STATION, World, call, contest, form, hashed, misread, refused, tally, uuid,
 };
 
-/// A country at the level of SMS, with a gateway for Jakarta and an officer of one station.
+/// A country at a feature level that supports SMS, with a gateway for Jakarta and an officer of one station.
 struct Network {
     world: World,
     gateway: String,

@@ -39,7 +39,6 @@ pub(crate) struct World {
     pub(crate) ops: Router,
 }
 
-/// A response.
 #[derive(Debug)]
 pub(crate) struct Reply {
     pub(crate) status: u16,

@@ -24,7 +24,7 @@ pub struct LineContent {
 pub struct Line {
     pub index: u64,
     pub content: LineContent,
-    /// For a sighting: the number of occurrences.
+    /// For a failed sign-in line: the number of failures that it stands for.
     pub count: u64,
 }
 
@@ -98,7 +98,8 @@ pub fn begins_with(whole: &[Line], read: &[Line]) -> Option<Violation> {
     Some(format!("{was:?} was read where {is:?} is"))
 }
 
-/// Checks that the sightings of `name` add up to between `least` and `most`. They are equal if no node failed.
+/// Checks that the log counts between `least` and `most` failed sign-ins of `name`. The two bounds are equal if no node
+/// failed.
 pub fn sightings(name: &str, (least, most): (u64, u64), lines: &[Line]) -> Option<Violation> {
     let about = lines.iter().filter(|line| line.content.subject == name);
     let counted = sum_reported(about.map(|line| line.count));
@@ -120,7 +121,7 @@ mod tests {
         }
     }
 
-    /// An action that runs from `10 * number` to 5 later.
+    /// An action that starts at `10 * number` microseconds and takes 5.
     fn act(number: u64, event: &str, subject: &str) -> Act {
         let called_us = number * 10;
         Act { content: content(event, subject), called_us, ended_us: Some(called_us + 5) }

@@ -13,12 +13,12 @@ struct Code {
     sent: BTreeSet<u64>,
     /// Attempts whose last answer was a refusal.
     refused: BTreeSet<u64>,
-    /// The attempt that it opened a session for.
+    /// The attempt for which this code opened a session.
     served: Option<u64>,
-    /// Its revocation was requested.
+    /// Whether revocation of the code was requested.
     ending: bool,
     ended: bool,
-    /// Its retry window may have expired.
+    /// Whether the code's retry window may have expired.
     late: bool,
 }
 

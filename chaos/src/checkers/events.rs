@@ -80,7 +80,8 @@ impl Stream {
             .then(|| format!("event {id} says {numbers:?}, and said {shown:?} before"))
     }
 
-    /// Checks all events against the final count. Also returns how many of them `/results` showed too.
+    /// Checks all events against the recomputed count. Also returns how many events could be compared with a `/results`
+    /// page of the same version.
     pub fn end(&self, region: &str, history: &CountHistory, pages: &Pages) -> (Option<Violation>, usize) {
         let mut met: usize = 0;
         for (id, numbers) in &self.seen {

@@ -22,7 +22,7 @@ pub struct File {
 }
 
 impl File {
-    /// Checks that it lists every station of its region once, in order.
+    /// Checks that the file lists every station of its region once, in order.
     pub fn whole(&self, stations: &BTreeSet<String>) -> Option<Violation> {
         let should = stations.iter().filter(|code| self.region == "0" || code.starts_with(&self.region));
         let has = self.rows.iter().map(|(code, _)| code);

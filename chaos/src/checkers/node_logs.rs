@@ -19,9 +19,9 @@ const CAUSES: [Cause; 15] = [
     Cause { text: "the state could not be flushed", fault: "power loss" },
     // Reads can fail before the next flush does. The client is sent to another node.
     Cause { text: "the store could not be read", fault: "power loss" },
-    // So can the scan of all data that runs after each start.
+    // The scan of all data after each start can also fail before the next flush.
     Cause { text: "the data could not be read to its end", fault: "power loss" },
-    // Any other user of that disk logs its own error.
+    // Any other component that uses the failed disk logs its own error.
     Cause { text: "Input/output error", fault: "power loss" },
     // A full disk fails the same way.
     Cause { text: "the disk failed; this process ends now", fault: "full disk" },
@@ -37,7 +37,7 @@ const CAUSES: [Cause; 15] = [
     Cause { text: "a write waited too long for the disk; this node ends", fault: "hangs" },
     // Certificate files read in the middle of a copy do not match yet. The next poll finds them complete.
     Cause { text: "new certificates are not used", fault: "new authority" },
-    // The operator is meant to read this.
+    // A node with a skewed clock must warn the operator.
     Cause { text: "this node's clock is wrong", fault: "clock" },
 ];
 

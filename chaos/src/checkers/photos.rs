@@ -23,7 +23,7 @@ pub enum PhotoAnswer {
 /// The expected state of every uploaded file.
 #[derive(Clone, Debug, Default)]
 pub struct Photos {
-    /// Photos, and the station and revision that name them.
+    /// For each photo, the station and revision of the form that names it.
     named: BTreeMap<Name, (u64, u32)>,
     refused: BTreeSet<Name>,
 }

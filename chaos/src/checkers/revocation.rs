@@ -62,8 +62,8 @@ impl Tokens {
         })
     }
 
-    /// Checks a node's answer to a request with the token. For a closed token, pass a read only after the node has
-    /// answered a linearizable read with it; until then the node may lag.
+    /// Checks a node's answer to a request with the token. If the token is closed, call this for a read only after the
+    /// node has answered a linearizable read with that token. Until then the node may lag.
     pub fn used(&self, token: u64, node: u64, answer: &Answer) -> Option<Violation> {
         match (self.0.get(&token).copied().unwrap_or(State::Closed), answer) {
             (State::Open, Answer::Unauthenticated) => {
@@ -112,7 +112,7 @@ mod tests {
         assert_eq!(tokens.used(one, 1, &Answer::Unauthenticated), None);
         assert_eq!(tokens.used(one, 1, &Answer::None), None);
         assert!(tokens.used(one, 3, &Answer::Accepted).unwrap().contains("node 3"));
-        // The token was accepted although its session is closed.
+        // Any other error code shows that the closed token passed authentication.
         assert!(tokens.used(one, 3, &refused).is_some());
         assert_eq!(tokens.used(two, 3, &Answer::Accepted), None);
     }

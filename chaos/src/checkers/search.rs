@@ -20,7 +20,7 @@ pub enum Answer {
 /// The state shared by all searches of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
-    /// Nodes, and their processes, that have answered.
+    /// Node ID and PID of each process that has answered a search.
     answered: BTreeSet<(u64, u32)>,
 }
 

@@ -17,9 +17,9 @@ const RESOLUTION_MS: i64 = 1;
 pub struct Answer {
     /// HTTP status; `None` if there was no answer.
     pub status: Option<u16>,
-    /// The log index that it reports.
+    /// The log index in the answer.
     pub index: Option<u64>,
-    /// The age that it reports (-1 if the node never heard from a leader).
+    /// The data age in the answer (-1 if the node never heard from a leader).
     pub age_ms: Option<i64>,
     pub called_ms: u64,
     pub ended_ms: u64,

@@ -75,7 +75,7 @@ fn freezer(scratch: &Scratch) -> ProbeResult {
     write_control(&group.path.join("cgroup.procs"), &sleeper.pid().as_raw_nonzero().to_string())?;
     group.set(("freezer.state", "FROZEN"), ("cgroup.freeze", "1"))?;
     let state = group.read("freezer.state", "cgroup.freeze")?;
-    // Thawed before the child is killed: a frozen one would not die.
+    // Thaw the group before the child is killed: a frozen process does not die.
     group.set(("freezer.state", "THAWED"), ("cgroup.freeze", "0"))?;
     drop(sleeper);
     let state = state.trim();

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 /// A scratch directory for probes, and a tag for the names of their resources.
 pub(super) struct Scratch {
     pub(super) folder: tempfile::TempDir,
-    /// Short, unique among running processes; at most 9 bytes, so that interface names fit with it.
+    /// A name part that is unique among running processes. At most 9 bytes, so that it fits into interface names.
     pub(super) tag: String,
 }
 
@@ -30,7 +30,6 @@ impl Scratch {
 /// A probe's result: evidence that the fault works, or the reason why it does not.
 pub(super) type ProbeResult = Result<String, String>;
 
-/// One capability.
 pub(super) struct Probe {
     pub(super) fault: &'static str,
     /// How tests use it.

@@ -27,7 +27,8 @@ const HANG_VARIABLE: &str = "RAKIT_CHAOS_HANG";
 /// Names the file with a node's clock offset: eight bytes, little-endian.
 const CLOCK_VARIABLE: &str = "RAKIT_CHAOS_CLOCK";
 
-// A process that waits here can be killed; one that waits for a frozen file system cannot.
+// The library blocks flushes itself instead of freezing the file system: a process that waits for a frozen file system
+// cannot be killed.
 const MACHINE: &str = "#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <endian.h>
@@ -74,7 +75,7 @@ int sync_file_range(int file, off_t offset, off_t bytes, unsigned int flags) {
 ";
 
 impl InjectedBug {
-    /// Compiles the library that injects it.
+    /// Compiles the library that injects this bug.
     pub(super) fn library(self, folder: &Path) -> Result<PathBuf, RunError> {
         let text = match self {
             Self::NoFlush => NO_FLUSH,

@@ -14,11 +14,11 @@ use crate::steps;
 
 /// Stations that officers write for.
 pub(super) const STATIONS: u64 = 264;
-/// Votes of an option are below this.
+/// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 80;
-/// Distinct triples of votes. Larger numbers differ in the count of returned ballots.
+/// Number of distinct vote triples. Form numbers beyond it differ in the count of returned ballots.
 const TRIPLES: u64 = VOTES * VOTES * VOTES;
-/// Returned ballots are below this, so that they fit with the most votes into the ballots received.
+/// Exclusive upper bound for returned ballots. Even with the most votes, the ballots received are then not exceeded.
 const RETURNED: u64 = 14;
 /// Names of all regions, parents first. They differ enough that a name with one letter missing is still unambiguous.
 const NAMES: [(&str, &str); 15] = [
@@ -90,7 +90,7 @@ pub(super) fn regions(stations: u64) -> RegionsBody {
     RegionsBody { regions, stations: (0..stations).map(entry).collect() }
 }
 
-/// Votes of the form of a number, in ballot order.
+/// The votes on form `number`, in ballot order.
 pub(super) fn votes(number: u64) -> [u64; 3] {
     [1, VOTES, VOTES * VOTES].map(|power| number / power % VOTES)
 }
@@ -100,7 +100,7 @@ pub(super) fn votes_of(form: &api_contract::dto::form::Form) -> [u64; 3] {
     OPTIONS.map(|option| form.votes.of(option).unwrap_or_default())
 }
 
-/// The number of a form as it came from a node.
+/// Recovers the form number from a form that a node returned.
 pub(super) fn number_of(form: &api_contract::dto::form::Form) -> u64 {
     let returned = form.ballots.as_ref().map_or(0, |ballots| u64::from(ballots.returned));
     votes_of(form)

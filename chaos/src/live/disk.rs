@@ -58,7 +58,7 @@ impl PowerDisk {
         Ok(())
     }
 
-    /// Frees that space.
+    /// Frees the space that `fill` allocated.
     pub(super) fn empty(&self) -> Result<(), String> {
         std::fs::remove_file(self.target.join(FILLER)).map_err(|error| error.to_string())
     }
@@ -86,7 +86,8 @@ impl PowerDisk {
             mount.end()?;
         }
         self.mount = Some(Mount::again(&self.image, self.target.clone())?);
-        // A mount namespace that was made meanwhile holds a copy of the old mount, and the kernel then reuses it.
+        // A mount namespace created meanwhile holds a copy of the old mount, and the kernel then reuses that dead
+        // mount. A sync detects this.
         self.settle().map_err(|error| {
             format!(
                 "{} is still without power; another mount namespace may hold it: {error}",
@@ -98,7 +99,7 @@ impl PowerDisk {
 
 impl Drop for PowerDisk {
     fn drop(&mut self) {
-        // An immutable image could not be removed.
+        // Clear the immutable flag, or the image cannot be removed.
         drop(self.set_failing(false));
     }
 }

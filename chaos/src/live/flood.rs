@@ -1,7 +1,8 @@
-//! The `flood` scenario: clients without an account must not delay forms, on whichever listener they ask (P8).
+//! The `flood` scenario: clients without an account must not delay forms, whichever listener they flood (P8).
 //!
-//! Invariant: the check is a ratio within one run. The quiet figures are the worse of a period before and one after.
-//! A period counts at once unless the disk stalled for the harness too. A flood that causes such stalls still fails.
+//! Invariant: the check is a ratio within one run. The baseline is the worse of two quiet periods, one before and one
+//! after the floods. A period is repeated if the disk stalled for the harness too. The last attempt always counts, so a
+//! flood that causes such stalls still fails.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -19,16 +20,16 @@ use super::runner::{self, Stage};
 use super::window::{Window, WriteFigures};
 use super::{RunError, harness, on_one_thread, violation};
 
-/// Time between two forms of all officers.
+/// Interval between two forms, across all officers.
 const PACE: Duration = Duration::from_millis(20);
-/// The most that a flood may multiply the median and the 99th percentile by.
+/// Largest factor by which a flood may increase the median and the 99th percentile of write latency.
 const SLOWDOWN_MAX: u32 = 3;
 /// Requests a second below which a flood proves nothing.
 const REQUESTS_PER_S_MIN: u64 = 20;
 
-/// A flush of the harness's own file that takes longer is a stall. Virtual disks have one every few minutes.
+/// A longer flush of the harness's own file counts as a disk stall. Virtual disks stall every few minutes.
 const STALL: Duration = Duration::from_millis(50);
-/// Runs of one period. The last one counts, whatever the disk did.
+/// Maximum attempts at one period. The last attempt counts even if the disk stalled.
 const ATTEMPTS_MAX: u32 = 3;
 
 /// Floods each listener for `seconds`, and reports each period to `say`.
@@ -73,7 +74,7 @@ async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<
     })
 }
 
-/// The longest of the flushes that the harness makes for `seconds`.
+/// Flushes `file` repeatedly for `seconds`, and returns the duration of the slowest flush.
 #[expect(clippy::disallowed_methods, reason = "the pause sets the rate of flushes, and waits for nothing")]
 fn longest_flush(file: &File, seconds: u64) -> std::io::Result<Duration> {
     let (began, mut longest) = (std::time::Instant::now(), Duration::ZERO);
@@ -86,7 +87,7 @@ fn longest_flush(file: &File, seconds: u64) -> std::io::Result<Duration> {
     Ok(longest)
 }
 
-/// A period, which is repeated if the disk stalled.
+/// Measures one period, and repeats it if the disk stalled.
 async fn steady_period(
     stage: &mut Stage<'_>,
     name: &str,

@@ -16,7 +16,7 @@ use super::{RunError, country, harness, recount, violation};
 use crate::checkers::Violation;
 use crate::checkers::log::{self, Revisions, SignedCheckpoint};
 
-/// The digest of the form of a number, as `docs/reference/log.md` defines it.
+/// The digest of form `number`, as `docs/reference/log.md` defines it.
 fn digest(number: u64) -> Result<Hash, RunError> {
     let mut form: Value = serde_json::to_value(country::body(number)?.form).map_err(harness)?;
     form.sort_all_objects();

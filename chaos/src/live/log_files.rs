@@ -48,7 +48,7 @@ pub(super) async fn observe(node: &Visitor, path: &'static str, record: &Record)
     Some(signed)
 }
 
-/// Polls the checkpoints of each node until it is dropped.
+/// Polls the checkpoints of each node until this future is dropped.
 pub(super) async fn watch(nodes: Vec<Visitor>, record: &Record) -> Infallible {
     let polls = nodes.iter().map(async |node| {
         for path in [CHECKPOINT, CHECKPOINT, CHECKPOINT, TOTALS].into_iter().cycle() {

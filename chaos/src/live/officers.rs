@@ -18,11 +18,11 @@ use crate::rng::Rng;
 
 /// Concurrent officers.
 pub(super) const OFFICERS: u64 = 8;
-/// Stations that all of them write to.
+/// Number of stations that all officers write to.
 pub(super) const RACED: u64 = 6;
-/// Stations that each officer has alone.
+/// Number of stations per officer that no other officer writes to.
 pub(super) const OWN: u64 = 24;
-/// The photographers' first station. Theirs follow those of the session workload.
+/// The photographers' first station. Their stations follow those of the session workload.
 pub(super) const PHOTOGRAPHED_FIRST: u64 = RACED + (OFFICERS + 1) * OWN;
 /// Number of the photographers' stations.
 pub(super) const PHOTOGRAPHED: u64 = 18;

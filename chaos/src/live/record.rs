@@ -96,7 +96,7 @@ impl Record {
         micros(self.began.elapsed())
     }
 
-    /// A form that was never used; its number is the value that is written.
+    /// Returns an unused form number. The number is the value that the checkers track.
     pub(super) fn next_form(&self) -> u64 {
         let mut inner = self.inner.borrow_mut();
         inner.forms += 1;
@@ -132,7 +132,7 @@ impl Record {
         inner.retries += u64::from(attempts);
     }
 
-    /// The sum of those attempts.
+    /// Total failed attempts of writes that then succeeded.
     pub(super) fn retries(&self) -> u64 {
         self.inner.borrow().retries
     }

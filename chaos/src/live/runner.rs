@@ -15,7 +15,7 @@ use super::transport::PATIENCE;
 use super::{Officers, RunError, checks, harness, log_checks, log_files};
 use crate::rng::Rng;
 
-/// Gives about 75 forms a second.
+/// Pause after each form under `Load::Paced`. Gives about 75 forms a second.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// How the officers write during a script.
@@ -25,11 +25,11 @@ pub(super) enum Load {
     Contended,
     /// Single forms at each officer's own stations. Every write must be accepted.
     Steady,
-    /// Like `Steady`, at one station of each officer. Keeps the histories to check short in a run of many rounds.
+    /// Like `Steady`, at one station per officer. Keeps the checks short in a run of many rounds.
     Narrow,
     /// Like `Steady`, with a pause after each form. Keeps the histories short in a long script.
     Paced,
-    /// Like `Steady`, within one deadline of the client.
+    /// Like `Steady`, but each write gets only one try, limited by the client's deadline.
     Strict,
     /// Like `Steady`, for a script that destroys the majority. Writes in flight at its end are abandoned.
     Abandoned,

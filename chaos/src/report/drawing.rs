@@ -13,12 +13,11 @@ pub(super) const LEFT: u64 = 110;
 const LANE: u64 = 26;
 /// Height of the lanes of rate and latency.
 const TALL: u64 = 90;
-/// Columns of rate and latency.
+/// Number of time buckets in the rate and latency lanes.
 const COLUMNS: u64 = 540;
 /// Number of gaps that get a label, longest first.
 const LABELS_MAX: usize = 14;
 
-/// A rectangle.
 #[derive(Clone, Debug)]
 pub(super) struct Bar {
     pub(super) x: u64,

@@ -15,7 +15,7 @@ use crate::checkers::readings::life;
 use crate::steps;
 
 pub(super) const STATIONS: u64 = 9;
-/// The first station whose form separate staff review and certify. These stations follow the others.
+/// The first of the stations whose forms the staff review and certify. These stations follow the others.
 pub(super) const READ_FIRST: u64 = STATIONS;
 pub(super) const READ: u64 = 3;
 pub(super) const ALL_STATIONS: u64 = STATIONS + READ;
@@ -30,9 +30,9 @@ pub(super) const STAFF: [(&str, Role, life::Role); 5] = [
 const VILLAGES: [u64; 3] = [1_101_012_001, 1_101_012_002, 1_201_012_001];
 const REGIONS: [&str; 9] =
     ["11", "1101", "110101", "1101012001", "1101012002", "12", "1201", "120101", "1201012001"];
-/// Votes of an option are below this.
+/// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 300;
-/// A year: no run is that long, and clocks jump by a day at most.
+/// Session lifetime: a year. No run is that long, and clocks jump by a day at most.
 const LIFETIME_MS: u64 = 365 * 24 * 60 * 60 * 1_000;
 /// Voters in the register of each station.
 const REGISTERED: u32 = 250;
@@ -87,7 +87,7 @@ pub(super) fn founding() -> Vec<(Principal, Command)> {
     commands.into_iter().chain(country.sign_in()).chain(contest).map(principal).collect()
 }
 
-/// Votes of the form of a number, in ballot order.
+/// The votes on form `number`, in ballot order.
 fn votes(number: u64) -> [u64; 3] {
     [1, VOTES, VOTES * VOTES].map(|power| number / power % VOTES)
 }
@@ -115,7 +115,7 @@ pub(super) fn unflagged_number(serial: u64) -> u64 {
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
-/// The form for such a number: its voters match the register, and turnout is below 100 %.
+/// The form for a result of `unflagged_number`: its voters match the register, and turnout is below 100 %.
 pub(super) fn unflagged_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);
@@ -125,7 +125,7 @@ pub(super) fn unflagged_form(number: u64) -> Form {
     Form { registered: people(REGISTERED), ballots: Some(ballots), ..form }
 }
 
-/// Report or correction with that form, with a reason or without one.
+/// A report or correction with `unflagged_form(number)`, with or without a reason.
 pub(super) fn unflagged_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
     let (contest, station) = (contest()?, station(at)?);
     let reason = reason.then(|| "sesuai formulir".to_owned());

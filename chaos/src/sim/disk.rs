@@ -35,7 +35,8 @@ pub(super) struct DiskState {
     hangs: Arc<AtomicBool>,
     fails: Arc<AtomicBool>,
     marks_lie: bool,
-    /// Whether a database has an injected bug. Nothing may then stand in front of the databases and hide it.
+    /// Whether a database has an injected bug. Caches, buffers and log segments are then disabled, because they would
+    /// hide the bug.
     injected: bool,
     trace: Trace,
 }
@@ -121,7 +122,7 @@ impl DiskState {
     /// Store options for this disk: [`DiskState::drive`] flushes, and a failed flush calls `fatal`.
     pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
-        // Each start draws other sizes. The states must still be equal.
+        // Each start draws new cache and buffer sizes. The nodes' states must still be equal.
         let rows = || match self.rng.lock().below(4) {
             _ if self.injected => 0,
             0 => 4,

@@ -27,7 +27,7 @@ pub(super) type FaultCounts = BTreeMap<&'static str, u64>;
 
 /// Percentage of tasks that resume from a pause one millisecond after the previous task.
 const LATE_WAKE_PERCENT: u64 = 40;
-/// More nodes would add no new case.
+/// Largest cluster size. More nodes would add no new case.
 const NODES_MAX: usize = 6;
 
 /// Injects the planned faults. Returns when the last one has ended.
@@ -75,7 +75,7 @@ async fn inject(world: &Arc<World>, fault: Fault, rng: Rng, operator: &tokio::sy
         Fault::HandOver => hand_over(world, rng).await,
         Fault::Snapshot(who) => {
             if let Some(node) = target(world, who).and_then(|id| world.node(id)) {
-                // It may be killed meanwhile.
+                // The node may be killed meanwhile.
                 asked(&node, |cluster| async move { cluster.snapshot().await.is_ok() }).await;
             }
         }
@@ -88,7 +88,7 @@ async fn inject(world: &Arc<World>, fault: Fault, rng: Rng, operator: &tokio::sy
             leave(world, who).await;
         }
         Fault::RaiseLevel => {
-            // Try once. It must be refused while any node runs the old release.
+            // Try once. The request must be refused while any node runs the old release.
             releases::raise_level(world, 0).await;
         }
         Fault::RollOut => {

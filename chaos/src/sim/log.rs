@@ -22,7 +22,7 @@ use crate::checkers::log::{Revisions, check_entries, head_of};
 /// How often the leader is checked, and the deadline of one command.
 const POLL_MS: u64 = 200;
 
-/// Whether the leader's level has the log, and whether its log is complete.
+/// Whether the leader's feature level includes the transparency log, and whether that log is complete.
 fn progress(world: &World) -> Option<(bool, bool)> {
     let view = world.node(world.leader()?)?.cluster.view();
     Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
@@ -46,7 +46,7 @@ pub(super) async fn completed(world: &World, give_up_ms: u64) {
     }
 }
 
-/// Checks that a node's tree is that of its entries, and that these have every stored revision once.
+/// Checks that a node's tree head matches its entries, and that the entries have every stored revision once.
 pub(super) fn check(view: &View<MemoryEngine>) -> Result<(), Violation> {
     let log = view.log().map_err(|error| error.to_string())?.ok_or("there is no complete log")?;
     let mut entries = Vec::new();

@@ -25,7 +25,7 @@ pub enum Fault {
     Power(FaultTarget, u64),
     /// All machines lose their power and get it back one after the other.
     PowerAll(u64),
-    /// The leader's flushes hang. It then loses its power, and is back before an election: hang, time down.
+    /// The leader's flushes hang. It then loses power, and is back before an election. Fields: hang time, downtime.
     PowerDip(u64, u64),
     /// A process is paused.
     Pause(FaultTarget, u64),
@@ -41,7 +41,7 @@ pub enum Fault {
     Ring(u64),
     /// A node's links flap.
     Flap(FaultTarget, u64),
-    /// All links have high latency and loss.
+    /// All links have high latency and loss. Fields: latency, loss in percent, duration.
     Weather(u64, u64, u64),
     /// All connections break.
     Reset,
@@ -168,7 +168,8 @@ impl Plan {
     }
 }
 
-/// Every plan has one: other faults seldom make a leader lose entries that its followers have committed.
+/// Draws the `PowerDip` that every plan has. Other faults seldom make a leader lose entries that its followers have
+/// committed.
 fn power_dip(seed: u64, end_ms: u64) -> Step {
     let mut rng = Rng::of(seed, 79);
     let at_ms = rng.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));

@@ -30,7 +30,7 @@ struct Part {
     bytes: Bytes,
 }
 
-/// One direction.
+/// One direction of a connection.
 #[derive(Debug, Default)]
 struct Pipe {
     parts: VecDeque<Part>,

@@ -53,7 +53,6 @@ impl Trace {
     }
 }
 
-/// Hashes `bytes`.
 pub(super) fn number_of(bytes: &[u8]) -> u64 {
     bytes
         .iter()

@@ -32,7 +32,7 @@ pub(super) struct Watch {
 
 pub(super) type CheckResult = Result<(), (&'static str, Violation)>;
 
-/// A violation as an error of its checker.
+/// Turns a violation into an error that names its checker.
 pub(super) fn checked(checker: &'static str, violation: Option<Violation>) -> CheckResult {
     violation.map_or(Ok(()), |violation| Err((checker, violation)))
 }

@@ -36,7 +36,7 @@ struct Client {
     number: u64,
     rng: Rng,
     session: Session,
-    /// The node it talks to until that fails.
+    /// The node that this client uses until a request fails.
     node: Option<u64>,
 }
 
@@ -172,7 +172,7 @@ impl Client {
         history.wrote(write, outcome, returned_us);
     }
 
-    /// Sends it once; `None` when it was not sent.
+    /// Sends the item once. `None` if it was not sent.
     async fn attempt(&mut self, item: Item) -> Option<ClientOutcome> {
         let (_, node) = self.ask().await?;
         let patience_ms = self.rng.between(200, 2_500);
@@ -203,7 +203,7 @@ impl Client {
                 None => history.counts.failed_reads += 1,
             }
             drop(history);
-            // Use another node each time: every node must know what one has returned.
+            // Switch nodes after each read: a value that one node returned must be visible on every node.
             self.switch_node();
         }
     }

@@ -217,7 +217,7 @@ impl World {
         self.take_down(id, silently);
     }
 
-    /// Starts it again, unless another fault keeps it down.
+    /// Restarts the node, unless another fault keeps it down.
     pub(super) async fn release(&self, id: u64) {
         {
             let mut kept = self.kept_down.lock();

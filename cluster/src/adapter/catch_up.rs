@@ -1,7 +1,8 @@
-//! Brings a peer up to the leader's snapshot with log entries, after an earlier leader has sent it an older one.
+//! Uses log entries to bring a peer up to the leader's snapshot, after an earlier leader has sent the peer an older
+//! snapshot.
 //!
-//! openraft repeats a snapshot call until it succeeds, and then takes the peer to have the snapshot's last entry. It
-//! never returns to the log by itself.
+//! openraft repeats a snapshot call until it succeeds, and then assumes that the peer has the snapshot's last entry.
+//! openraft never falls back to log replication by itself.
 //!
 //! Invariant: only committed entries are sent, and success is reported only after the peer has accepted the last one.
 

@@ -159,7 +159,7 @@ impl<E: Engine> Client<E> {
         };
         let sent = snapshot::send(Arc::clone(link), transfer, vote, handle, may_continue).await;
         if matches!(&sent, Err(PeerError::Refused(why)) if why == snapshot::OTHER_SENDER) {
-            // The other snapshot may be older than this one.
+            // The snapshot from the other sender may be older than this one, so hold the whole remaining log.
             progressed(self.log.state().purged.map_or(0, |id| id.index));
         }
         sent.map_err(failed)
@@ -200,9 +200,9 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         let beat = self.heartbeats.send();
         let (session, followers) = (self.control.clone(), Arc::clone(&self.followers));
         let (sender, receiver) = oneshot::channel();
-        // openraft sends the next heartbeat only after this call, so it must end when that one is due. Otherwise one
-        // lost response would let the follower start an election. The task goes on, so that a late response still
-        // counts.
+        // openraft sends the next heartbeat only after this call returns, so the call must end when the next heartbeat
+        // is due. Otherwise one lost response would let the follower start an election. The spawned task keeps waiting,
+        // so that a late response still counts.
         runtime::spawn(async move {
             // Fails only if the response is late.
             sender.send(heartbeat(&session, &followers, frame, sent).await).ok();

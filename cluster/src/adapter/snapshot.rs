@@ -13,7 +13,6 @@ use crate::rpc::wire::{self, WireError};
 use crate::settings::SNAPSHOT_CHUNK_BYTES;
 use crate::types::{RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
 
-/// An outgoing or incoming snapshot.
 pub(crate) enum SnapshotData<E: Engine> {
     /// Built here, to be sent.
     Built(SnapshotHandle<E>),
@@ -21,7 +20,6 @@ pub(crate) enum SnapshotData<E: Engine> {
     Received(Box<VerifiedSnapshot<E>>),
 }
 
-/// openraft's snapshot type with our data.
 pub(crate) type Snapshot<E> = openraft::type_config::alias::SnapshotOf<TypeConfig, SnapshotData<E>>;
 
 /// Converts snapshot metadata for openraft.

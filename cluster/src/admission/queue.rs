@@ -22,7 +22,7 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// While shedding, proposals that waited longer than this are refused.
 const WAIT_MAX: Duration = Duration::from_millis(100);
 
-/// A FIFO semaphore that sheds load when its queue stands.
+/// A FIFO semaphore that sheds load when waits stay long.
 pub(crate) struct Queue {
     slots: Semaphore,
     delay: Mutex<Delay>,

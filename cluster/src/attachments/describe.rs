@@ -38,7 +38,7 @@ impl<E: Engine> Attachments<E> {
     ) -> Result<Vec<Option<AttachmentRecord>>, AttachmentFailure> {
         self.on_disk(move |files| {
             let record = |id| match files.record(id) {
-                // The scrubber repairs it.
+                // The scrubber repairs the damaged copy.
                 Err(StoreError::AttachmentDamaged(_)) => Ok(None),
                 read => read,
             };

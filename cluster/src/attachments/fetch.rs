@@ -34,9 +34,9 @@ const PENDING_FETCHES_MAX: usize = 8_192;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Priority {
-    /// A caller waits for it.
+    /// A caller waits for the fetch.
     Foreground,
-    /// No caller waits for it. It is rate limited.
+    /// No caller waits for the fetch, which is rate limited.
     Background,
 }
 

@@ -27,7 +27,7 @@ const LOCAL_FETCH_DEADLINE: Duration = Duration::from_secs(15);
 /// How long to retry voters that were unreachable or could not fetch. Long enough for a restart and reconnect.
 const RETRY_MAX: Duration = Duration::from_secs(3);
 
-/// Delay between those retries.
+/// Delay before a hold request to a voter is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The holders of each attachment, from the responses that arrived in time.
@@ -43,7 +43,7 @@ impl Holders {
         self.holders.get(&id).cloned().unwrap_or_default()
     }
 
-    /// The nodes that hold all of `ids`. `None` if one of them is on no node.
+    /// The nodes that hold all of `ids`. `None` if every voter answered and one of the attachments has no holder.
     pub(crate) fn of_all(&self, ids: &[AttachmentId]) -> Option<BTreeSet<u64>> {
         let mut common: Option<BTreeSet<u64>> = None;
         for id in ids {

@@ -1,7 +1,7 @@
-//! Finds out which members store the referenced attachments, for membership changes and the list of lost ones.
+//! Finds out which members store the referenced attachments, for membership changes and the list of lost attachments.
 //!
-//! Invariant: an attachment counts as missing on a node unless the node confirms it. One that no member confirms cannot
-//! be fetched, so no membership change waits for it.
+//! Invariant: an attachment counts as missing on a node unless the node confirms it. An attachment that no member
+//! confirms cannot be fetched, so no membership change waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,11 +27,11 @@ const CHECK_DEADLINE: Duration = Duration::from_secs(5);
 pub struct MissingAttachments {
     /// Number of attachments that accepted forms reference.
     pub named: u64,
-    /// How many of them each voter lacks. Voters that lack none are omitted.
+    /// How many referenced attachments each voter lacks. Voters that lack none are omitted.
     pub lacking: BTreeMap<NodeId, u64>,
-    /// How many of them are not on a majority of the voters.
+    /// How many referenced attachments are not on a majority of the voters.
     pub without_majority: u64,
-    /// How many of them are on none of the voters.
+    /// How many referenced attachments are on none of the voters.
     pub without_voter: u64,
     /// Members that did not report their attachments.
     pub silent: BTreeSet<NodeId>,
@@ -40,7 +40,7 @@ pub struct MissingAttachments {
 /// The lost attachments among one page of the referenced ones.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct LostAttachmentPage {
-    /// No member that answered stores them.
+    /// Attachments that none of the answering members stores.
     pub lost: Vec<AttachmentId>,
     /// Members that did not answer.
     pub silent: BTreeSet<NodeId>,
@@ -97,8 +97,8 @@ impl<E: Engine> Attachments<E> {
         Ok(names.into_iter().zip(present).filter(|(_, present)| !present).map(|(id, _)| id).collect())
     }
 
-    /// The members, except edges, that store each of `names`. A member that does not answer is added to `silent`, and
-    /// those in `silent` are not asked: each costs a timeout.
+    /// For each of `names`, the members that store it, except edges. A member that does not answer is added to
+    /// `silent`. Members in `silent` are skipped, because each would cost a timeout.
     pub(super) async fn locate(
         &self,
         names: &[AttachmentId],

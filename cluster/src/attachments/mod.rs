@@ -53,10 +53,10 @@ pub enum AttachmentFailure {
     /// The attachment or the request is invalid. The text says why.
     #[error("{0}")]
     Refused(String),
-    /// It is durable only on these nodes, which are not a majority. A retry continues from there.
+    /// The attachment is durable only on these nodes, which are not a majority. A retry keeps their copies.
     #[error("the attachment is not on a majority yet, only on {0:?}")]
     NotHeld(Vec<NodeId>),
-    /// No peer delivered it in time, or this node cannot fetch now.
+    /// No peer delivered the attachment in time, or this node cannot fetch now.
     #[error("{0}")]
     Unavailable(String),
     /// The local disk failed.
@@ -81,7 +81,7 @@ pub struct AttachmentStatus {
     pub exact: bool,
     /// Referenced by accepted forms, but not stored here yet.
     pub missing: u64,
-    /// Those among them that no member stores, as of the last sweep.
+    /// Missing attachments that no member stores, as of the last sweep.
     pub lost: u64,
     /// Found damaged here and not replaced yet.
     pub damaged: u64,
@@ -113,7 +113,7 @@ pub(crate) struct Attachments<E: Engine> {
     missing: Mutex<BTreeSet<AttachmentId>>,
     /// Set when `missing` may be incomplete, so that all referenced ids must be scanned.
     sweep: AtomicBool,
-    /// Attachments that the last sweep found on no peer, and those among them for which every peer answered.
+    /// Attachments that the last sweep found on no peer. `lost` counts those for which every peer answered.
     unavailable: AtomicU64,
     lost: AtomicU64,
     scrubbed: AtomicU64,

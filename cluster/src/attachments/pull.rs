@@ -33,10 +33,10 @@ const SWEEP_REPEAT_MIN: Duration = Duration::from_secs(5);
 struct Sweep {
     began: Instant,
     after: Option<AttachmentId>,
-    /// Attachments that no peer offered, and those among them for which every peer answered.
+    /// Attachments that no peer offered. `lost` counts those for which every peer answered.
     unavailable: u64,
     lost: u64,
-    /// Members that failed to answer. Each question would cost a timeout, so only the next sweep asks them again.
+    /// Members that failed to answer. Each request would cost a timeout, so only the next sweep asks them again.
     silent: BTreeSet<NodeId>,
 }
 
@@ -129,7 +129,7 @@ impl<E: Engine> Attachments<E> {
         Ok(())
     }
 
-    /// Notes the `names` that only peers store. Returns how many are on no node that answers.
+    /// Adds the `names` that only peers store to the missing set. Returns how many `names` no answering node stores.
     async fn note_absent(
         &self,
         names: Vec<AttachmentId>,
@@ -147,7 +147,7 @@ impl<E: Engine> Attachments<E> {
         Ok(unavailable)
     }
 
-    /// Leaves an attachment to the next sweep if no peer has it any more, or if failures clog the missing set.
+    /// Leaves an attachment to the next sweep if no peer has it, or if the missing set is more than half full.
     fn note_failed(&self, id: AttachmentId, error: &AttachmentFailure) {
         let mut missing = self.missing.lock();
         if *error == AttachmentFailure::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {

@@ -1,7 +1,7 @@
 //! Which nodes must hold an attachment. Pure functions on sets.
 //!
-//! Invariant: the holders must be more than half of the voters of every active configuration. No holders mean that
-//! the attachment is in the bucket.
+//! Invariant: the holders must be more than half of the voters of every active configuration. An empty list of holders
+//! means that the attachment is in the bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use tally::station::Submission;
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 
-/// The attachments that the caller has checked in the bucket: each is there, or its items fail with the error.
+/// The caller's check of each attachment in the bucket. Items that reference a failed attachment get its error.
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.
@@ -63,7 +63,8 @@ pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
     }
 }
 
-/// Whether an item may be proposed: it references no attachment, its holders are a majority, or the bucket has them.
+/// Whether an item may be proposed: it references no attachment, its holders are a majority, or its attachments are in
+/// the bucket.
 pub(crate) fn admits(configurations: &[BTreeSet<u64>], writes_to_bucket: bool, item: &Item) -> bool {
     attachment_refs(item).is_none_or(|refs| {
         let holders: BTreeSet<u64> = refs.holders.iter().map(|node| node.0).collect();

@@ -32,7 +32,7 @@ impl<E: Engine> Attachments<E> {
             if let Err(error) = self.scrub_all().await {
                 tracing::warn!(%error, "scrubbing the attachments failed; retrying later");
             }
-            // Files can disappear without this process noticing.
+            // Request a sweep: files can disappear without this process noticing.
             self.sweep.store(true, Ordering::Relaxed);
         }
     }

@@ -26,7 +26,8 @@ impl<E: Engine> Attachments<E> {
         let _slot = slot
             .map_err(|_| AttachmentFailure::Unavailable("too many concurrent attachment requests".into()))?
             .map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
-        // Otherwise a damaged last copy would count as available until the scrubber finds it.
+        // Verify the whole file when the first part is read. Otherwise a damaged last copy would count as available
+        // until the scrubber finds it.
         if part.offset == 0 && self.open_here(part.id).await?.is_none() {
             return Ok(None);
         }
@@ -37,7 +38,7 @@ impl<E: Engine> Attachments<E> {
                 about: record.about,
                 bytes,
             })),
-            // The scrubber repairs it, and the peer asks another node.
+            // The scrubber repairs the damaged copy, and the peer asks another node.
             Err(StoreError::AttachmentDamaged(_)) => Ok(None),
             Err(error) => Err(error),
         })

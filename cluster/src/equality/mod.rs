@@ -152,7 +152,7 @@ impl<E: Engine> Equality<E> {
         if let Some(index) = comparison.differing.get(&myself.0) {
             let reason = self.explain(*index, &tables).await;
             let equality = Arc::clone(self);
-            // Writes a file.
+            // Quarantining writes a file, so it runs on the blocking pool.
             drop(TypeConfig::spawn_blocking(move || equality.quarantine(&reason)).await);
         }
         *self.comparison.lock() = comparison;

@@ -45,7 +45,7 @@ const EARLY_ROUNDS: u32 = 20;
 const CLOCK_AGE_MAX: Duration = Duration::from_secs(10);
 /// Timeout for a member to report its levels.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// Delay between those retries. A member that has just started may not be reachable at once.
+/// Delay between two requests for a member's levels. A member that has just started may not be reachable at once.
 const ANSWER_PAUSE: Duration = Duration::from_millis(100);
 
 /// A peer's latest report about itself.
@@ -200,9 +200,9 @@ impl<E: Engine> Greetings<E> {
                 self.reports.lock().insert(member.id, report.clone());
                 return Some(report);
             }
-            // A removed node is refused every two seconds.
+            // A removed node is refused every two seconds, so the refusal is logged only once.
             Err(PeerError::Refused(why)) => {
-                // The protocol has no code for it, and every release begins its reason with these words.
+                // The protocol has no error code for this refusal. Every release begins the reason with these words.
                 if why.starts_with(&format!("node {} is not a member", self.node.id().0)) {
                     *self.removed_at.lock() = Some(runtime::now());
                 }
@@ -222,7 +222,7 @@ impl<E: Engine> Greetings<E> {
 
     /// The time since a leader last refused this node because it is not a member.
     pub(crate) fn since_removal(&self) -> Option<Duration> {
-        // Every public request asks, so the usual case takes no lock.
+        // Fast path without a lock: every public request calls this.
         if !self.refusal_logged.load(Ordering::Relaxed) {
             return None;
         }

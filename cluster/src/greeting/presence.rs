@@ -1,6 +1,6 @@
 //! Logs when a peer is lost, returns or falls behind.
 //!
-//! Invariant: a lost peer costs one line, one reminder in ten minutes, and one line when it returns.
+//! Invariant: a lost peer causes one log line, one reminder every ten minutes, and one line when it returns.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::member::Member;
 use crate::reminders::{self, Reminders};
 use crate::runtime::{self, Instant};
 
-/// The lag of a peer is compared after this time.
+/// Interval between two samples of a peer's lag.
 const LAG_INTERVAL: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ pub(super) struct Presence {
 }
 
 impl Presence {
-    /// Records a greeting without an answer, and returns whether it was logged. A single miss is not.
+    /// Records an unanswered greeting, and returns whether it was logged. The first miss is never logged.
     pub(super) fn missed(&self, member: &Member, name: Option<&str>, reason: &str) -> bool {
         let mut absences = self.absences.lock();
         let Some(absence) = absences.get_mut(&member.id) else {

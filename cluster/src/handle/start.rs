@@ -109,7 +109,7 @@ impl<E: Engine> Cluster<E> {
         let machine = self.features().node.machine().clone();
         let flushed = TypeConfig::spawn_blocking(move || {
             if let Err(error) = machine.attachment_files().save_totals() {
-                // The next start recounts them.
+                // The next start recounts the attachments.
                 tracing::warn!(%error, "the attachment totals could not be saved");
             }
             if machine.bytes_since_flush() > REPLAYED_BYTES_MAX { machine.flush().map(drop) } else { Ok(()) }
@@ -154,7 +154,7 @@ fn storage(error: impl ToString) -> StartError {
     StartError::Storage(error.to_string())
 }
 
-/// Waits for a flush before a shutdown. The next start replays what a late one misses.
+/// Waits for a flush before a shutdown. A timeout is not an error: the next start replays the unflushed entries.
 async fn await_flush(
     flush: impl Future<Output = io::Result<Result<(), StoreError>>> + Send,
 ) -> Result<(), OperateError> {

@@ -46,10 +46,11 @@ impl<E: Engine> Cluster<E> {
         self.features().node.machine().quarantine()
     }
 
-    /// False for a node whose log has not reached its own joining, and for a removed one. A partition changes nothing.
+    /// False until this node's log has the entry that adds it, and after its removal. A network partition does not
+    /// affect the result.
     pub fn is_member(&self) -> bool {
-        // A removed node seldom gets the entry that removes it. A deposed leader may refuse a new member, so a later
-        // confirmation outweighs a refusal.
+        // A removed node seldom receives the entry that removes it, so a leader's refusal counts as a removal. A
+        // deposed leader may wrongly refuse a new member, so a later confirmation by a leader overrides the refusal.
         let is_confirmed_since = |since: Duration| {
             u64::try_from(self.leader_age_ms()).is_ok_and(|age_ms| Duration::from_millis(age_ms) < since)
         };

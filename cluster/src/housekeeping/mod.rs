@@ -24,11 +24,12 @@ use crate::runtime::{self, Instant};
 use crate::settings::LogRetention;
 use crate::types::{RaftLogId, RaftMetrics, TypeConfig};
 
-/// The state is flushed after this many bytes, which a node may hold three times: open, in a flush and in a long scan,
+/// Buffered bytes that trigger a flush of the state. A node may hold three such buffers: the open one, one that is
+/// being flushed, and one that a long scan still reads.
 const FLUSH_BYTES: u64 = 20 * 1024 * 1024;
-/// or this many entries,
+/// Unflushed entries that trigger a flush of the state.
 const FLUSH_ENTRIES: u64 = 20_000;
-/// or this time after the last flush, if anything was applied.
+/// Time after the last flush that triggers another, if anything was applied.
 const FLUSH_INTERVAL: Duration = Duration::from_secs(10);
 const ROUND: Duration = Duration::from_secs(1);
 const NOTES_PER_ROUND: u32 = 20;
@@ -200,8 +201,8 @@ impl<E: Engine> Housekeeping<E> {
         Ok(metrics.snapshot.map_or(0, |id| id.index))
     }
 
-    /// Purges the log behind the snapshot, keeping what `retention` asks for. Entries through `surplus` exceed its byte
-    /// limit.
+    /// Purges the log behind the snapshot, keeping what `retention` asks for. The entries up to index `surplus` exceed
+    /// the retention's byte limit.
     async fn purge(&self, retention: LogRetention, surplus: u64) {
         let Some(snapshot) = self.snapshot_index() else { return };
         let persisted = self.node.machine().persisted_applied().map_or(0, |id| id.index);

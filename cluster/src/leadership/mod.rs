@@ -158,9 +158,9 @@ impl<E: Engine> LeaderTransfer<E> {
             .any(|id| wanted(id) && silent(id) && self.eligibility.unfit(NodeId(id)).is_none())
     }
 
-    /// This node and the peers that acknowledged a heartbeat sent within the minimum election timeout. That spans at
-    /// least three heartbeats, so a peer that missed them all is stopping or still starting. So is a peer whose
-    /// control connection has closed since: the transfer is announced only once, and would not reach it.
+    /// This node and the peers that acknowledged a heartbeat sent within the minimum election timeout. That time spans
+    /// at least three heartbeats, so a peer that missed them all is stopping or still starting. A peer without a
+    /// control connection is left out too: a transfer is announced only once, and would not reach that peer.
     pub(crate) fn answering(&self, metrics: &RaftMetrics) -> BTreeSet<u64> {
         let within = Duration::from_millis(self.node.settings().timers.election_min_ms);
         let mut answering = self.followers.within(metrics.current_term, within);

@@ -21,7 +21,7 @@ const HISTORY_MAX: usize = 8;
 pub struct Leadership {
     pub term: u64,
     pub leader: NodeId,
-    /// When this node first heard of it, by its own clock.
+    /// When this node first heard of the leadership, by its own clock.
     pub at: LogTime,
 }
 

@@ -95,7 +95,7 @@ impl<E: Engine> LocalNode<E> {
 
     /// Watches for the end of Raft on behalf of all waiters.
     pub(crate) async fn watch_for_stop(&self) {
-        // These change rarely, and their channel closes when Raft stops.
+        // The server metrics change rarely, and their channel closes when Raft stops.
         let mut metrics = self.raft.server_metrics();
         let why = loop {
             if let Some(failure) = self.failure() {

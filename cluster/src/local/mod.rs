@@ -86,7 +86,8 @@ impl<E: Engine> LocalNode<E> {
         self.machine.view()
     }
 
-    /// Where attachments are stored. An unreadable state counts as the nodes, which have the stricter checks.
+    /// Where attachments are stored. If the state is unreadable, assumes storage on the nodes, which has stricter
+    /// checks.
     pub(crate) fn storage(&self) -> tally::storage::Storage {
         tally::query::StateQueries::storage(&self.view()).unwrap_or_default().storage
     }

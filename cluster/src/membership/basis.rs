@@ -1,7 +1,7 @@
 //! Conditional writes of membership changes.
 //!
 //! Invariant: a change applies only to the membership that it was planned on, and every change of voters passes through
-//! a joint configuration. openraft lets only a leader that has committed an entry of its own term write it.
+//! a joint configuration. openraft accepts a change only from a leader that has committed an entry of its own term.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -99,8 +99,9 @@ impl<E: Engine> Membership<E> {
 /// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations. Also
 /// `None` if `target` names an unknown node: openraft then refuses the change, and reports the cause.
 ///
-/// openraft would add or remove one voter in a single entry. Half of the voters that a survivor knows could then have
-/// acknowledged writes without it, and `recovery` would report that none are lost.
+/// Without this step, openraft would add or remove one voter in a single entry. A survivor could miss that entry, and
+/// half of the voters that it knows could then acknowledge writes. `recovery` would wrongly report that no write is
+/// lost.
 fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool) -> Option<RaftMembership> {
     if membership.get_joint_config().contains(target) {
         return None;

@@ -53,7 +53,8 @@ impl<E: Engine> Membership<E> {
         Err(OperateError::Precondition(texts::number_not_allocated(id.0)))
     }
 
-    /// A new leader has no answers yet, so it waits for the first ones before it counts a node as down.
+    /// Refuses a change unless a majority of `target` is alive. A new leader has no heartbeat responses yet, so it
+    /// waits for the first ones before it counts a node as down.
     pub(super) async fn refuse_dead_quorum(&self, target: &BTreeSet<u64>) -> Result<(), OperateError> {
         let timers = self.node.settings().timers;
         let deadline = runtime::now() + Duration::from_millis(3 * timers.election_max_ms);
@@ -98,7 +99,8 @@ impl<E: Engine> Membership<E> {
         Ok(())
     }
 
-    /// Refuses to remove a voter while the others could still fetch attachments. `forced` needs only one copy of each.
+    /// Refuses to remove a voter while an attachment that can still be fetched is not on a majority of `target`. With
+    /// `forced`, one copy in `target` is enough.
     pub(super) async fn refuse_losing_copies(
         &self,
         target: &BTreeSet<u64>,
@@ -116,8 +118,8 @@ impl<E: Engine> Membership<E> {
         Err(OperateError::Precondition(refusal))
     }
 
-    /// Asks until every live member has reported: it may hold last copies. A node that has just died counts as live
-    /// for a moment.
+    /// Counts the attachments that `target` lacks. Retries until every live member has reported, because any of them
+    /// may hold the last copy of an attachment. A node that has just died counts as live for a moment.
     async fn missing_for(&self, target: &BTreeSet<u64>) -> Result<MissingAttachments, OperateError> {
         let deadline = runtime::now() + CATCH_UP_MAX / 2;
         loop {

@@ -216,7 +216,7 @@ impl<E: Engine> Membership<E> {
         if member.role == MemberRole::Voter {
             return Ok(basis);
         }
-        // Its last report may predate a certificate change.
+        // The member's last report may predate a certificate change.
         self.greetings.greet(&member).await;
         if self.greetings.reports().get(&id).is_none_or(|report| report.edge) {
             return Err(OperateError::Precondition(texts::member_is_edge(id.0)));

@@ -63,7 +63,7 @@ impl<E: Engine> WriteChecks<E> {
     async fn refuse_above_level(&self, proposal: &Proposal, deadline: Instant) -> Option<Attempt> {
         // Fast path: every release can read commands of the oldest level.
         refused_for_level(self.node.machine().levels().oldest, proposal)?;
-        // A level never goes down, so one that is applied here needs no round trip to the followers.
+        // The level never goes down. If the locally applied level suffices, no linearizable read is needed.
         refused_for_level(self.node.view().ledger().map_or(0, |ledger| ledger.level), proposal)?;
         // A raise may be committed but not applied here yet.
         let view = self.reads.read(ReadMode::Linearizable, None);

@@ -75,7 +75,8 @@ impl<E: Engine> Proposals<E> {
         }
     }
 
-    /// Whether every member knows the stream of forwarded writes. A level never goes down.
+    /// Whether the feature level allows streams of forwarded writes. `true` is cached, because the level never goes
+    /// down.
     fn may_stream(&self) -> bool {
         if self.streams.load(Ordering::Relaxed) {
             return true;

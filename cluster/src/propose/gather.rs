@@ -65,7 +65,7 @@ async fn run<E: Engine>(
     let mut group = Vec::new();
     while queue.recv_many(&mut group, ITEMS_IN_FLIGHT_MAX).await > 0 {
         if let Some(committed) = before.take() {
-            // Waiting only for the commit would double the number of groups.
+            // Wait until the previous group is applied. Waiting only for its commit would double the number of groups.
             let done = async {
                 if let Ok(id) = committed.await {
                     drop(applied.wait_for(|applied| *applied >= id.index).await);

@@ -14,21 +14,21 @@ use tally::units;
 use crate::settings::APPEND_BYTES_MAX;
 use crate::types::{RaftEntry, TypeConfig};
 
-/// Lower bound of the limit. Below it, round trips cost more than the bytes.
+/// Lower bound of the append size limit. For smaller appends, the round trips take longer than the transfer.
 const BYTES_MIN: usize = 32 * 1024;
 /// Overhead of an entry in addition to its payload.
 const ENTRY_BYTES: usize = 64;
 
-/// An answer that took longer shows that the appends in flight fill the link.
+/// A slower response means that the appends in flight saturate the link.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(600);
 /// Slowest rate that counts as progress on a link that has not failed: 40 Mbit/s.
 const FAST_BYTES_PER_MS: usize = 5_000;
-/// The same after a failure: 400 kbit/s.
+/// Slowest rate that counts as progress after a failure: 400 kbit/s.
 const SLOW_BYTES_PER_MS: usize = 50;
 /// The keep-alive ends a silent connection after this time.
 const SLOW_TIME_MAX: Duration = Duration::from_secs(2);
 
-/// The limit of one peer. It drops to the minimum after a failure, and quick answers double it.
+/// The append size limit of one peer, in bytes. It drops to the minimum after a failure, and fast responses double it.
 #[derive(Debug)]
 pub(crate) struct BatchLimit(AtomicUsize);
 
@@ -43,14 +43,15 @@ impl BatchLimit {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// The stream failed with that many bytes in flight. Few bytes say nothing about the speed of the link.
+    /// Records that the stream failed. A failure with few bytes in flight says nothing about the link's speed and is
+    /// ignored.
     pub(crate) fn failed(&self, in_flight_bytes: usize) {
         if in_flight_bytes >= BYTES_MIN {
             self.0.store(BYTES_MIN, Ordering::Relaxed);
         }
     }
 
-    /// An append of `bytes` was answered after `took`.
+    /// Adjusts the limit after an append of `bytes` was answered in `took`.
     pub(crate) fn answered(&self, bytes: usize, took: Duration) {
         let limit = self.bytes();
         let next = if bytes * 2 < limit {
@@ -65,7 +66,7 @@ impl BatchLimit {
         self.0.store(next.clamp(BYTES_MIN, APPEND_BYTES_MAX), Ordering::Relaxed);
     }
 
-    /// How long the link may take for that many bytes.
+    /// The time allowed for sending `bytes` over the link.
     pub(crate) fn transfer_time(&self, bytes: usize) -> Duration {
         let time = |rate: usize| Duration::from_millis(units::to_u64(bytes / rate));
         if self.bytes() < APPEND_BYTES_MAX {

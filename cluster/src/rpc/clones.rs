@@ -1,9 +1,9 @@
-//! Finds a second process that runs with the data and certificate of a member.
+//! Detects a clone: a second process that runs with the data and certificate of a member.
 //!
-//! Each process draws a number, its run, and sends it with greetings and their answers. The process at the member's
-//! address is the original.
+//! Each process draws a random number, its run, and sends it with greetings and their answers. The process at the
+//! member's address is the original.
 //!
-//! Invariant: a restart is never taken for a clone. The original must answer between two greetings of the clone.
+//! Invariant: a restart is never mistaken for a clone. The original must answer between two greetings of the clone.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -17,10 +17,10 @@ use crate::runtime::{self, Instant};
 
 const RUN_HEADER: &str = "rakit-run";
 const NAME_HEADER: &str = "rakit-name";
-/// Marks the refusal of a clone.
+/// The response header that marks a refusal as caused by a clone.
 pub(crate) const CLONE_HEADER: &str = "rakit-clone";
 const NAME_BYTES_MAX: usize = 64;
-/// Both processes must live side by side for this long: the last greeting of a dead one may arrive late.
+/// Minimum time that both processes must run concurrently. The last greeting of a dead process may arrive late.
 const OVERLAP_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ struct PeerRuns {
     name: Option<String>,
     /// The run that answered at the member's address, and when it was asked.
     original: Option<(u64, Instant)>,
-    /// Another run that greets under this number, and when it did so first.
+    /// Another run that sends greetings with this node id, and the time of its first greeting.
     other: Option<(u64, Instant)>,
 }
 

@@ -19,7 +19,7 @@ struct Acknowledgements {
     acknowledged: u64,
     /// Highest index acknowledged and known to be committed, in any term.
     committed: u64,
-    /// The index it lost, once it has.
+    /// The index that the peer lost, if any.
     lost: Option<u64>,
 }
 

@@ -120,7 +120,7 @@ impl Stream {
                 None if self.in_flight.is_empty() => return Err(PeerError::Unreachable("replaced".into())),
                 None => return self.receive().await,
             }
-            // More writes join while the group before them is under way.
+            // Wait briefly for the previous group's responses, so that more writes join this group.
             if !self.in_flight.is_empty() {
                 runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), self.receive())
                     .await

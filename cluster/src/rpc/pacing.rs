@@ -20,9 +20,9 @@ pub(super) type Requests = Pin<Box<dyn Stream<Item = Request> + Send>>;
 
 /// Time between two commit indexes while writes stream.
 const INTERVAL: Duration = Duration::from_millis(4);
-/// Writes stream after this many appends,
+/// Consecutive appends after which writes count as a steady stream.
 const STREAK_MIN: u32 = 16;
-/// each within this time of the one before.
+/// Longest gap between two appends of a steady stream.
 const GAP_MAX: Duration = Duration::from_millis(20);
 
 #[derive(Default)]
@@ -31,7 +31,8 @@ struct Pacer {
     entries_at: Option<Instant>,
     /// The commit index that the follower has, and when it was sent.
     sent: Option<(Option<RaftLogId>, Instant)>,
-    /// An empty append with a newer commit index, and when it is due unless entries carry the index first.
+    /// A held-back empty append with a newer commit index, and when it is due. It is dropped if entries carry the index
+    /// first.
     owed: Option<(Request, Instant)>,
 }
 
@@ -74,7 +75,7 @@ impl Pacer {
                     Err(_) => return self.owed.take().map(|(owed, _)| self.note_sent(owed, runtime::now())),
                 },
             };
-            // A commit index that is still owed when the input ends follows in the next stream or heartbeat.
+            // If the input ends while a commit index is held back, the next stream or heartbeat carries that index.
             if let Some(request) = self.pace(request?, runtime::now()) {
                 return Some(request);
             }

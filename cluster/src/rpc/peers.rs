@@ -54,7 +54,7 @@ impl Peers {
         link
     }
 
-    /// Points the existing links to a member at its current address. Holders of a link need not know.
+    /// Points a member's existing links at its current address. Code that holds such a link keeps using it.
     pub(crate) fn update_address(&self, peer: &Member) {
         let links = self.links.lock();
         let range = (peer.id, Purpose::Control)..=(peer.id, Purpose::Bulk);

@@ -32,7 +32,7 @@ const FINISH_DEADLINE: Duration = Duration::from_mins(10);
 const CHUNK_BYTES_MIN: usize = 16 * 1024;
 /// Longest time that a chunk should occupy the link. Pings queue behind it and time out after a second.
 const CHUNK_TIME_MAX: Duration = Duration::from_millis(300);
-/// Attempts without progress after a broken transfer, and the pause before each.
+/// Most retries of a broken transfer that make no progress.
 const RETRIES_MAX: u32 = 10;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// Interval at which a former leader checks that its transfer is still needed.

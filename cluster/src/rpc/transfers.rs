@@ -22,7 +22,7 @@ const TRANSFERS_MAX: usize = 1;
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
 /// Longest time that the log is held for a receiver that makes no progress.
 const HOLD_MAX: Duration = Duration::from_mins(30);
-/// Most entries that a transfer holds.
+/// Most log entries that are kept for one receiver.
 const HOLD_ENTRIES_MAX: u64 = 4_000_000;
 /// A transfer that runs for this long is reported with the time that is left.
 const SLOW_AFTER: Duration = Duration::from_secs(20);
@@ -42,7 +42,7 @@ pub(crate) struct Transfers {
     holds: Mutex<BTreeMap<NodeId, LogHold>>,
     slots: Arc<Semaphore>,
     stopped: watch::Sender<bool>,
-    /// By receiver and topic.
+    /// Rate limits for log lines, by receiver and topic.
     pub(crate) reminders: Reminders<(NodeId, &'static str)>,
     /// Snapshot bytes sent, received, and already present when an offer was repeated.
     sent: AtomicU64,
@@ -89,7 +89,8 @@ impl Transfers {
     pub(crate) async fn begin(self: &Arc<Self>, peer: NodeId, index: u64) -> Option<Transfer> {
         let fresh =
             LogHold { index, progress_at: runtime::now(), active: false, installed: false, warned: false };
-        // A resumed transfer keeps its hold, including the timer. The hold for a dead peer moves with the snapshots.
+        // A resumed transfer keeps its hold, including the timer. If the peer made no progress, its hold moves to the
+        // new snapshot.
         let renew = |hold: &mut LogHold| {
             if hold.index != index && (!hold.active || hold.installed || hold.warned) {
                 *hold = fresh;
@@ -159,8 +160,8 @@ impl Transfers {
         self.holds.lock().get(&peer).is_some_and(|hold| !hold.installed)
     }
 
-    /// Moves holds along with the last index that each receiver has. A hold ends when its receiver is not in
-    /// `matched`, or has passed `snapshot`: the log is never purged beyond that.
+    /// Advances each hold to the last index that its receiver has. A hold ends when its receiver is not in `matched`,
+    /// or has passed `snapshot`, because the log is never purged beyond the snapshot.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };

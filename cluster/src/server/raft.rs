@@ -106,7 +106,7 @@ impl<E: Engine> RaftHandlers<E> {
     pub(super) async fn vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let frame = wire::vote::REQUEST.decode(frame)?;
         let request = if frame.transfer {
-            // Not from the metrics, which may lag. Raft compares the vote again when it handles the request.
+            // Read the vote from Raft, because the metrics may lag. Raft compares it again when it handles the request.
             let own = self.raft.with_raft_state(|state| *state.vote_ref()).await;
             frame.request_at(own.map_err(Refusal::unavailable)?)
         } else {

@@ -28,18 +28,18 @@ use crate::types::{RaftMetrics, RaftVote, TypeConfig, store_vote};
 
 type Response = SnapshotResponse<TypeConfig>;
 
-/// Least silence of a sender before another node may start over.
+/// Minimum time that a sender must be silent before another node may start a new transfer.
 const SILENCE_MIN: Duration = Duration::from_secs(3);
-/// The same, in election timeouts.
+/// The silence must also last this many election timeouts.
 const SILENT_ELECTIONS: u64 = 10;
 
 /// The one transfer that this node accepts.
 struct IncomingTransfer<E: Engine> {
     sender: NodeId,
     active_at: Instant,
-    /// Each running request of the sender holds a clone.
+    /// Each running request of the sender holds a clone of this `Arc`, so its count shows whether any is running.
     requests: Arc<()>,
-    /// Taken out while a request works on it.
+    /// `None` while a request works on the snapshot.
     snapshot: Option<IncomingSnapshot<E>>,
 }
 
@@ -151,8 +151,9 @@ impl<E: Engine> SnapshotReceiver<E> {
         installed.map_err(|error| error.to_string())
     }
 
-    /// The sender's vote, or that of a later leader. A snapshot holds only committed entries, so every later leader
-    /// has them and could have sent it. Waits for a running election, because Raft would discard the snapshot.
+    /// The vote to install the snapshot with: the sender's, or that of a later leader. A snapshot holds only committed
+    /// entries, so every later leader could have sent it. Waits until a running election ends, because Raft would
+    /// discard the snapshot during one.
     async fn vote_for_install(&self, sent: RaftVote) -> RaftVote {
         let decided = |metrics: &RaftMetrics| metrics.vote <= sent || store_vote(&metrics.vote).committed;
         let metrics = self.raft.wait(Some(self.silence_max())).metrics(decided, "a leader is known").await;
@@ -164,7 +165,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         SILENCE_MIN.max(Duration::from_millis(SILENT_ELECTIONS * self.node.settings().timers.election_min_ms))
     }
 
-    /// Accepts `sender` unless another sender is active. Its offer would delete what has arrived.
+    /// Accepts `sender` unless another sender is active, because a new offer deletes the files received so far.
     fn admit(&self, sender: NodeId) -> Result<Arc<()>, String> {
         let mut incoming = self.incoming.lock();
         let is_active = |incoming: &IncomingTransfer<E>| {

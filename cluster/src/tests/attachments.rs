@@ -194,7 +194,7 @@ async fn attachment_reaches_majority_before_form_references_it() {
     let free = |percent: u64| {
         world.disk(edge_id).set_space(Space { free_bytes: percent << 30, total_bytes: 100 << 30 });
     };
-    // Readers do not fill its disk.
+    // An edge that is low on disk space fetches no attachments for readers.
     free(7);
     until("it has little room", || edge.disk_pressure() == DiskLevel::NoUploads).await;
     assert!(matches!(read(&edge, id).await, Err(AttachmentFailure::Unavailable(_))));
@@ -275,7 +275,7 @@ async fn lost_attachments_are_counted_without_blocking_membership_changes() {
         ids.push(id);
     }
     until("all have them", || world.all().iter().all(|node| ids.iter().all(|id| holds(node, *id)))).await;
-    // The first is gone everywhere, and every copy of the second is damaged.
+    // Delete the first attachment on every node, and damage every copy of the second.
     let path = |id: AttachmentId| format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0));
     let dead = world.follower().await;
     world.kill(dead).await;

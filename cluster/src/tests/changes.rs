@@ -17,9 +17,9 @@ use crate::{Cluster, OperateError, Role, runtime};
 type Disk = StepDisk<MemoryDisk>;
 type Node = Cluster<StepEngine<MemoryDisk>>;
 
-/// Power is cut before at least this many steps of a change,
+/// Fewest steps of a change before which the power is cut.
 const STEPS_MIN: u64 = 5;
-/// and at most this many. Later steps are unrelated to the change.
+/// Most steps before which the power is cut. Later steps are unrelated to the change.
 const STEPS_MAX: u64 = 16;
 /// Delay before a refused operation is retried.
 const PAUSE: Duration = Duration::from_millis(20);

@@ -79,7 +79,7 @@ async fn tampered_row_quarantines_only_that_node() {
     let refused = world.node(right[0]).transfer(Some(NodeId(wrong))).await;
     assert!(refused.is_err(), "a transfer to it is refused: {refused:?}");
 
-    // It still votes and appends, so it forms a majority with either of the other nodes.
+    // The quarantined node still votes and appends, so it forms a majority with either of the other nodes.
     let leader = world.leader().await;
     let left = right.iter().copied().find(|id| *id != leader).unwrap();
     world.kill(leader).await;

@@ -149,13 +149,13 @@ async fn release_below_active_level_is_never_promoted() {
     world.add_disk(id.0, MemoryDisk::new());
     let joined = world.start_release(settings(id.0), before).await;
     leader.add_member(member(id.0)).await.unwrap();
-    // It is never promoted, whether it reports its levels or stops first.
+    // The new node is never promoted, whether it reports its levels or stops first.
     let follower = NodeId(world.follower().await);
     for refused in [leader.promote(id).await, leader.replace(follower, id).await] {
         let refused = refused.unwrap_err();
         assert!(refused.to_string().contains("level"), "{refused}");
     }
-    // It has not applied entries that it does not support.
+    // The new node stops without applying entries that it does not support.
     until("it ends", || joined.failure().is_some_and(|why| why.contains("feature level"))).await;
     assert!(joined.view().ledger().unwrap().level <= before);
 }

@@ -32,7 +32,7 @@ pub(super) struct Hub<E: Engine> {
     pub(super) no_appends: AtomicBool,
     /// One-way network delay.
     pub(super) delay: Mutex<Duration>,
-    /// The same, for snapshots and attachments only.
+    /// One-way network delay for snapshots and attachments only.
     pub(super) bulk_delay: Mutex<Duration>,
 }
 
@@ -181,7 +181,7 @@ pub(super) struct World<D: Disk> {
     pub(super) hub: Arc<Hub<D::Engine>>,
     disks: BTreeMap<u64, D>,
     keys: AtomicU64,
-    /// For nodes that start from now on.
+    /// The memory limits of nodes that are started later.
     pub(super) memory: StateMemory,
 }
 
@@ -197,7 +197,7 @@ impl<D: Disk> World<D> {
         Self::with(disks, settings).await
     }
 
-    /// Voters on these disks, with settings of their own.
+    /// A founded cluster of voters on `disks`. `settings` returns the settings for each node id.
     pub(super) async fn with(disks: BTreeMap<u64, D>, settings: fn(u64) -> Settings) -> Self {
         let world = Self::empty(disks);
         for id in world.disks.keys() {
@@ -303,7 +303,7 @@ impl<D: Disk> World<D> {
         item_with_key(number)
     }
 
-    /// Waits until all have applied what any has in its log.
+    /// Waits until every running node has applied the longest log.
     pub(super) async fn all_applied(&self) {
         until("the same index everywhere", || {
             let indexes: BTreeSet<u64> = self.all().iter().map(Cluster::applied_index).collect();

@@ -21,7 +21,7 @@ async fn level_raise_is_refused_while_member_is_offline() {
     let away = world.follower().await;
     world.kill(away).await;
     world.wait_disk_released(away).await;
-    // Its earlier report may be outdated when it returns.
+    // The stopped node's earlier report does not count: it may be outdated when the node returns.
     let refused = leader.raise_level(before + 1).await.unwrap_err();
     assert!(
         matches!(&refused, OperateError::Precondition(text) if text.english().contains(&format!("node {away}"))),

@@ -91,7 +91,7 @@ async fn member_can_be_added_promoted_and_removed() {
     world.agree().await;
     follower.remove(NodeId(id), false).await.unwrap();
     until("it is gone", || role(&follower).is_none()).await;
-    // Its id is consumed, and ids that were never allocated are refused.
+    // The removed node's id is not reused, and ids that were never allocated are refused.
     assert_eq!(number(&write(&follower, world.item()).await), 6);
     let stranger = follower.add_member(member(99)).await.unwrap_err();
     assert!(matches!(stranger, OperateError::Precondition(_)), "{stranger}");
@@ -151,7 +151,7 @@ async fn change_with_invalid_node_id_is_refused() {
         (node.remove(NodeId(99), false).await, "never given out"),
         (node.replace(NodeId(99), others[0]).await, "never given out"),
         (node.replace(others[0], NodeId(99)).await, "not a member"),
-        // This would only remove the first node.
+        // Replacing a voter with another voter would only remove the first.
         (node.replace(others[0], others[1]).await, "votes already"),
         (node.replace(others[0], others[0]).await, "itself"),
         (node.promote(NodeId(99)).await, "not a member"),
@@ -180,7 +180,7 @@ async fn removed_or_replaced_leader_transfers_leadership_first() {
     world.kill(leader).await;
     write(&other, world.item()).await;
 
-    // The same for a replacement of the leader.
+    // A replacement of the leader can be sent to the leader too.
     let leader = world.leader().await;
     let other = world.node(world.follower().await);
     let id = other.allocate_node().await.unwrap().0;
@@ -201,7 +201,7 @@ async fn leadership_transfer_picks_responsive_voter() {
     let leader = world.leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
     let node = world.node(leader);
-    // The leader notices its silence long before it counts as lost.
+    // The leader notices the stopped follower's silence long before that follower counts as lost.
     world.kill(others[0]).await;
     until("it does not answer", || {
         !node.features().transfer.answering(&node.features().node.metrics()).contains(&others[0])

@@ -23,7 +23,7 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
         async move { node.propose(CLIENT, vec![item]).await.pop().unwrap() }
     };
     submit(1).await.unwrap();
-    // 4 GiB and 2 GiB are the limits of a disk this large.
+    // On a disk this large, `Scarce` begins at 4 GiB of free space and `Critical` at 2 GiB.
     fill(&world, 1, 3);
     fill(&world, 2, 3);
     until("two are scarce", || {
@@ -35,7 +35,7 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
         world.node(3).status().members.iter().filter(|m| m.disk_pressure == DiskLevel::Scarce).count() == 2
     })
     .await;
-    // The current leader learns it within one round of greetings.
+    // The current leader learns the disk levels within one round of greetings.
     let deadline = crate::runtime::now() + super::harness::TIMEOUT;
     while submit(3).await != Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may still write");

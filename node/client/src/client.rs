@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// Timeout of one attempt. A node answers a write within five seconds.
 const ATTEMPT_MAX: Duration = Duration::from_secs(7);
-/// Longest attempt with master data.
+/// Timeout of one attempt that sends master data.
 const MASTER_DATA_ATTEMPT_MAX: Duration = Duration::from_secs(30);
 /// Minimum overall timeout, enough for one attempt.
 const PATIENCE_MIN: Duration = Duration::from_secs(1);
@@ -41,7 +41,7 @@ pub struct Credentials {
     pub marked: bool,
 }
 
-/// A client of the nodes behind some URLs.
+/// A client that calls the nodes at the given URLs.
 pub struct Client {
     inner: api_contract::client::Client<HttpTransport>,
     endpoints: Vec<String>,
@@ -86,7 +86,7 @@ impl From<ClientError> for CallError {
     }
 }
 
-/// The failure that a command reports for an error of the typed client.
+/// Converts an error of the typed client into the command's failure.
 pub fn failure(error: ClientError) -> Failure {
     CallError::from(error).into()
 }
@@ -99,7 +99,7 @@ impl From<CallError> for Failure {
         };
         let places = translations::fields(problem.extra.errors.as_deref());
         let (code, title, detail) = (&problem.code, &problem.title, translations::detail(&problem));
-        // The title says in Indonesian what the code says in English.
+        // The title is the Indonesian wording of the code, so the English text omits it.
         let text = text!("{code}: {title}. {detail} {places}", "{code}: {detail} {places}");
         match problem.status {
             503 => Self::unavailable(text.trim_end()),
@@ -150,7 +150,7 @@ impl Client {
         Ok(Self { inner, endpoints, credentials, signing_in: tokio::sync::Mutex::default(), patience })
     }
 
-    /// The first of its URLs.
+    /// The URL of the first node.
     pub fn address(&self) -> String {
         self.endpoints.first().cloned().unwrap_or_default()
     }
@@ -179,7 +179,7 @@ impl Client {
         self.call(&call).await
     }
 
-    /// Makes a call, signing in before it where there are credentials.
+    /// Makes a call. Signs in first if the client has credentials.
     pub async fn call<V: DeserializeOwned>(&self, call: &Call) -> Result<CallResponse<V>, CallError> {
         self.with_session(|| Box::pin(self.inner.call(call))).await
     }

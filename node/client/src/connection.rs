@@ -27,7 +27,7 @@ type Officers = (Vec<String>, Option<PathBuf>, Option<Credentials>);
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ClusterFile {
     pub cluster: String,
-    /// Certificate of its authority.
+    /// Path of the certificate of the cluster's authority.
     pub ca: PathBuf,
     pub admin: AdminEntry,
     pub nodes: Vec<NodeEntry>,
@@ -44,14 +44,13 @@ pub struct AdminEntry {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct NodeEntry {
     pub id: u64,
-    /// The process that runs it.
     pub pid: u32,
     pub dir: PathBuf,
     pub public: String,
     pub officer: String,
     pub peer: String,
     pub ops: String,
-    /// Command line that restarts it.
+    /// The command line that restarts the node.
     pub command: Vec<String>,
 }
 
@@ -89,7 +88,7 @@ impl Connection {
                 "name --cluster FILE, or --officer URL --ca FILE --username NAME"
             )));
         }
-        // The context's password is that of the context's account only.
+        // Use the context's password only if the user signs in with the context's account.
         let account = Some(admin)
             .filter(|admin| self.target.username.is_none() || self.target.username == admin.username);
         let account = account.unwrap_or_default();

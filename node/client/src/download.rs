@@ -57,7 +57,7 @@ pub struct Download {
 
 #[derive(Debug)]
 pub enum DownloadError {
-    /// An error response that the other nodes gave too, or would give.
+    /// An error response that is final, or that every node returned.
     Status { status: StatusCode, headers: HeaderMap, detail: String },
     /// No node delivered the file in time. Holds the last error.
     TimedOut(String),

@@ -37,7 +37,7 @@ impl Operator {
     pub fn transport(&self) -> Result<Arc<HttpTransport>, Failure> {
         let context = self.target.context(Listener::Ops)?;
         let identity = context.certificate.as_deref().zip(context.key.as_deref());
-        // Plain HTTP needs no authority, and this user may be unable to read the context's.
+        // Plain HTTP needs no CA certificate, and this user may be unable to read the context's CA file.
         let ca = if identity.is_some() { context.ca.as_deref() } else { self.target.named_authority() };
         if identity.is_some() && ca.is_none() {
             return Err(Failure::usage(text!(
@@ -89,7 +89,7 @@ pub fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, 
         .enable_all()
         .build()
         .map_err(|error| Failure::failed(error.to_string()))?;
-    // Without its type, the compiler generates tokio's scheduler loop once for all commands.
+    // Boxing erases the future's type, so the compiler generates tokio's scheduler loop only once for all commands.
     let work: LocalBoxFuture<'_, _> = Box::pin(work);
     runtime.block_on(work)
 }

@@ -12,9 +12,9 @@ use node_setup::text;
 use parking_lot::Mutex;
 use serde::Serialize;
 
-/// Most notes that are kept for the JSON.
+/// Limit for the notes kept for the JSON output.
 const NOTES_MAX: usize = 100;
-/// Time between two lines of progress where there is no terminal.
+/// Interval between progress lines when there is no terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Prints results as text or JSON.
@@ -104,7 +104,7 @@ pub fn progress(total: Option<u64>) -> ProgressBar {
     let bar = progress_with_figures(total, "{human_pos}/{human_len} {per_sec:0} {eta} {msg}");
     if bar.is_hidden() {
         let weak = bar.downgrade();
-        // Without the thread there are only no lines.
+        // If the thread cannot start, only the progress lines are lost.
         drop(std::thread::Builder::new().name("progress".to_owned()).spawn(move || {
             loop {
                 std::thread::park_timeout(LINE_INTERVAL);

@@ -12,11 +12,11 @@ pub(crate) const VARIABLE: &str = "RAKIT_PASSWORD";
 /// Longest password, in bytes.
 const BYTES_MAX: u64 = 1_024;
 const FILE_BYTES_MAX: u64 = 4 * BYTES_MAX;
-/// Editors put it at the start of a file.
+/// Some editors write this character at the start of a file.
 pub const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// Reads a password: from `file`, else from the environment where `variable` names one, else one line of standard
-/// input. Line ends and a byte order mark are not part of it.
+/// Reads a password from `file`, else from the environment variable `variable`, else from one line of standard input.
+/// Strips line ends and a byte order mark.
 pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failure> {
     if let Some(path) = file {
         return validate(&crate::table_file::read_text(path, FILE_BYTES_MAX)?);
@@ -42,7 +42,7 @@ pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failu
 /// Whether a file starts with UTF-8's byte order mark. Releases before 0.3.0 stored that as part of the password.
 pub(crate) fn is_marked(path: &Path) -> bool {
     let mut start = [0; 3];
-    // A pipe can be read only once.
+    // Check only regular files, because a pipe can be read only once.
     let read =
         path.is_file() && std::fs::File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok();
     read && start == *b"\xef\xbb\xbf"

@@ -7,12 +7,12 @@ use node_setup::messages::{Language, language};
 use node_setup::text;
 use table::{Cause, Fault, Input, Row, Shape, Table};
 
-/// Faults that one failure lists.
+/// Limit for the faults listed in one failure.
 const FAULTS_MAX: usize = 20;
 
 /// An open table. It can be read more than once.
 pub struct TableFile {
-    /// Its path, for messages.
+    /// The file's path, for messages.
     pub name: String,
     input: Input,
 }
@@ -56,7 +56,7 @@ impl TableFile {
         failure(&self.name, fault)
     }
 
-    /// Its rows, from the start.
+    /// Reads the rows from the start of the file.
     pub fn table(&self, shape: &Shape) -> Result<Table, Failure> {
         api_contract::loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
     }
@@ -66,7 +66,7 @@ impl TableFile {
         self.input.fact(name)
     }
 
-    /// The line and the names of its header, even if that is not valid.
+    /// The header's line number and column names, even if the header is invalid.
     pub fn header(&self, shape: &Shape) -> Option<(u64, Vec<String>)> {
         shape.header(&self.input)
     }

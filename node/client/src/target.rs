@@ -76,7 +76,7 @@ impl Listener {
 }
 
 impl Target {
-    /// The nodes that have such a listener, and the files to reach them with.
+    /// The nodes' URLs for this kind of listener, and the files needed to connect to them.
     pub(crate) fn context(&self, listener: Listener) -> Result<Context, Failure> {
         let flag = listener.flag();
         let mut context = match self.named_urls(listener) {
@@ -111,12 +111,13 @@ impl Target {
         Ok((context.nodes.iter().map(|node| listener.url(node).clone()).collect(), context.ca))
     }
 
-    /// The authority of `--ca`.
+    /// The path given with `--ca`.
     pub(crate) fn named_authority(&self) -> Option<&Path> {
         self.ca.as_deref()
     }
 
-    /// `None` if no URL of any kind is given, as a flag or, for operators' verbs, in `RAKIT_OPS`.
+    /// The URLs given for this listener. `None` if no URL of any kind is given, either as a flag or, for operator
+    /// commands, in `RAKIT_OPS`.
     fn named_urls(&self, listener: Listener) -> Option<Vec<String>> {
         let own = match listener {
             Listener::Public => &self.public_urls,

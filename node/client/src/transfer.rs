@@ -12,7 +12,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use sha2::{Digest as _, Sha256};
 
-/// The address, if the operator named a bucket in place of a directory.
+/// Returns `dir` as a bucket address if it starts with `s3:`.
 pub fn bucket_address(dir: &Path) -> Option<&str> {
     dir.to_str().filter(|url| url.trim_start().to_ascii_lowercase().starts_with("s3:"))
 }
@@ -27,7 +27,7 @@ pub fn read_part(from: &mut impl Read) -> Result<Bytes, Failure> {
     Ok(part.into())
 }
 
-/// Most often the directory for temporary files is too small.
+/// The failure for a local I/O error. It names `TMPDIR`, because the usual cause is a full temporary directory.
 pub fn on_disk(error: &io::Error) -> Failure {
     Failure::precondition(format!("{} (TMPDIR): {error}", std::env::temp_dir().display()))
 }
@@ -45,12 +45,12 @@ pub async fn download(bucket: &Bucket, key: &str, size: u64, dir: &Path) -> Resu
     Ok(hash.finalize().into())
 }
 
-/// Copies the file at the path `key` below `dir`.
+/// Uploads the file `dir/key` under `key`.
 pub async fn upload_file(bucket: &Bucket, key: &str, dir: &Path) -> Result<(), Failure> {
     upload(bucket, key, File::open(dir.join(key)).map_err(|error| on_disk(&error))?).await
 }
 
-/// Removes the key again if the store returns other bytes.
+/// Uploads an object and reads it back. Deletes the object if the bytes differ.
 pub async fn upload(bucket: &Bucket, key: &str, mut from: impl Read) -> Result<(), Failure> {
     let (mut sent, mut returned, mut size) = (Sha256::new(), Sha256::new(), 0);
     let read = || {

@@ -28,7 +28,7 @@ pub fn fields(errors: Option<&[FieldError]>) -> String {
 
 /// Why a node is not ready.
 pub fn not_ready(node: &Cluster) -> Vec<String> {
-    // The English lines also name the check.
+    // In English, keep the node's own lines, because they also name the failed check.
     let causes = node.not_ready_causes.iter().filter(|_| language() != Language::English);
     let texts = causes.map(|cause| translated(cause.as_ref())).chain(std::iter::repeat(None));
     node.not_ready.iter().zip(texts).map(|(line, text)| text.unwrap_or_else(|| line.clone())).collect()
@@ -43,7 +43,7 @@ pub fn unavailable(last: String, problem: Option<&ProblemBody>) -> String {
     }
 }
 
-/// A rule that `form` breaks. A flag's code is its rule, and its values are the boxes that it points to.
+/// Describes a rule that `form` breaks, with the values of the boxes that the flag points to.
 pub fn flag(flag: &Flag, form: &Value) -> String {
     let english = match flag.rule.as_str() {
         _ if language() != Language::English => None,
@@ -71,7 +71,8 @@ pub fn flag(flag: &Flag, form: &Value) -> String {
     format!("{}: {english} ({}).", flag.rule, sum.into_iter().chain(boxes).collect::<Vec<_>>().join(", "))
 }
 
-/// The detail of a problem. Its usual advice is for officers, so operators get their own.
+/// The detail of a problem. The default advice is written for officers, so it may be replaced with advice for
+/// operators.
 pub fn detail(problem: &ProblemBody) -> String {
     translated(problem.extra.cause.as_ref()).unwrap_or_else(|| match Code::parse(&problem.code) {
         Some(code) if code.advice() != problem.detail => problem.detail.clone(),

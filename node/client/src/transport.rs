@@ -129,7 +129,7 @@ pub(crate) fn transport_error(error: &reqwest::Error) -> TransportError {
     if let Some(fault) = tls::faults::of_command(error) {
         return TransportError { text: format!("{origin}{fault}"), permanent: true };
     }
-    // The outer layers only say that a request failed.
+    // Use the innermost cause: the outer errors only say that a request failed.
     let causes = std::iter::successors(Some::<&dyn std::error::Error>(error), |error| error.source());
     let cause = causes.last().unwrap_or(error);
     let cause = match cause.downcast_ref::<std::io::Error>().map(std::io::Error::kind) {

@@ -11,19 +11,18 @@ use tally::units;
 
 use crate::transport::HttpTransport;
 
-/// Largest response: a log bundle with 256 items of the greatest length that it can frame.
+/// Limit for a response body. It fits a log bundle of 256 items of maximum length.
 pub const BODY_BYTES_MAX: usize = 17 * 1024 * 1024;
 const ATTEMPT_MS: u64 = 20_000;
 /// Where Linux distributions keep the public certificate authorities.
 const SYSTEM_AUTHORITIES: [&str; 3] =
     ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
 
-/// Whether a text is an HTTP or HTTPS URL.
 pub fn is_url(text: &str) -> bool {
     text.starts_with("http://") || text.starts_with("https://")
 }
 
-/// Settings for these equivalent URLs that retry for `patience`.
+/// Client settings that try these equivalent URLs for up to `patience`.
 pub fn settings(urls: &[String], patience: Duration) -> ClientSettings {
     let deadline_ms = units::millis(patience);
     let urls = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();

@@ -3,15 +3,15 @@
 //! Invariant: parts add up to the whole, exactly, whatever the weights. All of it is integer arithmetic, so
 //! every machine divides alike.
 
-/// The part of `total` that falls to the first `part` of `whole`. The parts of consecutive stretches, each the
-/// difference of two such figures, add up to `total` and are within one of their exact share.
+/// `total * part / whole`, rounded down. For cumulative values of `part`, the differences between consecutive results
+/// add up to `total`, and each is within one of its exact share.
 pub(super) fn share(total: u64, part: u64, whole: u64) -> u64 {
     let product = u128::from(total) * u128::from(part);
     product.checked_div(u128::from(whole)).and_then(|figure| u64::try_from(figure).ok()).unwrap_or(0)
 }
 
-/// Divides `total` by weights: whole shares first, what is left by the largest remainders, the earlier of
-/// equal ones first. Adds up to `total` when any weight is above zero.
+/// Divides `total` by weights with the largest remainder method. On a tie the earlier weight wins. The parts add up to
+/// `total` if any weight is above zero.
 pub(super) fn by_largest_remainder(total: u64, weights: &[u64]) -> Vec<u64> {
     let whole: u64 = weights.iter().sum();
     let mut shares: Vec<u64> = weights.iter().map(|weight| share(total, *weight, whole)).collect();
@@ -54,8 +54,8 @@ fn mix(value: u64) -> u64 {
     value ^ (value >> 31)
 }
 
-/// A step that is coprime to `length` and near the golden section of it: walking with it visits every place
-/// once, and every stretch of the walk is spread over the whole length.
+/// A step that is coprime to `length` and near 0.618 times `length`. Stepping by it modulo `length` visits every
+/// position once, and consecutive visits are spread over the whole range.
 pub(super) fn golden_step(length: u64) -> u64 {
     let start = share(length, 618, 1000).max(1);
     (start..=start + length).find(|step| greatest_common_divisor(*step, length) == 1).unwrap_or(1)

@@ -47,7 +47,7 @@ pub(super) const STATIONS_DEFAULT: u64 = 30_000;
 /// Default speed, as a multiple of real time.
 pub(super) const SPEED_DEFAULT: u64 = 720;
 
-/// Reads the number of nodes: an odd number of voters that one machine can carry.
+/// Parses the number of nodes. It must be odd, and small enough for one machine.
 fn parse_nodes(text: &str) -> Result<u16, String> {
     match text {
         "3" => Ok(3),

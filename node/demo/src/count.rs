@@ -11,7 +11,7 @@ use super::apportion::{draw_between, golden_step, share};
 use super::official::{OPTIONS, Votes};
 use super::register::{Province, RegisterStation};
 
-/// The seed of the shipped count; another one makes other forms with the same provincial sums.
+/// The default seed. Another seed gives other forms with the same provincial sums.
 pub(super) const SEED: u64 = 20_240_214;
 /// Limit for a station's voter list, and so for the ballots in its box (rule R17).
 const REGISTERED_MAX: u64 = 300;
@@ -19,13 +19,13 @@ const REGISTERED_MAX: u64 = 300;
 const VALID_MAX: u64 = 285;
 /// How far a station's size may lie from its province's mean, per mille.
 const SIZE_SPREAD_MAX: u64 = 350;
-/// How far a pair's share may lie from its province's: by regency, village and station, per mille.
+/// Maximum deviation of a pair's share from its provincial share, per mille: by regency, village and station.
 const LEAN_REGENCY: u64 = 150;
 const LEAN_VILLAGE: u64 = 150;
 const LEAN_STATION: u64 = 100;
 const LEAN_LIMITS: (u64, u64) = (700, 1300);
 
-/// The purpose of a random draw. Each draw of a station has its own.
+/// The purpose of a random draw. It keeps the draws for one station independent.
 #[derive(Clone, Copy)]
 enum Purpose {
     Size = 1,
@@ -56,7 +56,7 @@ pub(super) struct ProvinceCount<'register> {
     province: &'register Province,
     seed: u64,
     totals: Votes,
-    /// The option that gets what the other two leave: the largest, so that it never runs short.
+    /// The option that gets the votes left by the other two. It is the largest option, so enough votes always remain.
     rest: usize,
     step: u64,
     start: u64,
@@ -64,14 +64,14 @@ pub(super) struct ProvinceCount<'register> {
     /// Total weights of the stations' sizes and of each option's votes.
     size_whole: u64,
     lean_whole: Votes,
-    /// Position in the walk; the running sums up to it follow.
+    /// Position in the iteration order. The fields below are the running sums up to this position.
     position: u64,
     size_before: u64,
     lean_before: Votes,
 }
 
 impl<'register> ProvinceCount<'register> {
-    /// Weighs the stations of a province for its official votes.
+    /// Computes the weights that spread a province's official votes over its stations.
     pub(super) fn new(province: &'register Province, totals: Votes, seed: u64) -> Self {
         let valid = sum(&totals);
         let mean = valid.checked_div(province.stations).unwrap_or(0).max(1);
@@ -153,8 +153,8 @@ impl<'register> ProvinceCount<'register> {
         Some((place, valid))
     }
 
-    /// Divides a station's valid votes. The two smaller options get their share of their totals and the largest gets
-    /// the rest. Its sum is exact because the other two and the total are.
+    /// Divides a station's valid votes. The two smaller options get their proportional shares, and the largest gets the
+    /// rest. The largest option's provincial sum is exact because the other two sums and the total are exact.
     fn divide(&mut self, place: RegisterStation, valid: u64) -> Votes {
         let mut after = self.lean_before;
         self.add_leans(&mut after, place, valid);

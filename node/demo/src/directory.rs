@@ -49,7 +49,7 @@ pub(super) struct Marker {
 /// The ports of a node, in the order of the listeners.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Ports {
-    /// Read only.
+    /// The read-only listener.
     pub(super) public: u16,
     pub(super) officer: u16,
     pub(super) peer: u16,
@@ -59,12 +59,12 @@ pub(super) struct Ports {
 /// A demo's directory, locked.
 #[derive(Debug)]
 pub(super) struct Directory {
-    /// Where it is, absolute.
+    /// The absolute path.
     pub(super) path: PathBuf,
     pub(super) mark: Marker,
-    /// The scanner that nodes are started with, where it is not the one in their settings.
+    /// The scanner address that overrides the nodes' settings, if any.
     pub(super) scanner: Option<String>,
-    /// Whether a release before 0.3.0 made it: its nodes are named from `node-0`.
+    /// Whether a release before 0.3.0 created the directory. Its node names then start at `node-0`.
     names_from_zero: bool,
     /// Held as long as the demo runs.
     _lock: File,

@@ -12,27 +12,27 @@ use tokio::time::{Instant, sleep};
 use super::official::Votes;
 use super::remote::Remote;
 
-/// How long the nodes may take to come to the same index.
+/// How long the nodes may take to reach the same index.
 const AGREE_MAX: Duration = Duration::from_secs(30);
 /// How long to wait for a node that does not respond.
 const ALL_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Hashes kept of each node.
+/// Limit for the hashes kept per node.
 const HASHES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct NodeResult {
     /// The node's position.
     pub(super) node: usize,
-    /// The nation's votes; `None` when it did not answer.
+    /// The national votes; `None` if the node did not respond.
     pub(super) votes: Option<Votes>,
-    /// Its state hash at the common index; `None` if it reported none there.
+    /// The node's state hash at the common index; `None` if it reported no hash for that index.
     pub(super) hash: Option<String>,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct FinalComparison {
-    /// The index that the hashes are of.
+    /// The log index at which the hashes are compared.
     pub(super) index: u64,
     pub(super) nodes: Vec<NodeResult>,
 }
@@ -51,8 +51,8 @@ impl FinalComparison {
     }
 }
 
-/// Polls until all nodes agree at one index. After a while an agreeing majority is enough. At the deadline it returns
-/// the responses it has. Where the nodes agree on another sum, `revise` may replace the expected one.
+/// Polls until all nodes agree at one index. After `ALL_MAX` an agreeing majority is enough. After `AGREE_MAX` it
+/// returns the last responses. If the nodes agree on an unexpected sum, the result of `revise` replaces `expected`.
 pub(super) async fn compare_nodes(
     remote: &Remote,
     expected: &mut Option<Votes>,
@@ -94,7 +94,7 @@ async fn poll_once(remote: &Remote, reported_hashes: &mut [BTreeMap<u64, String>
     FinalComparison { index, nodes }
 }
 
-/// The newest of the indexes for which most nodes reported a hash.
+/// The index for which the most nodes reported a hash. On a tie the newest index wins.
 fn common_index(reported_hashes: &[BTreeMap<u64, String>]) -> u64 {
     let mut reported: BTreeMap<u64, usize> = BTreeMap::new();
     for index in reported_hashes.iter().flat_map(BTreeMap::keys) {

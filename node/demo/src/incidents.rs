@@ -16,15 +16,15 @@ pub type Specimen = fn(&str, &Form, &Contest) -> Option<Vec<u8>>;
 
 /// One station in this many has an incident.
 const SPACING: usize = 150;
-/// What a misreading adds, as when 41 is read as 91.
+/// Votes added by a misreading, as when 41 is read as 91.
 const MISREAD_VOTES: u32 = 50;
 
 /// What is wrong with a station's presidential form.
 #[derive(Clone, Debug)]
 pub(super) struct Incident {
-    /// The form as it stands on the paper.
+    /// The form as written on paper.
     pub(super) paper: Form,
-    /// The form as it is first sent, if that differs.
+    /// The misread form that is sent first, if any.
     pub(super) misread: Option<Form>,
     /// The SHA-256 of its uploaded picture.
     pub(super) picture: Option<String>,
@@ -32,7 +32,7 @@ pub(super) struct Incident {
 
 pub(super) type Incidents = BTreeMap<StationCode, Incident>;
 
-/// The incidents among these stations, in their order. Misreadings and wrong sums take turns.
+/// Picks the stations that have an incident, in order. Misreadings and wrong sums alternate.
 pub(super) fn plan(stations: impl Iterator<Item = StationForm>) -> Vec<(StationCode, Incident)> {
     let chosen = stations.step_by(SPACING).zip([true, false].into_iter().cycle());
     let incident = |(StationForm { place, form: mut paper }, is_misread): (StationForm, bool)| {
@@ -52,7 +52,7 @@ impl Incident {
         self.misread.as_ref().unwrap_or(&self.paper)
     }
 
-    /// Completes the first report: the officer confirms the broken rule.
+    /// Adds the officer's confirmation of the broken rule, a reason and the picture to the first report.
     pub(super) fn reported(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             confirm: vec![if self.misread.is_some() { "R07" } else { "R12" }.to_owned()],
@@ -62,7 +62,7 @@ impl Incident {
         }
     }
 
-    /// Completes the correction of a misread form.
+    /// Adds the revision, a reason and the picture to the correction of a misread form.
     pub(super) fn corrected(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             if_revision: 1,

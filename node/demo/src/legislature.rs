@@ -18,7 +18,7 @@ use tally::region::RegionCode;
 use super::apportion::{draw, draw_between};
 use super::count::{SEED, StationForm};
 
-/// Candidates of a party where the number of seats is not shipped, and of a province for the DPD.
+/// Candidates per party list if the number of seats is unknown, and DPD candidates per province.
 const LIST_LENGTH: u32 = 8;
 const DPD_CANDIDATES: u32 = 18;
 /// Thousands of votes for the DPR in 2024, by ballot number (decree KPU 360/2024).
@@ -42,13 +42,14 @@ const PARTY_VOTES: [(u64, u64); 18] = [
     (17, 5_879),
     (24, 643),
 ];
-/// The same for a local party of Aceh, which has no national figure.
+/// Thousands of votes assumed for a local party of Aceh, which has no national figure.
 const LOCAL_PARTY_VOTES: u64 = 5_000;
-/// Smaller parties are equally popular everywhere, so that chance lifts none over the threshold.
+/// Parties with fewer votes (in thousands) are equally popular everywhere, so that chance lifts none of them over the
+/// electoral threshold.
 const VARYING_VOTES_MIN: u64 = 10_000;
 const GIVEN_NAMES: &str = "Adi Ani Arif Ayu Bayu Budi Citra Dedi Dewi Dian Eka Fajar Fitri Gita Hadi Indah Joko Kartika \
     Lina Made Maya Nur Putri Rahmat Ratna Rudi Sari Siti Tono Umar Wati Yusuf";
-/// Trees, so that no reader takes a candidate for a real person.
+/// Names of trees, so that no reader mistakes a candidate for a real person.
 const FAMILY_NAMES: &str = "Akasia Angsana Bakau Bambu Cemara Cendana Damar Eboni Gaharu Jati Kamboja Kapuk Kelapa Kemiri \
     Kenari Ketapang Lontar Mahoni Meranti Merbau Nipah Pala Pinang Pinus Randu Rasamala Rotan Sagu Sengon Trembesi Ulin Waru";
 
@@ -85,7 +86,8 @@ fn synthetic_list(code: u64, entry: &ConstituencyEntry, parties: &[Party]) -> Ca
     numbers.zip((0..).map(name)).collect()
 }
 
-/// A party has a national and a local popularity. The top of its list gets most of it.
+/// The running sums of the options' weights. A party's weight is its national vote times a local factor. Candidates
+/// near the top of its list get the largest shares.
 fn weights(code: u64, contest: &Contest) -> Vec<u64> {
     let (mut party, mut sum) = (1_000_u64, 0_u64);
     let mut sums = Vec::new();
@@ -127,7 +129,7 @@ impl Legislature {
         Ok(legislature)
     }
 
-    /// The legislative forms of a station. Each valid vote is drawn by itself.
+    /// The legislative forms of a station. Each valid vote is an independent random draw.
     pub(super) fn forms<'a>(&'a self, station: &'a StationForm) -> impl Iterator<Item = (&'a Contest, Form)> {
         let code = station.place.code;
         let positions = code.village().ancestry().filter_map(|region| self.by_region.get(&region)).flatten();

@@ -12,12 +12,13 @@ use super::count::{ProvinceCount, StationForm};
 use super::official;
 use super::register::{BrokenAsset, Register};
 
-/// Fixed point of the merge: times are compared as fractions of 2^32.
+/// Fixed-point scale for due times: the whole play lasts 2^32 units.
 const UNIT: u64 = 1 << 32;
-/// Aceh, West Sumatra and Jakarta report first. Their sum has another leader than the nation's, so the lead changes.
+/// Aceh, West Sumatra and Jakarta report first. Another pair leads there than nationally, so the lead changes during
+/// the play.
 const FIRST_PROVINCES: [u64; 3] = [11, 13, 31];
 const FIRST_PERIOD: (u64, u64) = (0, 30);
-/// When the other provinces begin and end, in percent of the play.
+/// The ranges from which the other provinces' start and end times are drawn, in percent of the play.
 const BEGIN_PERCENT: (u64, u64) = (15, 45);
 const END_PERCENT: (u64, u64) = (70, 100);
 
@@ -33,9 +34,9 @@ pub(super) struct Play<'register> {
 struct Lane<'register> {
     count: ProvinceCount<'register>,
     code: u64,
-    /// Its stations in this play.
+    /// The number of the province's stations in this play.
     stations: u64,
-    /// The period in which they arrive, in percent of the play.
+    /// The period in which the province's forms arrive, in percent of the play.
     period: (u64, u64),
     played: u64,
 }
@@ -69,7 +70,7 @@ impl<'register> Play<'register> {
         Self { due: due.collect(), provinces }
     }
 
-    /// The first `stations` of a play that has not begun, in the order of their arrival.
+    /// Limits an unstarted play to its first `stations`, and gives each province its own arrival period.
     pub(super) fn staggered(mut self, stations: u64, seed: u64) -> Self {
         for _ in 0..stations {
             self.advance();

@@ -32,14 +32,14 @@ use super::screen::{Screen, figure};
 use super::tour::Tour;
 use super::{faults, loader, real_rows};
 
-/// Incidents that get a picture.
+/// Limit for the incidents that get a picture.
 const PICTURES_MAX: usize = 20;
-/// Time between two rounds of corrections, for which misread forms stay held.
+/// Interval between rounds of corrections. Misread forms stay held until the next round.
 const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);
 /// Pause before the last corrections are tried again.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The running cluster, and what a play needs of the demo.
+/// The running cluster, and the demo state that a play needs.
 pub(super) struct Playback<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) directory: &'a Directory,
@@ -61,7 +61,7 @@ impl Playback<'_> {
         };
         let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
         if arguments.faults {
-            // A finished demo sends its forms again, so that there are writes to disturb and receipts to check.
+            // Resend the forms even if the demo has finished: the faults need writes to disturb and receipts to check.
             *remote.receipts.lock() = Some(Vec::new());
             progress.played = 0;
         }
@@ -115,7 +115,7 @@ impl Playback<'_> {
             Player::new(Arc::clone(remote), play()?.staggered(whole, SEED), pace, whole, progress.played);
         let (sent, mut playing) = watch::channel(0);
         let forms = async {
-            // The sender is dropped at the end, which tells the other two that all forms are in.
+            // Dropping the sender at the end of this block notifies the other two tasks that all forms are sent.
             let sent = sent;
             let report = |status: &PlayProgress| {
                 let leader = leader.borrow().map_or_else(|| "?".to_owned(), |id| directory.name_of_id(id));
@@ -169,7 +169,8 @@ impl Playback<'_> {
         Ok(())
     }
 
-    /// The play goes on without pictures if the machine's virus scanner fails.
+    /// Uploads the incidents' pictures. If an upload fails, for example in the virus scanner, the play continues
+    /// without the remaining pictures.
     async fn upload_pictures(&self, planned: &mut [(tally::region::StationCode, incidents::Incident)]) {
         for (station, incident) in planned.iter_mut().take(PICTURES_MAX) {
             let drawn = (self.specimen)(&format!("TPS {station}"), &incident.paper, &self.remote.contest);
@@ -230,7 +231,7 @@ fn pace_line(status: &PlayProgress, leader: &str) -> String {
     )
 }
 
-/// The time of election night that a play has come to.
+/// Formats the simulated time of election night.
 fn night_clock(night_ms: u64) -> String {
     let minutes = night_ms / 60_000 + 12 * 60;
     let (day, hour, minute) = (14 + minutes / 1440, minutes / 60 % 24, minutes % 60);

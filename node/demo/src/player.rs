@@ -17,13 +17,13 @@ use super::curve::Curve;
 use super::official::{self, Votes};
 
 const BATCH_FORMS_MAX: usize = 250;
-/// Stations that are sorted together. An interrupted demo sends them again.
+/// Limit for the stations that are queued and sorted together. An interrupted demo resends that whole group.
 const QUEUED_MAX: usize = 300_000;
 const BATCHES_MAX: usize = 6;
 /// Interval for checking the simulated clock.
 const TICK: Duration = Duration::from_millis(50);
 const REPORT_EVERY: Duration = Duration::from_secs(2);
-/// Waits between two attempts.
+/// Shortest and longest pause between two attempts.
 const RETRY_MIN: Duration = Duration::from_millis(50);
 const RETRY_MAX: Duration = Duration::from_secs(1);
 
@@ -81,9 +81,9 @@ pub(super) struct Player<C, F> {
     pace: ArrivalSchedule,
     /// Forms handed out so far.
     next: u64,
-    /// Batches handed out so far; each begins at the next node.
+    /// Batches started so far. Each batch tries a different node first, in round-robin order.
     batches: usize,
-    /// Forms that are due and not sent yet, the next one last.
+    /// Forms that are due but not yet sent, in reverse order of sending.
     queue: Vec<StationForm>,
     /// Number of unfinished forms in each range beyond the frontier, keyed by the range's end.
     unfinished: BTreeMap<u64, u64>,
@@ -253,7 +253,7 @@ mod tests {
     use super::super::register::Register;
     use super::*;
 
-    /// Three nodes: one is dead, one loses its answers, one takes half and asks for the rest again.
+    /// Mocks three nodes: one is down, one loses its responses, and one stores half of a batch and defers the rest.
     #[derive(Default)]
     struct FlakySink {
         taken: Mutex<BTreeSet<StationCode>>,

@@ -21,7 +21,7 @@ use super::directory::{Directory, unusable};
 /// How long a node may take to stop by itself.
 const STOP_MAX: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Attempts to read the command line of a process from a pid file before it counts as empty.
+/// Limit for attempts to read a process's command line. After that the command line counts as empty.
 const POLLS_MAX: usize = 2_000;
 
 /// The command that starts a node. It depends on neither the environment nor the working directory.
@@ -68,7 +68,7 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
     let argv = command(directory, node)?;
     let (program, rest) = argv.split_first().ok_or_else(|| Failure::failed("rakit"))?;
     let mut child = std::process::Command::new(program);
-    // The demo has checked ports and files, and reports a node that ends.
+    // Make the node fail at once if its startup is blocked. The demo has checked ports and files, and reports the exit.
     child.env("RAKIT_WAIT_S", "0");
     child.envs(directory.scanner.iter().map(|address| ("RAKIT_SCANNER_ADDRESS", address)));
     child.args(rest).stdin(std::process::Stdio::null()).stdout(output).stderr(errors).process_group(0);
@@ -87,7 +87,8 @@ pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     pid_in_file(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
         let processes = fs::read_dir("/proc").ok()?.filter_map(Result::ok);
         let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        // Read only once: the many kernel threads always have an empty command line. A new process is found next time.
+        // Read each command line only once, because those of the many kernel threads are always empty. The next call
+        // finds a process that has just started.
         pids.find(|pid| serves(*pid, &settings, 1))
     })
 }
@@ -295,7 +296,7 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let elsewhere = tempfile::tempdir().unwrap();
         let (directory, another) = (directory(parent.path()), directory(elsewhere.path()));
-        // This very process, and one that runs a node of another demo.
+        // The pid files name the test's own process and a node of another demo.
         let own = std::process::id().to_string();
         durable::write(&directory.pid_file(0), own.as_bytes(), Access::Everyone).unwrap();
         let mut other = stand_in(&another, 1, "echo x; read line");

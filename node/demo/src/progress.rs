@@ -21,18 +21,18 @@ pub(super) struct Progress {
     pub(super) stations: u64,
     /// Length of the gapless prefix of stored forms.
     pub(super) played: u64,
-    /// The directory whose real rows this cluster holds instead.
+    /// The directory of the real rows, if the cluster holds those instead of synthetic forms.
     pub(super) data: Option<PathBuf>,
     /// Whether stations count five ballots.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) five_ballots: bool,
-    /// Whether `played` counts in the staggered order. Up to 0.3.0 all provinces arrived evenly.
+    /// Whether `played` refers to the staggered order. Releases up to 0.3.0 played all provinces evenly.
     #[serde(default)]
     pub(super) staggered: bool,
 }
 
 impl Progress {
-    /// Reads the file; nothing is done yet when there is none.
+    /// Reads the file. A missing file means no progress.
     pub(super) fn read(directory: &Path) -> Result<Self, Failure> {
         let path = directory.join("progress.json");
         let bytes = match std::fs::read(&path) {
@@ -93,7 +93,7 @@ impl Progress {
                 "the cluster in this directory has {had} stations; use --stations {had} or more, or another --dir"
             )));
         }
-        // The order depends on the number of stations. Forms that are sent again change nothing.
+        // Start over, because the order depends on the number of stations. Resending a form changes nothing.
         if wanted > had || (!self.staggered && self.played < had) {
             self.played = 0;
         }

@@ -18,9 +18,10 @@ type FormId = (String, String, String);
 pub(super) struct Recount {
     /// The last index that was read.
     pub(super) after: u64,
-    /// The digest of each station's presidential form, and its votes unless it is left out of the sums.
+    /// For each station: the digest of its presidential form, and its votes unless the form is held or withdrawn.
     forms: BTreeMap<String, (String, Option<Votes>)>,
-    /// For each acknowledged form: the indexes in its receipts, and those at which the feed has it.
+    /// For each acknowledged form: the log indexes in its receipts, and the log indexes at which it appears in the
+    /// feed.
     acknowledged: BTreeMap<FormId, (BTreeSet<u64>, Vec<u64>)>,
 }
 
@@ -52,15 +53,17 @@ impl Recount {
         }
         let form = (change.contest, change.station, change.digest);
         if let Some((promised, stored)) = self.acknowledged.get_mut(&form) {
-            // A visitor may correct a form to numbers that it had before.
+            // Count a correction only if a receipt names its index: a visitor may correct a form back to earlier
+            // numbers.
             if change.kind == "report" || (change.kind == "correction" && promised.contains(&change.index)) {
                 stored.push(change.index);
             }
         }
     }
 
-    /// The presidential sum, and how many of its forms a visitor has added, changed or held. `sent` has the station,
-    /// digest and votes of the demo's forms. They count as they were sent, unless the feed has another form there.
+    /// Returns the presidential sum, and the number of forms that visitors have added, changed or held. `sent` yields
+    /// the station, digest and votes of each of the demo's forms. Each counts as sent, unless the feed shows another
+    /// form or a held one at its station.
     pub(super) fn sum(&self, sent: impl Iterator<Item = (String, String, Vec<u32>)>) -> (Votes, usize) {
         let (mut sum, mut others) = (Votes::default(), self.forms.clone());
         for (station, digest, votes) in sent {

@@ -25,18 +25,18 @@ const SPECIAL_FIRST: u64 = 901;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct NamedRegion {
     pub(super) code: RegionCode,
-    /// Its name as the source writes it.
+    /// The name as spelled in the source data.
     pub(super) name: String,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 struct Village {
     code: RegionCode,
-    /// Kind of its ordinary stations.
+    /// The kind of the village's ordinary stations.
     kind: StationKind,
     ordinary: u64,
     special: u64,
-    /// Stations of the province in the villages before this one.
+    /// The number of stations in the province's preceding villages.
     before: u64,
 }
 
@@ -48,7 +48,7 @@ pub(super) struct RegisterStation {
 
 #[derive(Clone, Debug)]
 pub(super) struct Province {
-    /// Its two digits.
+    /// The province's two-digit code.
     pub(super) code: u64,
     pub(super) stations: u64,
     villages: Vec<Village>,
@@ -109,7 +109,7 @@ impl Register {
         }
         let mut provinces = home(&regions)?;
         provinces.push(abroad(&mut regions)?);
-        // Level before number: parents come first.
+        // Codes sort by level first, so parents come before their children.
         regions.sort_by_key(|region| region.code);
         Ok(Self { regions, provinces })
     }

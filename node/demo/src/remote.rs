@@ -46,7 +46,7 @@ use super::recount::Recount;
 const BATCH_PATIENCE: Duration = Duration::from_secs(10);
 /// Stations in one request when each has five forms.
 const BATCH_STATIONS_MAX: usize = 50;
-/// How long a definition is tried.
+/// How long a request that defines master data is retried.
 const DEFINE_PATIENCE: Duration = Duration::from_mins(1);
 const UPLOAD_MS_MAX: u64 = 10_000;
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
@@ -104,7 +104,7 @@ impl Remote {
         Ok(Self { nodes, keys, contest, legislature, incidents: OnceLock::new(), receipts: Mutex::default() })
     }
 
-    /// The node whose turn it is.
+    /// The node selected by `turn`, in round-robin order.
     fn node(&self, turn: usize) -> Option<&Node> {
         self.nodes.get(turn.checked_rem(self.nodes.len())?)
     }
@@ -192,7 +192,8 @@ impl Remote {
         self.node(0).map(|node| &node.batches).ok_or_else(|| Failure::failed("0"))
     }
 
-    /// Raises the feature level to the newest, which has the transparency log. Fails while a member's levels are unknown.
+    /// Raises the feature level to the newest, which enables the transparency log. Fails while a member's supported
+    /// levels are unknown.
     pub(super) async fn raise_level(&self) -> Result<(), CallError> {
         let Some(Node { ops, .. }) = self.nodes.first() else { return Ok(()) };
         let active = ops.get::<Cluster>("/api/v1/cluster").await?.value.level;
@@ -247,7 +248,7 @@ impl Remote {
         }
     }
 
-    /// Sends all forms of these stations in one request. A station is played once each of its forms is.
+    /// Sends all forms of these stations in one request. A station counts as played once all its forms are stored.
     async fn batch(&self, turn: usize, stations: &[StationForm]) -> Option<Vec<Ending>> {
         let (mut items, mut sent) = (Vec::new(), Vec::new());
         for (position, station) in stations.iter().enumerate() {
@@ -322,7 +323,7 @@ async fn get<T: DeserializeOwned>(client: &Client, path: &str) -> Option<T> {
     client.get(path).await.ok().map(|answer| answer.value)
 }
 
-/// The shipped contest, in both shapes.
+/// The shipped contest, as a JSON request body and parsed.
 pub fn contest(partial_forms: bool) -> Result<(serde_json::Value, Contest), Failure> {
     let broken = || {
         Failure::failed(text!(

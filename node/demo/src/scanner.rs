@@ -37,7 +37,7 @@ impl AllowList {
         let (address, list) = (format!("tcp:{}", listener.local_addr()?), self.clone());
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                // The node reports a session that breaks.
+                // Ignore a broken session: the node reports it.
                 drop(timeout(SESSION_MAX, list.serve(stream)).await);
             }
         });

@@ -131,7 +131,8 @@ async fn start_and_wait(
         leader = ready(directory, &remote) => leader?,
         _ = stopping.wait_for(|stop| *stop) => return Ok(()),
     };
-    // The tour's links lead to the first node, and the visitor is invited to kill the leader.
+    // Move the leadership off the first node: the tour's links lead there, and the visitor is invited to kill the
+    // leader.
     if leader == 1 && !arguments.no_play {
         leader = remote.spare_first_node().await.unwrap_or(leader);
     }
@@ -160,7 +161,7 @@ async fn start_and_wait(
     if !*stopping.borrow() {
         screen.line(&text!("Ctrl-C menghentikan klaster", "Ctrl-C stops the cluster"));
     }
-    // An error means that the listener for signals is gone; then this must end too.
+    // An error means that the signal task has ended, so stop in that case too.
     let _stop = stopping.wait_for(|stop| *stop).await;
     watching.abort();
     result

@@ -1,4 +1,4 @@
-//! What a visitor can try: open stations with a form to type from, two accounts, and the lines that lead there.
+//! The visitor's tour: open stations with sample forms to enter, two accounts, and the printed instructions.
 
 use api_contract::credentials::code;
 use api_contract::dto::master::RegionsBody;
@@ -21,7 +21,7 @@ use super::screen::Screen;
 
 /// Ciracas, in East Jakarta.
 const VILLAGE: &str = "3175091001";
-/// Numbers that no station of the play has.
+/// Station numbers that the play does not use.
 const OPEN_NUMBERS: [u16; 5] = [801, 802, 803, 804, 805];
 const OFFICER: &str = "kpps";
 const REVIEWER: &str = "pemeriksa";
@@ -37,8 +37,8 @@ pub(super) struct Tour {
 }
 
 impl Tour {
-    /// Defines the open stations, with forms like the `models`, and the accounts. A code works once, so each start
-    /// issues a new one.
+    /// Defines the open stations and the accounts, and draws each station's form from one of the `models`. The
+    /// officer's one-time code works only once, so each start issues a new code.
     pub(super) async fn prepare(
         directory: &Directory,
         remote: &Remote,

@@ -16,9 +16,9 @@ use tally::units;
 use super::codes::CodeStore;
 use super::rejects::Rejects;
 
-/// Accounts with passwords sent in one call: each costs the node up to two hashes of tens of milliseconds.
+/// Limit for accounts with passwords in one request. Each costs the node up to two hashes of tens of milliseconds.
 const PASSWORDS_MAX: usize = 50;
-/// Accounts with codes sent in one call.
+/// Limit for accounts with one-time codes in one request.
 const CODES_MAX: usize = 5_000;
 
 /// Reads the whole file. Without `codes`, every account needs a password.
@@ -84,7 +84,7 @@ pub fn bodies(
             continue;
         }
         if reset {
-            // A code that the cluster already has would not reset the account.
+            // Generate a new code, because resending the stored one would not reset the account.
             issued.forget(&row.username);
         }
         let code_digest = Some(issued.digest_for(&row.username)?);
@@ -130,7 +130,7 @@ mod tests {
         let code = issued.code("kpps.1").expect("kept");
         let worked_out = api_contract::credentials::code::digest("kpps.1", code).expect("a code");
         assert_eq!(digest, tally::ids::hex(&worked_out));
-        // Run again with the same codes nothing changes.
+        // A second run with the same codes builds the same requests.
         assert_eq!(bodies(&rows, false, &mut issued).expect("the same"), first);
     }
 

@@ -1,4 +1,4 @@
-//! The candidate list (DCT), and the contests that it makes with constituencies and parties.
+//! Reads the candidate list (DCT), and builds contests from it, the constituencies and the parties.
 //!
 //! Invariant: the order of rows does not matter. A party is on the ballot even where it has no candidate.
 
@@ -13,10 +13,10 @@ use tally::command::NAME_BYTES_MAX;
 
 use super::constituencies::{BALLOT_NUMBER_MAX, ConstituencyEntry, Party, number};
 
-/// Bounds memory. A general election has 260,000.
+/// Limits memory use. A general election has 260,000 candidates.
 const CANDIDATES_MAX: usize = 2_000_000;
 
-/// Names by number of the party, if any, and of the candidate.
+/// Candidate names, keyed by party number (if any) and candidate number.
 pub type CandidateList = BTreeMap<(Option<u32>, u32), Box<str>>;
 
 /// Reads the candidates, by code of the constituency.
@@ -106,7 +106,7 @@ pub fn contest(constituency: &ConstituencyEntry, parties: &[Party], candidates: 
         id: constituency.id.clone(),
         name: format!("{} {}", constituency.kind.name, constituency.name),
         kind: constituency.kind.id.to_owned(),
-        // Nodes derive it from `regions`.
+        // A placeholder: nodes derive this field from `regions`.
         region: "0".to_owned(),
         regions: constituency.regions.iter().map(ToString::to_string).collect(),
         partial_forms: false,

@@ -16,22 +16,22 @@ use tally::seats::SEATS_MAX;
 
 /// Highest ballot number of a party or a candidate.
 pub(super) const BALLOT_NUMBER_MAX: u32 = 999;
-/// Leaves space for the kind as a prefix.
+/// Limit for a constituency's name. It leaves space for the kind, which precedes it in the contest's name.
 const NAME_PART_BYTES_MAX: usize = NAME_BYTES_MAX - 30;
 const CODE_DIGITS_MAX: usize = 10;
 
-/// A constituency as its table has it.
+/// A constituency as read from the table.
 #[derive(Debug)]
 pub struct ConstituencyEntry {
     /// Identifier of its contest.
     pub id: String,
     pub kind: &'static Kind,
-    /// Its name, such as `ACEH I`.
+    /// The name, such as `ACEH I`.
     pub name: String,
     pub regions: Vec<RegionCode>,
-    /// Its seats, if the table has them.
+    /// The number of seats, if the table gives it.
     pub seats: Option<u32>,
-    /// Its first line in the file.
+    /// The line number of the constituency's first row.
     pub line: u64,
 }
 
@@ -65,7 +65,7 @@ pub(super) fn number(row: &Row, column: &str, most: u32) -> Result<u32, Fault> {
     })
 }
 
-/// Digits, and for a contest that replaced another one a suffix such as `-psu`.
+/// Reads a constituency's code: digits, plus a suffix such as `-psu` if the contest replaces another.
 fn code(row: &Row, kind: &Kind) -> Result<String, Fault> {
     let code = row.code("kode_dapil")?.to_ascii_lowercase();
     let digits = code.split('-').next().unwrap_or_default();
@@ -83,7 +83,7 @@ fn code(row: &Row, kind: &Kind) -> Result<String, Fault> {
 
 fn regions(row: &Row) -> Result<Vec<RegionCode>, Fault> {
     let codes = row.cell("kode_wilayah").split_whitespace().map(|text| text.trim_end_matches(','));
-    // `11,12` may be two provinces or one regency.
+    // Reject a comma inside a code: `11,12` could mean two provinces or one regency.
     let is_clear = |text: &str| !text.trim_end_matches('0').trim_end_matches(',').contains(',');
     let codes =
         codes.map(|text| RegionCode::parse(&table::cell::code(text).ok().filter(|_| is_clear(text))?));
@@ -107,7 +107,7 @@ fn kind(row: &Row) -> Result<&'static Kind, Fault> {
     })
 }
 
-/// Reads the constituencies, by code. One may take several rows, each with more of its regions.
+/// Reads the constituencies, keyed by code. A constituency's regions may be spread over several rows.
 pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Failure> {
     let mut entries = BTreeMap::new();
     let mut lines = BTreeMap::new();

@@ -14,7 +14,8 @@ fn malformed(problem: &Problem) -> Failure {
     Failure::failed(translations::fields(problem.extra.errors.as_deref()))
 }
 
-/// A contest as a node describes it. Its names stay as an earlier release may have stored them.
+/// Parses a contest returned by a node. Names are not cleaned, because an earlier release may have stored them
+/// uncleaned.
 pub fn as_stored(contest: &contests::Contest) -> Result<Contest, Failure> {
     contests::parse_one(&json!(contest), "").map_err(|problem| malformed(&problem))
 }

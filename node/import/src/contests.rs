@@ -31,16 +31,16 @@ use crate::amend::Amender;
 
 /// A request is sent once it has this many bytes.
 const PART_BYTES: usize = 512 * 1024;
-/// Corrections in one request: with the largest contests it stays below the limit of a body.
+/// Limit for corrections in one request. Even with the largest contests, the request stays below the body size limit.
 const CORRECTIONS_AT_ONCE: usize = 16;
 
 /// Contests that have been checked and not yet sent.
 pub struct Spool {
     file: File,
-    /// One for each line of the file.
+    /// The contest on each line of the file.
     ids: Vec<ContestId>,
     digests: BTreeMap<ContestId, [u8; 32]>,
-    /// Each region with a contest that names it.
+    /// For each region, one contest that names it.
     regions: BTreeMap<RegionCode, ContestId>,
 }
 
@@ -97,7 +97,7 @@ impl Spool {
             return self.preview(client, &stored).await;
         }
         let mut defined = Defined::default();
-        // Stored contests go first: a conflict ends the import before anything is new.
+        // Send the already stored contests first, so that a conflict ends the import before any new contest is stored.
         for known in [true, false] {
             (&self.file).rewind().map_err(io_failure)?;
             let lines = BufReader::new(&self.file).lines().zip(&self.ids);
@@ -206,7 +206,7 @@ impl Spool {
 async fn send_part(client: &Client, part: &[Value]) -> Result<Defined, Failure> {
     let answer = client.post("/api/v1/master/contests", &json!({ "contests": part }), None).await;
     answer.map(|answer| answer.value).map_err(|error| {
-        // A position within this part means nothing to the operator.
+        // Replace positions within this request with contest identifiers, which the operator can recognise.
         let mut failure = Failure::from(error);
         for (position, contest) in part.iter().enumerate().rev() {
             let id = contest.get("id").and_then(Value::as_str).unwrap_or_default();
@@ -236,7 +236,7 @@ pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
     };
     let path = format!("/api/v1/contests/{}", ContestId::parse(id).ok_or_else(missing)?);
     let contest = if let Some(page) = client.find::<api_contract::dto::catalog::ContestPage>(&path).await? {
-        // The page of a whole election takes no forms.
+        // The identifier may name a whole election, which accepts no forms.
         (page.value.election.as_deref() != Some(id)).then_some(page.value.contest)
     } else {
         // Releases before 0.3.0 have only the whole list.

@@ -13,7 +13,7 @@ use tally::region::RegionCode;
 
 use super::constituencies::number;
 
-/// More than a country has voters, and small enough to sum.
+/// Above any country's number of voters, and small enough to sum.
 const VOTES_MAX: u32 = 1_000_000_000;
 const NUMBER_MAX: u32 = 999;
 
@@ -53,8 +53,9 @@ fn too_many(region: RegionCode) -> table::Cause {
     )
 }
 
-/// Reads the whole file, and the first line of each region. A repeated row counts once. Rows of sums and of invalid votes
-/// are skipped. `numbers` are today's ballot numbers; without any they are not checked.
+/// Reads the whole file. Returns the totals and the first line number of each region. A repeated row counts once. Rows
+/// of sums and of invalid votes are skipped. `numbers` are the current election's ballot numbers; an empty set skips
+/// their check.
 pub fn read(
     file: &TableFile,
     numbers: &BTreeSet<u32>,
@@ -116,13 +117,13 @@ fn sum_below(totals: &Totals, region: RegionCode) -> Option<Vec<EarlierContestan
     Some(sum)
 }
 
-/// The regions that the file lacks and that lie above some that it has.
+/// The ancestors of the file's regions that are not in the file themselves.
 pub fn regions_above(totals: &Totals) -> BTreeSet<RegionCode> {
     totals.keys().flat_map(|region| region.ancestry()).filter(|region| !totals.contains_key(region)).collect()
 }
 
-/// Adds the regions above those of the file, as the sums of the file and of what is `stored` below them. A stored total
-/// that is not such a sum came from a file, and stays. Returns the regions of those.
+/// Adds totals for the ancestors of the file's regions, summed from the file and from `stored`. A stored total that is
+/// not the sum of its stored children was imported directly, and is kept. Returns the regions whose totals were kept.
 pub fn sum_upwards(
     file: &TableFile,
     totals: &mut Totals,

@@ -37,15 +37,15 @@ pub struct Mapping {
     pub village: Option<Names>,
     /// Codes of villages by their key in the feed.
     pub villages: BTreeMap<String, String>,
-    /// More marks for a number that is not known.
+    /// Additional cell values that mean "unknown".
     pub unknown: Vec<String>,
     /// Whether valid and total votes are added up where the feed lacks them.
     pub compute_sums: bool,
-    /// Only rows with these cells are read.
+    /// A row filter: the value that each of these columns must have.
     pub only: BTreeMap<String, String>,
     /// For a feed with a row for each box.
     pub rows: Option<KeyedRows>,
-    /// For each of Rakit's columns: the feed's columns or, with `rows`, its keys. Several are added.
+    /// For each of Rakit's columns: the feed's columns or, with `rows`, the feed's keys. Several values are summed.
     pub columns: BTreeMap<String, Names>,
 }
 

@@ -87,7 +87,7 @@ pub async fn send(
     Ok(())
 }
 
-/// The first of some regions that the cluster does not know. Siblings follow each other, so each parent is read once.
+/// The first of `regions` that the cluster does not know. Siblings are adjacent, so each parent is read once.
 pub async fn first_unknown<'r, T>(
     client: &Client,
     regions: &'r BTreeMap<RegionCode, T>,
@@ -106,7 +106,7 @@ pub async fn first_unknown<'r, T>(
     Ok(None)
 }
 
-/// Dissolved regions too: a contest keeps those in which it had forms.
+/// The codes of a region's children. Includes dissolved regions, because a contest keeps those in which it had forms.
 fn child_codes(page: RegionPage) -> Vec<String> {
     let open = page
         .children

@@ -14,13 +14,13 @@ use node_setup::text;
 use serde::Serialize;
 use table::{Fault, Row};
 
-/// Rows that are kept for `--json`.
+/// Limit for the rows kept for `--json`.
 const LISTED_MAX: usize = 10_000;
 
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Reject {
     pub line: u64,
-    /// Its station, region or account, as the file writes it.
+    /// The row's station, region or account, as written in the file.
     pub key: String,
     /// The column at fault, if one is.
     pub column: Option<String>,
@@ -139,7 +139,7 @@ impl Rejects {
         self.count
     }
 
-    /// The first rejects by line, and the file with all of them.
+    /// Returns the rejects kept in memory, sorted by line, and the path of the file that has all rejects.
     pub fn finish(mut self) -> Result<(Vec<Reject>, Option<PathBuf>), Failure> {
         self.listed.sort_by_key(|reject| reject.line);
         let path = self.file.map(|(path, mut writer)| writer.flush().map(|()| path)).transpose();

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum RowStatus {
-    /// It has no votes.
+    /// The row has no votes.
     Skipped,
     /// Stored and counted.
     Accepted,

@@ -23,9 +23,9 @@ use super::rejects::{Reject, Rejects};
 use super::submission::{Outcome, Sender, Submission};
 use super::summary::{RowStatus, Summary};
 
-/// Forms of one batch.
+/// Limit for the forms in one batch.
 const BATCH_FORMS_MAX: usize = 500;
-/// Boxes of one batch: 500 long ballots would be more than a request may have.
+/// Limit for the boxes in one batch. 500 long ballots would exceed the request size limit.
 const BATCH_BOXES_MAX: usize = 50_000;
 
 /// The result of a first pass over the file.
@@ -74,11 +74,11 @@ pub struct Import<'i> {
     /// The first corrected boxes.
     pub changes: Vec<Change>,
     rejects: &'i mut Rejects,
-    /// Counts the forms that have ended.
+    /// Counts the forms that have an outcome.
     progress: &'i ProgressBar,
     /// Stations whose form is stored as the file has it.
     stored: BTreeSet<StationCode>,
-    /// Rows that repeat an earlier one. They are unchanged only if that one is stored.
+    /// The station of each repeated row. Such a row counts as unchanged only if the first row's form is stored.
     repeated: Vec<StationCode>,
 }
 
@@ -128,7 +128,8 @@ impl<'i> Import<'i> {
         }
     }
 
-    /// Reads forms into a batch, and counts the others. False at the end of the file.
+    /// Fills a batch with forms, and records the outcome of rows that are not sent. Returns false at the end of the
+    /// file.
     fn fill(
         &mut self,
         feed: &mut Feed<'_>,

@@ -14,7 +14,7 @@ use transparency::forms;
 
 use super::media::Media;
 
-/// Longest path, in bytes: the longest of Sirekap's, with the longest contest, is half of it.
+/// Limit for a path, in bytes: twice the longest Sirekap path with the longest contest identifier.
 const PATH_BYTES_MAX: usize = 160;
 /// Prefix of a folder's index file; the extension follows. No URL path has such a name.
 const OWN_NAME: &str = "index.";
@@ -130,7 +130,7 @@ impl SitePath {
         Some((ContestId::parse(contest)?, RegionCode::parse(region)?))
     }
 
-    /// A path that is made of codes, which hold nothing but letters, digits and `-`.
+    /// Builds a path without validation. The text must be built from codes, which have only letters, digits and `-`.
     fn of(text: String, media: Media) -> Self {
         Self { text, media }
     }
@@ -155,7 +155,7 @@ impl SitePath {
         Self::of(format!("/api/v1/regions/{region}"), Media::Json)
     }
 
-    /// The page of a station in the first contest that it holds.
+    /// A station's page, which shows its first contest.
     pub fn station_page(station: StationCode) -> Self {
         Self::of(format!("/tps/{station}"), Media::Html)
     }
@@ -205,7 +205,6 @@ impl SitePath {
         Self::of(format!("/pemilu/{contest}.json"), Media::Json)
     }
 
-    /// The URL path.
     pub fn as_str(&self) -> &str {
         &self.text
     }

@@ -229,7 +229,7 @@ mod tests {
         let mut backlog = Backlog::default();
         backlog.attachments.insert(SHA256.to_owned(), 7);
         let mut rounds = Vec::new();
-        // At first, in the next round, and once every file is asked for.
+        // Three rounds: the first attempt, an ordinary round, and a full check.
         for is_full_check in [false, false, true] {
             backlog.fetch(&source, &mut draft, &plan, is_full_check).await.expect("a round");
             rounds.push((

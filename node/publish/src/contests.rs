@@ -72,8 +72,8 @@ impl ContestList {
         Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held })
     }
 
-    /// Adds the description of each contest that the draft's log has and the list lacks. It shows a verifier that the
-    /// contest is retired, and not hidden.
+    /// Adds the description of each contest that is in the draft's log but not in the list. The description shows a
+    /// verifier that the contest is retired rather than hidden.
     pub(super) async fn describe_unlisted(
         &self,
         source: &Source,
@@ -131,7 +131,7 @@ fn in_order(
             kind: Kind::of(&kind).filter(|_| members.contains(&id)),
         });
         for ballot in ballots.extract_if(.., |ballot| ballot.election.as_ref() == Some(&kind)) {
-            // Pages show an election in place of its contests once it has more than one.
+            // An election with several contests replaces them on the pages, so it is listed before them.
             let position = if ballot.id == kind { position } else { held.len() };
             held.insert(
                 position,

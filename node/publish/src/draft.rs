@@ -40,7 +40,7 @@ impl Base {
 #[derive(Clone, Debug)]
 pub struct ResponseMetadata {
     pub index: u64,
-    /// Whether the node had been without leader contact for long.
+    /// Whether the node had been without leader contact for a long time.
     pub late: bool,
     pub etag: Option<String>,
 }
@@ -206,7 +206,7 @@ impl<'d> Draft<'d> {
         paths.filter(|path| path.is_of_log()).cloned().collect()
     }
 
-    /// Notes which state of its region a file shows.
+    /// Records which version of its region's results a file shows.
     pub fn mark(&mut self, path: &SitePath, shown: Option<ResultsVersion>) {
         if let Some(entry) = self.entries.get_mut(path) {
             entry.results = shown;

@@ -28,12 +28,12 @@ use super::source::{FileResponse, Source};
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
 /// Timeout for an attachment, which the node may have to fetch from a peer.
 const ATTACHMENT_TIMEOUT: Duration = Duration::from_secs(30);
-/// Bytes that are hashed at a time.
+/// Size of the chunks in which a file is hashed.
 const PIECE_BYTES: usize = 256 * 1024;
 
 /// The outcome of fetching a file. `previous` is the path of its previous version.
 pub(super) enum Outcome {
-    /// A node has it.
+    /// A node returned the file, or confirmed the local copy.
     File {
         path: SitePath,
         metadata: ResponseMetadata,
@@ -95,10 +95,10 @@ pub(super) struct Region {
     seen: u64,
 }
 
-/// Regions down to a level whose downloads are outdated, oldest first. The order is fair when forms arrive faster than
-/// files are generated.
+/// The regions down to level `lowest` that have outdated downloads, oldest first. This order starves no region when
+/// forms arrive faster than files are generated.
 ///
-/// Files in `due` are always included. Other files in `excluded` are excluded, even if they are outdated.
+/// Files in `due` are always included. Otherwise files in `excluded` are skipped, even if they are outdated.
 pub(super) fn outdated(
     draft: &Draft<'_>,
     lowest: Level,

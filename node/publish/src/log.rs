@@ -50,7 +50,8 @@ fn hold(draft: &mut Draft<'_>, path: &str) -> bool {
     })
 }
 
-/// tlog-tiles lets a partial tile go only when the full one exists. A reader may hold any earlier checkpoint.
+/// Keeps each partial tile until its full tile exists, as tlog-tiles requires. A reader may hold any earlier
+/// checkpoint.
 fn keep_partial_tiles(draft: &mut Draft<'_>, former: &[SitePath]) {
     for path in former {
         let full = path.to_string().split_once(".p/").and_then(|(full, _)| SitePath::parse(full));
@@ -106,7 +107,7 @@ impl LogCopy<'_> {
         put(draft, CHECKPOINT, view.checkpoint.note.to_string().into(), index)
     }
 
-    /// The signed files, after a short wait for them to reach a log index. `None` if the cluster has no log.
+    /// Reads the signed files, waiting briefly until they cover log index `index`. `None` if the cluster has no log.
     async fn covering(&self, index: u64) -> Result<Option<LogView>, Failure> {
         let began = Instant::now();
         let wait = if self.is_last { TOTALS_WAIT } else { CHECKPOINT_WAIT };

@@ -19,9 +19,9 @@ pub const FORMAT: u32 = 1;
 pub struct State {
     pub cluster: String,
     pub epoch: u64,
-    /// The log index up to which it is complete: the minimum over its contests.
+    /// The log index up to which the version is complete: the minimum over its contests.
     pub index: u64,
-    /// Log time of the newest form in it, RFC 3339; null before the first.
+    /// Log time of the newest form, RFC 3339; null before the first form.
     pub at: Option<String>,
     /// Whether all pages of each contest have the same index, so that they are consistent with each other. Each single
     /// page adds up in any case.
@@ -41,7 +41,7 @@ pub struct ContestState {
     pub at: Option<String>,
     /// How many changes its forms have had.
     pub version: u64,
-    /// Whether all its pages are of that index.
+    /// Whether all the contest's pages are valid at `index`.
     pub whole: bool,
 }
 
@@ -53,7 +53,7 @@ pub struct FileDigest {
     pub sha256: String,
 }
 
-/// Which state of its region a file shows.
+/// The version of a region's results that a file shows.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ResultsVersion {
     /// Count of changes.
@@ -72,7 +72,7 @@ pub struct Entry {
     pub etag: Option<String>,
     /// Log index at which the file was last confirmed to be current.
     pub index: u64,
-    /// Whether the serving node had been without leader contact for long. The page then shows a notice.
+    /// Whether the serving node had been without leader contact for a long time. The page then shows a notice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub late: bool,
     /// Set for a region's results, and for its downloads if no form arrived during their fetch.
@@ -122,7 +122,6 @@ struct Document {
     files: Vec<Line>,
 }
 
-/// The description of a version.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Manifest {
     /// The state of the count that it shows.

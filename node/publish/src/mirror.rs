@@ -1,7 +1,7 @@
-//! Copies the current version to a bucket. A bucket cannot switch versions at once, so files change one by one.
+//! Copies the current version to a bucket. A bucket cannot switch versions atomically, so files change one by one.
 //!
-//! Invariant: a file in the bucket is as its manifest says, or `.pending` lists it. So the round after an interruption
-//! repairs what that one touched. Only files that one of the two lists are removed.
+//! Invariant: each file in the bucket matches the bucket's manifest or is listed in `.pending`. So the next round
+//! repairs the files of an interrupted round. Only files listed in the manifest or in `.pending` are removed.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -27,7 +27,7 @@ const ATTACHMENT_CACHE: &str = "public, max-age=31536000, immutable";
 
 pub struct Mirror {
     bucket: Bucket,
-    /// What the last round uploaded, if it succeeded.
+    /// The manifest that the last round uploaded, if that round succeeded.
     uploaded: Option<Manifest>,
 }
 
@@ -35,7 +35,7 @@ fn is_attachment(path: &SitePath) -> bool {
     path.as_str().starts_with("/api/v1/attachments/")
 }
 
-/// An attachment has no extension here, because a CDN could not guess it.
+/// The object key of a path. An attachment's key has no extension, because a CDN could not derive one from the URL.
 fn key(path: &SitePath) -> String {
     if is_attachment(path) { path.as_str().trim_start_matches('/').to_owned() } else { path.file() }
 }
@@ -49,18 +49,17 @@ fn headers(path: &SitePath) -> Headers {
     }
 }
 
-/// Whether it names other files, which must be there first.
+/// Whether the file refers to other files, which must be uploaded first.
 fn uploads_last(path: &SitePath) -> bool {
     path.media() == Media::Html || ["/log/checkpoint", "/log/totals"].contains(&path.as_str())
 }
 
 impl Mirror {
-    /// Sends nothing.
     pub const fn new(bucket: Bucket) -> Self {
         Self { bucket, uploaded: None }
     }
 
-    /// Makes the bucket equal to `version`. Returns the number of uploaded files, or `None` if it was equal.
+    /// Updates the bucket to `version`. Returns the number of uploaded files, or `None` if the bucket was up to date.
     pub async fn update(&mut self, version: &Base) -> Result<Option<usize>, Failure> {
         let (stored, pending) = match self.uploaded.take() {
             Some(uploaded) => (Some(uploaded), None),
@@ -125,7 +124,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// The manifest and the pending changes. Refuses a prefix with other content.
+    /// Reads the manifest and `.pending`. Fails if both are missing and the prefix is not empty.
     async fn read_lists(&self) -> Result<(Option<Manifest>, Option<Manifest>), Failure> {
         let lists = (self.read_list(MANIFEST_FILE).await?, self.read_list(PENDING).await?);
         if lists.0.is_none() && lists.1.is_none() {
@@ -155,7 +154,7 @@ impl Mirror {
         Manifest::decode(&bytes).map(Some).ok_or_else(|| self.occupied())
     }
 
-    /// Compressed variants are left out, because a store does not choose between them.
+    /// Uploads a manifest without the compressed variants, because an object store does no content negotiation.
     async fn write_list(&self, key: &str, list: &Manifest) -> Result<(), Failure> {
         let mut list = list.clone();
         for entry in list.entries.values_mut() {

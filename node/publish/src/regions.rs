@@ -24,7 +24,7 @@ use super::walk::{FetchedPage, Page, SiteContest, Walk, contract_violation, fetc
 #[derive(Clone, Copy)]
 struct RegionVisit {
     region: RegionCode,
-    /// The change count in its parent's row.
+    /// The region's change count, from its row on the parent's page.
     version: Option<u64>,
 }
 
@@ -113,7 +113,7 @@ impl Walk<'_, '_> {
             register.extend(held.sirekap_candidates(region).and_then(|path| self.register_page(path)));
             shown.extend(held.sirekap_council(region).map(|path| self.page(path)));
         }
-        // A full walk compares nothing, so drop the old results: a whole level is in memory at once.
+        // A full check compares nothing, so drop the old results to save memory: a whole level is held at once.
         let former = former.filter(|_| !self.is_full_check);
         RegionRequests {
             visit,
@@ -133,7 +133,8 @@ impl Walk<'_, '_> {
         let RegionResponses { visit, register, shown, shown_count, results, former } = responses;
         let (contest, region) = (held.contest, visit.region);
         let Some(results) = results else {
-            // A contest without any known region has no page. Below the nation it means that the register changed.
+            // A contest without any known region has no national page. A missing page below the nation means that the
+            // register changed.
             if region != RegionCode::NATION {
                 self.unsettled.insert((contest, region));
             }

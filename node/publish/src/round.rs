@@ -130,7 +130,8 @@ impl Publication {
         done
     }
 
-    /// With `may_repeat`, starts again if the contests change meanwhile: the pages would contradict the list.
+    /// Runs one round. With `may_repeat`, restarts it once if the list of contests changes meanwhile, because the pages
+    /// would contradict the list.
     async fn attempt(&mut self, may_repeat: bool) -> Result<Report, Failure> {
         let now = Instant::now();
         let begin = self.begin().await?;
@@ -209,7 +210,7 @@ impl Publication {
         let shown = shown.filter(|shown| shown.epoch == status.epoch);
         let floor = shown.into_iter().flat_map(|shown| &shown.contests).map(|contest| contest.index).max();
         let floor = floor.max(status.master_data_index).unwrap_or(0);
-        // An upgrade can bring elections without a change of contests.
+        // Reread the list after an upgrade, which can add elections without changing any contest.
         let upgraded = status.nodes.iter().filter_map(|node| node.release.clone()).collect::<BTreeSet<_>>()
             != self.memory.releases;
         let contests =

@@ -152,7 +152,7 @@ impl Source {
     }
 }
 
-/// A response's log index, and whether the node had been without leader contact for long.
+/// A response's log index, and whether the node had been without leader contact for a long time.
 fn read_position(address: &str, headers: &HeaderMap) -> Result<(u64, bool), Failure> {
     let number = |name: &str| header(headers, name).and_then(|text| text.parse::<i64>().ok());
     let index = number("rakit-index").and_then(|index| u64::try_from(index).ok());

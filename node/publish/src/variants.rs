@@ -11,7 +11,7 @@ use tally::ids::hex;
 const GZIP_LEVEL: u32 = 9;
 /// Brotli quality. Higher levels take ten times as long to save a few percent.
 const BROTLI_QUALITY: u32 = 9;
-/// Brotli's window, as a power of two, larger than any page.
+/// Base-2 logarithm of Brotli's window size: 1 MiB.
 const BROTLI_WINDOW: u32 = 20;
 
 /// The compression of a variant.
@@ -37,7 +37,6 @@ impl Packing {
 /// The bytes of a page, ready to be written.
 #[derive(Clone, Debug)]
 pub struct Content {
-    /// Uncompressed.
     pub plain: Bytes,
     /// The gzip variant, if it is smaller.
     pub gzip: Option<Vec<u8>>,

@@ -35,16 +35,17 @@ pub struct Plan {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct SiteContest {
     pub(super) contest: ContestId,
-    /// Smallest region that contains it.
+    /// The smallest region that contains the contest.
     pub(super) region: RegionCode,
-    /// An election has sums, and leaves the forms to its contests.
+    /// Whether this is an election. An election has only sums; the forms belong to its contests.
     pub(super) election: bool,
-    /// The kind of election that it is, or is part of.
+    /// The kind of this election, or of the election that this contest belongs to.
     pub(super) kind: Option<&'static Kind>,
 }
 
 impl SiteContest {
-    /// The code of a constituency: `3201` for `pdpr-3201`, or `3201-psu`. Sirekap's files know no other identifiers.
+    /// The constituency's code, such as `3201` for `pdpr-3201`, or `3201-psu`. `None` for other identifiers, which
+    /// Sirekap's files cannot express.
     fn code(&self) -> Option<&str> {
         let code = self.contest.as_str().strip_prefix(self.kind?.id)?.strip_prefix('-')?;
         let digits = code.split('-').next()?;
@@ -58,7 +59,7 @@ impl SiteContest {
             .map(|code| SitePath::sirekap_candidates(list, code))
     }
 
-    /// The file by constituency, which changes with the sums of the council's region.
+    /// The path of Sirekap's file of sums by constituency. The file changes with the sums of the council's region.
     pub(super) fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
         let kind = self.kind.filter(|kind| kind.council == Some(region.level()))?;
         let code = if self.election { None } else { Some(self.code()?) };

@@ -36,11 +36,11 @@ pub struct Blueprint {
     /// Name of the cluster.
     pub name: String,
     pub nodes: usize,
-    /// Hosts of the nodes in their order; a single one means all on that machine.
+    /// The host of each node, in node order. With a single host, all nodes run on that machine.
     pub hosts: Vec<String>,
-    /// First port; on one machine node `i` takes `base_port + 10 i` and the three after it.
+    /// First port. On one machine, node `i` uses four ports, starting at `base_port + 10 i`.
     pub base_port: u16,
-    /// Settings to take over, except for names, addresses and the files of the authority; without any, the defaults.
+    /// Settings to copy, except for names, addresses and the authority's files. `None` selects the defaults.
     pub model: Option<Settings>,
     /// Names nodes by their position from 0 instead of their id, as releases before 0.3.0 did.
     pub names_from_zero: bool,
@@ -57,7 +57,6 @@ pub struct PlannedNode {
 
 #[derive(Clone, Debug, serde::Serialize)]
 pub struct NodeEndpoints {
-    /// Its number.
     pub id: u64,
     pub settings: PathBuf,
     pub public: String,
@@ -97,7 +96,7 @@ impl Blueprint {
                 "give one --host, or one for each node"
             )));
         }
-        // Settings first: a port beyond the range must not leave an authority behind.
+        // Build the settings first, so that a port out of range fails before the authority is created.
         let settings = (0..self.nodes).map(|place| self.settings(place)).collect::<Result<Vec<_>, _>>()?;
         file_system::check(&self.directory)?;
         Authority::check_hosts(&self.hosts)?;
@@ -126,8 +125,8 @@ impl Blueprint {
         Ok(planned)
     }
 
-    /// The context of these nodes, and the commands that open the tunnels it needs: on several machines, each ops
-    /// listener is on its own loopback.
+    /// Returns the context of these nodes and the SSH commands for its tunnels. A cluster on several machines needs
+    /// tunnels, because each ops listener is bound to loopback.
     pub fn context(&self, made: &[NodeEndpoints], admin: ContextAccount) -> (Context, Vec<String>) {
         let (mut nodes, mut tunnels) = (Vec::new(), Vec::new());
         let port = self.base_port.saturating_add(3);

@@ -24,7 +24,7 @@ impl From<BucketError> for Failure {
     }
 }
 
-/// The settings for an address on the command line. The variables `RAKIT_BUCKET_*` say how to reach its store.
+/// The settings for a bucket URL from the command line. All other values come from the `RAKIT_BUCKET_*` variables.
 pub fn settings_for(url: &str) -> Result<settings::Bucket, Failure> {
     if BucketUrl::parse(url).is_none() {
         return Err(Failure::usage(text!(
@@ -84,7 +84,7 @@ fn credentials(settings: &settings::Bucket) -> Result<Credentials, Failure> {
 }
 
 fn http_client(settings: &settings::Bucket) -> Result<reqwest::Client, Failure> {
-    // One HTTP/2 connection would carry all transfers through one window.
+    // Use HTTP/1.1: with HTTP/2, all transfers would share the flow-control window of one connection.
     let builder = reqwest::Client::builder()
         .http1_only()
         .connect_timeout(CONNECT_MAX)

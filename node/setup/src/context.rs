@@ -29,7 +29,7 @@ const PACKAGED_OPS: &str = "http://127.0.0.1:8083";
 /// A cluster's addresses and the credentials for it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Context {
-    /// With a format, paths are relative to the file. A demo's `cluster.json` has none.
+    /// If set, paths are relative to the context file. A demo's `cluster.json` does not set it.
     #[serde(default)]
     pub format: Option<u32>,
     /// Certificate of the authority.
@@ -59,7 +59,6 @@ pub struct ContextAccount {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct ContextNode {
-    /// Its number.
     pub id: Option<u64>,
     pub public: String,
     pub officer: String,
@@ -153,7 +152,7 @@ impl Context {
         Self { ca: Some(tls.ca.clone()), certificate, key, nodes, ..Self::default() }
     }
 
-    /// Writes it into a directory, and returns the path.
+    /// Writes the context file into a directory, and returns its path.
     pub fn save(self, directory: &Path) -> Result<PathBuf, Failure> {
         let path = directory.join(CONTEXT_FILE);
         let failed = |error: String| Failure::failed(format!("{}: {error}", path.display()));

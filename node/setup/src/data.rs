@@ -40,7 +40,7 @@ pub fn create_incarnation(
     store::create(directory, &identity).map(drop).map_err(|error| refused(&error))
 }
 
-/// Fails if the directory is empty, as it is while its disk is not mounted.
+/// Fails if the data directory is empty, for example because its disk is not mounted.
 pub fn present(directory: &Path) -> Result<(), Obstacle> {
     let shown = directory.display();
     if store::check_empty(directory).is_ok() {
@@ -62,7 +62,7 @@ pub fn open(directory: &Path, name: NodeName) -> Result<(Log<RocksEngine>, Machi
     })
 }
 
-/// A failed flush may have dropped its dirty pages, and the next flush would then falsely succeed.
+/// Ends the process. A failed flush may have dropped its dirty pages, so the next flush could falsely succeed.
 fn exit_after_disk_failure(what: &str) {
     tracing::error!(what, "the disk failed; this process ends now so that no lost write is acknowledged");
     stderr::drain();

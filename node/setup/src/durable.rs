@@ -60,7 +60,7 @@ pub fn remove(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Makes a directory, and those above it, readable by the owner only. Fine if it is there.
+/// Creates a directory and its parents, readable by the owner only. Succeeds if the directory exists.
 pub fn create_directory(path: &Path) -> io::Result<()> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(path)?;
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).map_or(Ok(()), sync_directory)

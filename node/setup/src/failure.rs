@@ -90,14 +90,14 @@ mod tests {
     }
 }
 
-/// Why a step of the start failed.
+/// Why a startup step failed.
 #[derive(Debug)]
 pub enum Obstacle {
     /// An operator must repair it.
     Final(Failure),
-    /// Clears soon, or else is a mistake: a port in use, missing files.
+    /// Either clears soon or is a configuration mistake: a port in use, missing files.
     Brief(Failure),
-    /// Clears when another service has done its work: the clock, an address.
+    /// Clears when another service has set the clock or assigned a network address.
     Lasting(Failure),
 }
 

@@ -47,7 +47,6 @@ struct LevelFile {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct FoundingMember {
-    /// Its number.
     pub id: u64,
     /// Incarnation of its log, 32 hexadecimal digits.
     pub incarnation: String,
@@ -163,7 +162,7 @@ mod tests {
     const GOLDEN_PLAN: &str = include_str!("golden/founding.json");
     const GOLDEN_LEVEL: &str = include_str!("golden/founding-level.json");
 
-    /// A data directory with a plan, and with a level file if there is one.
+    /// Creates a data directory with a plan and, optionally, a level file with this content.
     fn directory(level_file: Option<&str>) -> tempfile::TempDir {
         let data = tempfile::tempdir().unwrap();
         durable::write(&data.path().join(FILE), GOLDEN_PLAN.as_bytes(), Access::Owner).unwrap();

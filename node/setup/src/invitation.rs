@@ -34,7 +34,7 @@ pub struct InvitationFile {
 }
 
 impl InvitationFile {
-    /// A new invitation with a secret of its own.
+    /// Creates an invitation with a new secret.
     pub fn new(cluster: String, edge: bool, officer_url: String, authority: String) -> Result<Self, Failure> {
         let mut secret = [0; SECRET_BYTES];
         getrandom::fill(&mut secret).map_err(|error| Failure::failed(error.to_string()))?;

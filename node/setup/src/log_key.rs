@@ -1,7 +1,7 @@
 //! The files of a voter's key for the transparency log: `log.key`, and its checksum `log.key.sha256`.
 //!
-//! Invariant: a checksum is never older than its key. Any 64 digits are a key, so only the checksum shows a changed one.
-//! It has its own file, because releases up to 0.3.0 must still read the key.
+//! Invariant: a checksum file never belongs to an earlier key. Any 64 hexadecimal digits are a valid key, so only the
+//! checksum detects damage. The checksum has its own file, because releases up to 0.3.0 must still read `log.key`.
 
 use std::io::{self, ErrorKind};
 use std::path::Path;

@@ -79,7 +79,7 @@ pub fn names(settings: &Settings, node: NodeName) -> Findings {
             "berlaku untuk {present}, bukan {host} di listeners.{listener}.url; buat yang baru: rakit ca issue --dir CA --node {id} --host {host} --out DIR",
             "is for {present}, not for {host} of listeners.{listener}.url; make a new one: rakit ca issue --dir CA --node {id} --host {host} --out DIR"
         );
-        // The public's URL may be that of a proxy with a certificate of its own.
+        // Only a warning for `public`: its URL may point to a proxy that has its own certificate.
         let list = if listener == "public" { &mut findings.warnings } else { &mut findings.faults };
         list.push(finding_for(path, &finding));
     }

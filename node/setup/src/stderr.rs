@@ -11,9 +11,9 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::failure::Failure;
 
-/// Limit for the lines that wait: about 20,000.
+/// Size limit of the queue: about 20,000 lines.
 const QUEUED_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Longest wait for the last lines of a process.
+/// Longest wait for queued lines when the process exits.
 const DRAIN_MAX: Duration = Duration::from_secs(2);
 
 static QUEUE: OnceLock<Queue> = OnceLock::new();
@@ -27,7 +27,7 @@ struct Queue {
 #[derive(Default)]
 struct State {
     lines: Vec<Vec<u8>>,
-    /// Bytes of `lines`, and of those that are being written.
+    /// Total size of `lines` and of the lines that are being written.
     bytes: usize,
     dropped: u64,
 }
@@ -52,7 +52,7 @@ impl Queue {
             std::mem::take(&mut state.lines)
         };
         for line in &lines {
-            // A closed or full sink has no other place to be reported.
+            // Ignore errors: a failure of standard error cannot be reported anywhere.
             drop(sink.write_all(line));
         }
         let mut state = self.state.lock();
@@ -62,7 +62,7 @@ impl Queue {
     }
 }
 
-/// Starts the thread that writes. Once standard error takes lines again, it calls `report` with the number it dropped.
+/// Starts the writer thread. When writes resume after lines were dropped, it calls `report` with their number.
 pub fn start_queue(report: fn(u64)) -> Result<(), Failure> {
     let writer = move || {
         let (queue, mut reported) = (QUEUE.wait(), 0);

@@ -1,11 +1,11 @@
-//! Counts what waits, for the gateway's report.
+//! Counts the waiting items for the gateway's report.
 
 use api_contract::dto::sms::GatewayReport;
 use tally::units;
 
 use super::state::{Group, State, Totals};
 
-/// A number of waiting items, and since when the oldest has waited.
+/// The number of waiting items, and the arrival time of the oldest.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(super) struct Backlog {
     pub(super) count: u64,

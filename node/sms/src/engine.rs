@@ -26,14 +26,14 @@ use super::send_url::SendUrl;
 use super::sender::Sender;
 use super::state::{Answer, Record, Route};
 
-/// Most events in the channel, and in one commit.
+/// Limit for the events in the channel, and in one commit.
 const EVENTS_MAX: usize = 1_024;
 /// Requests in flight to the cluster, and to the send URL.
 const SUBMISSIONS_IN_FLIGHT_MAX: usize = 64;
 const ANSWERS_IN_FLIGHT_MAX: usize = 8;
-/// Most outbox files for one commit. Each is an open descriptor.
+/// Limit for the outbox files of one commit. Each holds an open file descriptor.
 const STAGED_MAX: usize = 128;
-/// A sender's queue holds the messages of this many windows of its rate.
+/// The capacity of a sender's queue, as a multiple of its rate limit per window.
 const WAITING_WINDOWS: usize = 10;
 /// The longest wait for an event.
 const TICK: Duration = Duration::from_millis(100);
@@ -70,7 +70,7 @@ pub struct Engine {
     nodes: Arc<Nodes>,
     send_url: Option<SendUrl>,
     submissions: Lanes,
-    /// The answers for the send URL.
+    /// Answers queued for the send URL.
     answers: Lanes,
     answers_in_flight: usize,
     responses: Responses,
@@ -79,13 +79,13 @@ pub struct Engine {
     reports: watch::Sender<GatewayReport>,
     warnings: Warnings,
     began: Instant,
-    /// The uptime of the next upkeep, and at which a requested stop waits no longer.
+    /// Uptimes in milliseconds: when the next upkeep is due, and the deadline of a requested stop.
     upkeep_at: u64,
     stop_at: Option<u64>,
 }
 
 impl Engine {
-    /// Reads the journal. `rate` is the number of a sender's messages that reach the cluster in ten minutes.
+    /// Reads the journal. `rate` limits the messages per sender that are sent to the cluster in ten minutes.
     pub fn open(
         directory: &Path,
         spool: Option<&Path>,
@@ -329,7 +329,7 @@ impl Engine {
         self.submissions.expire(uptime);
         self.answers.expire(uptime);
         self.messages.expire(now);
-        // The missing part may still be in the inbox.
+        // Delay reminders while the inbox has unread files, because a missing part may be among them.
         if uptime >= REMINDER_DELAY_MS && !self.gammu.as_ref().is_some_and(|(inbox, _)| inbox.has_unread()) {
             self.messages.remind(now);
         }

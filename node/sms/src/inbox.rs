@@ -26,18 +26,19 @@ use super::sender::Sender;
 use super::state::{Identity, Route, is_within};
 use super::{now_ms, unusable, utf16};
 
-/// Most names of one listing: the oldest ones.
+/// Limit for the file names in one listing. The oldest are kept.
 const NAMES_MAX: usize = 200_000;
-/// Most messages for one commit.
+/// Limit for the messages in one commit.
 const BATCH_MAX: usize = 256;
-/// The pause between listings. After a slow one it is longer.
+/// The pause between listings. It is longer after a slow listing.
 const LISTING_PAUSE: Duration = Duration::from_millis(200);
-/// How long a file must be unchanged. An empty one may belong to a stalled daemon, so it waits longer.
+/// How long a file must be unchanged before it is read. An empty file waits longer, because the daemon may have
+/// stalled.
 const SETTLE_MS: u64 = 1_000;
 const EMPTY_SETTLE_MS: u64 = 60_000;
-/// Most messages that one part is compared with.
+/// Limit for the candidate messages that one part is compared with.
 const CANDIDATES_MAX: usize = 64;
-/// Most bytes that are read of a file: more than the longest text of a node, in UTF-16.
+/// Limit for the bytes read from a file. It exceeds the longest text that a node accepts, in UTF-16.
 const FILE_BYTES_MAX: u64 = 4_096;
 
 /// The fields of a file's name. The parts of a message share sender and serial, but each has its own time.
@@ -63,7 +64,7 @@ pub(super) struct Inbox {
     unread: VecDeque<Files>,
     listed_at: u64,
     next_listing: Instant,
-    /// Files of this listing that could not be taken, and the senders of those that are still changing.
+    /// The files of this listing that could not be read, and the senders whose files are still changing.
     skipped: Backlog,
     deferred: BTreeSet<Sender>,
     warnings: Warnings,
@@ -81,10 +82,11 @@ impl<'a> FileName<'a> {
     }
 }
 
-/// Sorts files of one sender and serial into messages. `files` is in the order of parts.
+/// Groups the files of one sender and serial into messages. `files` must be sorted by part number.
 ///
-/// A later part can have an earlier time. The daemon writes a message's parts in order and at once, so a part follows
-/// the previous part that was written last before it. Among files of one tick of the file system, the nearest earlier time wins.
+/// The time in a file's name is not enough, because a later part can have an earlier time. The daemon writes a
+/// message's parts in order and without a pause. So each part joins the message whose preceding part was written most
+/// recently before it. If modification times are equal, the nearest earlier time in the name wins.
 fn join_parts<'a>(files: &[FileName<'a>], written_ms: impl Fn(&str) -> u64) -> Vec<Vec<&'a str>> {
     let mut messages: Vec<Vec<&str>> = Vec::new();
     let (mut ends, mut previous) = (BTreeSet::<(u64, i64, usize)>::new(), None);
@@ -132,7 +134,7 @@ pub(super) fn modified_ms(metadata: &Metadata) -> u64 {
     u64::try_from(ms).unwrap_or(0)
 }
 
-/// The text of a file in gammu's `unicode` or `standard` format. The former may have a zero and garbage after it.
+/// Decodes a file in gammu's `unicode` or `standard` format. A `unicode` file may end with a NUL followed by garbage.
 fn decode(bytes: &[u8]) -> String {
     let text = match bytes {
         [0xfe, 0xff, units @ ..] => utf16(units, u16::from_be_bytes),
@@ -215,7 +217,8 @@ impl Inbox {
         fs::metadata(self.path.join(name)).ok().as_ref().map(modified_ms)
     }
 
-    /// `None` while a file may still change. The listing's time counts, because it may lack a later part.
+    /// Reads a message; `None` while one of its files may still change. A file's age is measured at the time of the
+    /// listing, because the listing may lack a later part.
     fn read(&self, files: &Files) -> io::Result<Option<Message>> {
         let (mut texts, mut arrived_at) = (Vec::new(), None);
         for name in &files.names {
@@ -230,7 +233,7 @@ impl Inbox {
             texts.push(text);
             arrived_at.get_or_insert(modified);
         }
-        // Only the first file counts, because a crash can leave it without the others.
+        // The identity depends only on the first file, because a crash during removal can leave only that file.
         let identity = |(name, text): (&String, &String)| Identity::of(&["gammu", name, text]);
         Ok(files.names.first().zip(texts.first()).map(identity).map(|identity| Message {
             identity,
@@ -266,7 +269,7 @@ impl Inbox {
         messages
     }
 
-    /// Removes the files of a message that is in the journal, the first one last.
+    /// Removes the files of a message that is in the journal. The first part's file is removed last.
     pub(super) fn remove(&mut self, files: &Files) {
         for name in files.names.iter().rev() {
             if let Err(error) = fs::remove_file(self.path.join(name)) {

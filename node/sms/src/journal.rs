@@ -20,9 +20,9 @@ use super::state::{Record, State};
 use super::unusable;
 
 const HEADER: &[u8] = b"rakit sms journal 1\n";
-/// A compaction follows once the file has doubled, and grown by this much.
+/// The file is compacted once it has doubled in size and grown by at least this many bytes.
 const GROWTH_BYTES_MIN: usize = 8 * 1024 * 1024;
-/// Decided messages hold officers' codes, so a compaction removes them at least this often.
+/// Longest interval between compactions. They remove decided messages, which contain officers' codes.
 const COMPACTION_PERIOD: Duration = Duration::from_hours(1);
 /// Records in one line of a compaction.
 const LINE_RECORDS_MAX: usize = 1_000;
@@ -55,7 +55,7 @@ fn line_of(records: &[Record]) -> io::Result<Vec<u8>> {
     Ok([format!("{:08x} ", crc32c::crc32c(&json)).as_bytes(), &json, b"\n"].concat())
 }
 
-/// The JSON of a whole line with a right checksum.
+/// Returns a line's JSON if the line is complete and its checksum matches.
 fn verify_line(line: &[u8]) -> Option<&[u8]> {
     let (stated, json) = line.strip_suffix(b"\n")?.split_at_checked(9)?;
     (stated == format!("{:08x} ", crc32c::crc32c(json)).as_bytes()).then_some(json)
@@ -111,7 +111,7 @@ fn rewrite(directory: &Path, state: &State) -> io::Result<(File, usize)> {
         file.write_all(&line)?;
         bytes += line.len();
     }
-    // An empty last commit, so that damage to the rows above cannot pass for a torn one.
+    // End with an empty commit, so that damage to the lines above is not mistaken for a torn commit.
     file.write_all(&line_of(&[])?)?;
     file.sync_all()?;
     fs::rename(draft, directory.join("journal"))?;
@@ -127,7 +127,7 @@ impl Journal {
         }
         let (lock, path) = (lock(directory)?, directory.join("journal"));
         let state = read(&path).map_err(|error| unusable(&path, &error))?;
-        // This removes a torn commit, and flushes one that an earlier process only wrote.
+        // Rewriting removes a torn commit, and flushes any commit that an earlier process wrote but did not flush.
         let (file, compacted_bytes) = rewrite(directory, &state).map_err(|error| unusable(&path, &error))?;
         let (directory, compacted_at) = (directory.to_owned(), Instant::now());
         Ok((Self { directory, file, compacted_at, compacted_bytes, appended_bytes: 0, _lock: lock }, state))

@@ -17,13 +17,13 @@ const DELAY_MS_MAX: u64 = WINDOW_MS;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Attempt<T> {
-    /// With a final response.
+    /// The item got a final response.
     Done(T),
     /// The item itself is wrong, and a retry cannot succeed.
     Invalid(String),
     /// This sender must wait for this many milliseconds.
     Throttled(u64),
-    /// The other side does not work, so all senders wait.
+    /// The receiver is failing, so all senders wait.
     Failed(String),
 }
 
@@ -38,7 +38,7 @@ struct Lane {
 /// A queue for each sender.
 pub(super) struct Lanes {
     queues: BTreeMap<Sender, Lane>,
-    /// The first item of each lane that has none in flight, by the time from which it may go.
+    /// The first item of each lane without an item in flight, ordered by earliest send time.
     due: BTreeSet<(u64, u64, Sender)>,
     rate: usize,
     free_slots: usize,
@@ -47,7 +47,7 @@ pub(super) struct Lanes {
 }
 
 impl Lanes {
-    /// `rate` is the number of items of one sender in ten minutes.
+    /// `rate` limits the items per sender in ten minutes.
     pub(super) fn new(rate: usize, in_flight_max: usize) -> Self {
         let (queues, due) = (BTreeMap::new(), BTreeSet::new());
         Self { queues, due, rate, free_slots: in_flight_max, paused_until: 0, backoff_ms: 0 }
@@ -74,7 +74,7 @@ impl Lanes {
         }
     }
 
-    /// The next item that may go. It is in flight until [`Self::finish`].
+    /// Takes the next item that is due. The item is in flight until [`Self::finish`].
     pub(super) fn start(&mut self, now: u64) -> Option<(Sender, u64)> {
         let (at, ..) = self.due.first().filter(|_| self.free_slots > 0 && now >= self.paused_until)?;
         if *at > now {

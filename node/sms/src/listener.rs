@@ -25,7 +25,7 @@ use super::responses::Post;
 
 /// The longest text takes 5 KiB when it is escaped, and providers add up to 2 KiB of other fields.
 const BODY_BYTES_MAX: usize = 32 * 1024;
-/// With these, the outbox's batch and the connections to nodes, the process stays below 1,024 descriptors.
+/// Keeps the process below 1,024 file descriptors, including the outbox's batch and the connections to nodes.
 const CONNECTIONS_MAX: usize = 640;
 /// Failed attempts are not limited, so the token must be too long to guess.
 const TOKEN_CHARACTERS_MIN: usize = 16;

@@ -16,20 +16,20 @@ use super::state::{
     UNKNOWN_PERIOD_MS, is_within,
 };
 
-/// Most submissions that wait. Further messages stay in gammu's inbox, or get 503.
+/// Limit for waiting submissions. Further messages stay in gammu's inbox, or get 503.
 const SUBMISSIONS_MAX: usize = 100_000;
-/// Most incomplete forms. Further ones displace the oldest tenth.
+/// Limit for incomplete forms. Above it, the oldest tenth is dropped.
 const GROUPS_MAX: usize = 50_000;
-/// Most unsent answers. Further ones are dropped.
+/// Limit for unsent answers. Further answers are dropped.
 const ANSWERS_MAX: usize = 100_000;
-/// Most senders with a quota. Further ones get an answer only with a right MAC or code.
+/// Limit for senders with a quota. Further senders get an answer only if their MAC or code is valid.
 const QUOTAS_MAX: usize = 200_000;
-/// Answers in an hour to a sender whose MAC or code is not right. Each costs money.
+/// Limit for answers per hour to a sender whose MAC or code is invalid. Each answer costs money.
 const UNAUTHENTICATED_ANSWERS_MAX: usize = 5;
-/// The time after a group's last new part at which its sender is reminded.
+/// How long after a group's last new part its sender gets a reminder.
 const REMINDER_MS: u64 = 10 * 60 * 1_000;
 
-/// The start of the name of a group of segments.
+/// Name prefix of a group of SMS segments.
 pub(super) const SEGMENTS: &str = "segments";
 
 /// A message from a modem or provider.
@@ -44,7 +44,7 @@ pub(super) struct Message {
     pub(super) segment: Option<Place>,
 }
 
-/// A place in a group: of a form's part, or of a concatenated SMS's segment.
+/// The position of a form's part, or of a concatenated SMS's segment, within its group.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Place {
     pub(super) group: String,
@@ -58,7 +58,7 @@ pub(super) struct Messages {
     state: State,
     records: Vec<Record>,
     committed: Totals,
-    /// Most submissions of one sender, and most of its incomplete forms.
+    /// Limit per sender for waiting submissions, and separately for incomplete forms.
     sender_waiting_max: usize,
     has_send_url: bool,
 }
@@ -67,7 +67,7 @@ fn add(counter: &mut u64, count: usize) {
     *counter = counter.saturating_add(units::to_u64(count));
 }
 
-/// Shortens a long text. The rest is still too long for a node, which then calls it unknown.
+/// Truncates an overlong text to just above the nodes' limit, so that a node still classifies it as unknown.
 fn truncate_text(text: &mut String) {
     text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
@@ -125,8 +125,8 @@ impl Messages {
         self.state.submissions.len() >= SUBMISSIONS_MAX
     }
 
-    /// Takes a message, unless it has arrived before. `waiting` counts its sender's submissions. Returns the number of
-    /// a new one.
+    /// Records a message, unless it is a duplicate. `waiting` is the number of its sender's queued submissions. Returns
+    /// the submission's number if the message creates one.
     pub(super) fn receive(&mut self, message: Message, waiting: usize, now: u64) -> Option<u64> {
         let Message { identity, route, sender, mut text, sent_at, segment } = message;
         if self.state.arrivals.contains_key(&identity) {
@@ -161,7 +161,8 @@ impl Messages {
         Some(number)
     }
 
-    /// Counts a message beyond its sender's limit. A flood gives one rejection, so that it displaces no others.
+    /// Drops and counts a message above its sender's limit. A flood is recorded as one rejection, so that it does not
+    /// displace other rejections.
     fn drop_message<T>(&mut self, sender: &Sender, text: &String, now: u64) -> Option<T> {
         add(&mut self.state.totals.dropped, 1);
         let is_same = |earlier: &SmsRejection| earlier.cause == "rate" && earlier.sender == sender.as_str();
@@ -171,9 +172,10 @@ impl Messages {
         None
     }
 
-    /// Stores a segment. Returns the whole text if it was the last.
+    /// Stores a segment. Returns the whole text once all segments have arrived.
     fn join(&mut self, place: Place, text: String, from: (&Sender, Route), now: u64) -> Option<String> {
-        // Phones reuse references, so an old or different segment belongs to a message that stays incomplete.
+        // Phones reuse reference numbers. If the stored group is old or has another text for this segment, it belongs
+        // to an earlier message and is discarded.
         let is_other = |group: &&Group| {
             let stored = place.number.checked_sub(1).and_then(|index| group.parts.get(index)?.as_ref());
             !is_within(group.at, now, HOUR_MS) || stored.is_some_and(|stored| *stored != text)
@@ -187,7 +189,7 @@ impl Messages {
         Some(whole)
     }
 
-    /// Stores a part. Returns all parts of its group if it was the last.
+    /// Stores a part. Returns all parts of the group once it is complete.
     fn collect(
         &mut self,
         place: Place,
@@ -220,7 +222,8 @@ impl Messages {
         Some(texts)
     }
 
-    /// Marks further parts of an accepted form as copies. A rejected form may be sent again, so its parts still count.
+    /// Marks further parts of an accepted form as duplicates. Rejected forms are not marked, because they may be sent
+    /// again.
     fn remember_group(&mut self, sender: &Sender, part: &Part, now: u64) {
         let name = group_name(part);
         self.set_reply(&completion(sender, &name), Reply::Empty, now);
@@ -241,7 +244,7 @@ impl Messages {
         }
     }
 
-    /// Uses a sender's quota for an answer without a right MAC or code. False if none is left.
+    /// Charges one answer to the quota of a sender without a valid MAC or code. Returns false if the quota is used up.
     fn use_quota(&mut self, sender: &Sender, is_unknown: bool, now: u64) -> bool {
         let known = self.state.quotas.get(sender).cloned();
         if !sender.is_phone() || (known.is_none() && self.state.quotas.len() >= QUOTAS_MAX) {
@@ -273,8 +276,8 @@ impl Messages {
         route == Route::Gammu || self.has_send_url
     }
 
-    /// Takes a node's result; `None` if the node refused the request itself. With `is_awaited`, a response will carry
-    /// the answer.
+    /// Records a node's result, which is `None` if the node refused the request itself. With `is_awaited`, the answer
+    /// goes into the HTTP response to the provider.
     pub(super) fn decide(&mut self, number: u64, result: Option<SmsResult>, is_awaited: bool, now: u64) {
         let Some(submission) = self.state.submissions.get(&number).cloned() else { return };
         let Submission { identity, route, sender, texts, .. } = submission;
@@ -319,7 +322,7 @@ impl Messages {
         self.state.arrivals.get(identity).is_some_and(|arrival| arrival.reply == Reply::Pending)
     }
 
-    /// The answer for the response to a post. It counts as answered the first time.
+    /// The answer to put into the response to a post. Only the first delivery is counted.
     pub(super) fn deliver(&mut self, identity: &Identity, now: u64) -> Option<String> {
         match self.state.arrivals.get(identity)?.reply.clone() {
             Reply::Pending | Reply::Empty => None,
@@ -332,7 +335,7 @@ impl Messages {
         }
     }
 
-    /// Removes an answer that was sent, or else is given up.
+    /// Removes an answer from the queue, and counts it as answered or dropped.
     pub(super) fn end_answer(&mut self, number: u64, is_sent: bool) {
         if self.state.answers.contains_key(&number) {
             let totals = &mut self.state.totals;
@@ -349,7 +352,8 @@ impl Messages {
             let places = (1..).zip(&group.parts);
             let missing: Vec<usize> =
                 places.filter_map(|(number, part)| part.is_none().then_some(number)).collect();
-            // A phone cannot send one segment again, so a long SMS is only recorded.
+            // A phone cannot resend a single segment, so an incomplete concatenated SMS is recorded but gets no
+            // reminder.
             let is_form = !group.name.starts_with(SEGMENTS);
             let answer =
                 if is_form { sms::answer::parts_missing(&missing, group.parts.len()) } else { String::new() };

@@ -30,7 +30,7 @@ use super::log::Warnings;
 use super::now_ms;
 use super::state::{Route, Submission};
 
-/// The time for a submission or a sign-in at all nodes: several attempts of 7 s.
+/// Overall timeout of a submission or a sign-in, across all nodes. One attempt takes up to 7 s.
 const PATIENCE: Duration = Duration::from_secs(15);
 const ATTEMPT_MS: u64 = 7_000;
 /// How long the start waits for the cluster. After that the gateway stores messages until the cluster answers.
@@ -50,7 +50,7 @@ pub struct Nodes {
     any: Client<HttpTransport>,
     /// Each node with its URL.
     each: Vec<(String, Client<HttpTransport>)>,
-    /// Only signs in, because that clears a client's token.
+    /// A separate client for signing in, because a sign-in clears a client's token.
     sign_in_client: Client<HttpTransport>,
     username: String,
     password: String,
@@ -109,7 +109,7 @@ impl Nodes {
         }
     }
 
-    /// The session's token. Signs in if there is none, or if it is `ended`.
+    /// The session's token. Signs in if there is no token, or if the token equals `ended`.
     async fn token(&self, ended: Option<&str>) -> Result<String, Failure> {
         let mut session = self.session.lock().await;
         let is_current = |(at, result): &&(Instant, Result<String, Failure>)| match result {
@@ -169,7 +169,8 @@ impl Nodes {
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
         let call = Call::new(Method::POST, "/api/v1/sms").with_json(&body).map_err(failure)?;
-        // Not in the body, where nodes of 0.3.0 would refuse it. A sender's name may hold any character.
+        // Send these values as headers, because nodes of 0.3.0 would refuse them in the body. The sender is
+        // hex-encoded, because its name may hold any character.
         let call =
             call.with_header("sms-sender", &hex(submission.sender.as_str().as_bytes())).map_err(failure)?;
         let call = call.with_header("sms-waited-ms", &waited_ms.to_string()).map_err(failure)?;
@@ -202,7 +203,7 @@ impl Nodes {
                     response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
                 Attempt::Throttled(seconds.unwrap_or(10_u64).saturating_mul(1_000))
             }
-            // Without a problem's body the refusal comes from a proxy, which an operator can fix.
+            // A refusal is final only with a problem body. Otherwise it comes from a proxy, which an operator can fix.
             (400 | 413 | 422, Ok(_)) => Attempt::Invalid(refusal(&response)),
             _ => Attempt::Failed(refusal(&response)),
         }

@@ -20,9 +20,9 @@ use super::inbox::{modified_ms, spool_folder};
 use super::state::Answer;
 use super::{journal, unusable};
 
-/// Most files in the outbox. Further answers wait in the journal.
+/// Limit for the files in the outbox. Further answers wait in the journal.
 const FILES_MAX: u64 = 200_000;
-/// Most failed answers that are counted.
+/// Limit for the failed answers that are counted.
 const ERROR_FILES_MAX: usize = 10_000;
 
 /// The outbox, which no other gateway uses.
@@ -47,7 +47,8 @@ fn outgoing(folder: &Path) -> impl Iterator<Item = DirEntry> {
 }
 
 impl Outbox {
-    /// Opens it, and finishes the moves of an earlier process. `unmarked` are the answers in the journal.
+    /// Opens the outbox, and completes the moves of an earlier process. `unmarked` are the answers that the journal has
+    /// not marked as answered.
     pub(super) fn open<'a>(
         spool: &Path,
         unmarked: impl Iterator<Item = &'a Answer>,

@@ -1,4 +1,4 @@
-//! Reads the requests of SMS providers, and words the responses.
+//! Parses the requests of SMS providers, and formats the responses.
 //!
 //! Invariant: a request with a sender and a text is a message, whatever its other fields hold. Few providers repeat a
 //! refused post.
@@ -22,11 +22,11 @@ const SENDER_FIELDS: [&str; 4] = ["from", "sender", "msisdn", "phonenumber"];
 const TEXT_FIELDS: [&str; 3] = ["text", "message", "body"];
 const ID_FIELDS: [&str; 4] = ["messagesid", "messageid", "message_id", "id"];
 const SENT_AT_FIELDS: [&str; 2] = ["sent_at", "receivedat"];
-/// Times in other formats. They only tell messages apart.
+/// Time fields in other formats. They are used only to distinguish messages.
 const TIME_FIELDS: [&str; 3] = ["time", "timestamp", "message-timestamp"];
-/// Without an id or a time, equal texts of a sender in one such period are one message.
+/// Without an id or a time, equal texts from one sender within one such period count as one message.
 const REPEAT_PERIOD_MS: u64 = 60_000;
-/// The longest text of a node fits into this many segments of UCS-2.
+/// The longest text that a node accepts fits into this many UCS-2 segments.
 const SEGMENTS_MAX: usize = 32;
 
 /// How a response carries the answer.
@@ -119,7 +119,8 @@ fn unescape(text: &str) -> Vec<u8> {
     percent_encoding::percent_decode_str(&text.replace('+', " ")).collect()
 }
 
-/// Decodes UTF-8, or UCS-2 as Kannel passes it on without `mo-recode`. Only UCS-2 has a zero before a character.
+/// Decodes UTF-8, or the UCS-2 that Kannel forwards without `mo-recode`. A zero byte before a character indicates
+/// UCS-2.
 fn text_of(bytes: &[u8]) -> String {
     if bytes.as_chunks().0.iter().any(|[high, low]| *high == 0 && *low != 0) {
         utf16(bytes, u16::from_be_bytes)
@@ -197,7 +198,7 @@ pub(super) fn parse(head: &Parts, body: &[u8], now: u64) -> Result<(Message, For
     let source = segment
         .as_ref()
         .map_or_else(|| "http".to_owned(), |place| format!("{} {}", place.group, place.number));
-    // A provider's counter can restart, so an id alone could hide another message.
+    // Hash the sender and text too: a provider's counter can restart, so two messages can have the same id.
     let identity = Identity::of(&[&source, mark, sender.as_str(), text]);
     let sent_at = sent_at.and_then(parse_time).map(|at| at.0);
     let text = text.to_owned();

@@ -71,7 +71,7 @@ fn escape_url(value: &str) -> String {
     utf8_percent_encode(value, NON_ALPHANUMERIC).to_string()
 }
 
-/// The inside of a JSON string.
+/// Escapes a value for a JSON string, without the surrounding quotes.
 fn escape_json(value: &str) -> String {
     let quoted = Value::from(value).to_string();
     quoted.get(1..quoted.len() - 1).unwrap_or_default().to_owned()
@@ -148,7 +148,8 @@ impl SendUrl {
         Ok(request)
     }
 
-    /// An answer without the expected text is given up: a wrong `--send-expect` must not send it again and again.
+    /// Classifies the provider's response. A success without the expected text is not retried, so that a wrong
+    /// `--send-expect` cannot cause endless resends.
     pub(super) fn classify(&self, status: StatusCode, body: &[u8]) -> Attempt<()> {
         match status {
             StatusCode::BAD_REQUEST | StatusCode::UNPROCESSABLE_ENTITY => {

@@ -31,7 +31,8 @@ impl Sender {
         Self(text.chars().filter(char::is_ascii_alphanumeric).take(NAME_CHARACTERS_MAX).collect())
     }
 
-    /// Whether it may get answers. Names and short codes belong to machines, which may answer in turn.
+    /// Whether the sender is a phone number, and so may get answers. Names and short codes belong to machines, which
+    /// could reply automatically.
     pub(super) fn is_phone(&self) -> bool {
         self.0.starts_with('+')
     }

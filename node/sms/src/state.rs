@@ -17,7 +17,7 @@ pub(super) const HOUR_MS: u64 = 60 * 60 * 1_000;
 pub(super) const RETENTION_MS: u64 = 48 * HOUR_MS;
 /// The period in which a sender gets one answer to an unknown text.
 pub(super) const UNKNOWN_PERIOD_MS: u64 = 24 * HOUR_MS;
-/// Most identities; a further one displaces the oldest. Each takes up to 400 bytes.
+/// Limit for stored identities; above it, the oldest is dropped. Each takes up to 400 bytes.
 const IDENTITIES_MAX: usize = 400_000;
 
 /// A hash that is the same for each delivery of one message.
@@ -32,7 +32,7 @@ impl Identity {
     }
 }
 
-/// The way that a message came, and that its answer takes.
+/// The channel on which a message arrived. Its answer uses the same channel.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Route {
@@ -45,7 +45,7 @@ pub(super) enum Route {
 pub(super) struct Submission {
     pub(super) number: u64,
     pub(super) at: u64,
-    /// That of the message which completed it.
+    /// The identity of the message that completed the submission.
     pub(super) identity: Identity,
     pub(super) route: Route,
     pub(super) sender: Sender,
@@ -61,7 +61,7 @@ pub(super) struct Group {
     /// When the last new part arrived.
     pub(super) at: u64,
     pub(super) route: Route,
-    /// One place for each part.
+    /// One slot per part; `None` until that part arrives.
     pub(super) parts: Vec<Option<String>>,
     pub(super) reminded: bool,
     /// Whether this form was accepted before.
@@ -69,7 +69,7 @@ pub(super) struct Group {
 }
 
 impl Group {
-    /// The parts that the cluster has not seen.
+    /// The number of stored parts that the cluster has not seen.
     pub(super) fn missed_parts(&self) -> usize {
         if self.repeat { 0 } else { self.parts.iter().flatten().count() }
     }
@@ -82,13 +82,13 @@ pub(super) struct Arrival {
     pub(super) reply: Reply,
 }
 
-/// What the response to a post of that message holds.
+/// The answer to put into the HTTP response when a provider posts the message.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Reply {
     /// The cluster has not decided yet.
     Pending,
-    /// No answer is due, or it takes another way.
+    /// No answer is due, or the answer is sent another way.
     Empty,
     /// An answer that no response has carried yet.
     Ready(String),
@@ -106,7 +106,7 @@ pub(super) struct Answer {
     pub(super) text: String,
 }
 
-/// When a sender got answers without a right MAC or code.
+/// The times of the answers to a sender without a valid MAC or code.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Quota {
     pub(super) unknown_at: Option<u64>,
@@ -122,7 +122,7 @@ pub(super) struct Totals {
     pub(super) unknown: u64,
     pub(super) dropped: u64,
     pub(super) answered: u64,
-    /// The last number of a submission or answer.
+    /// The last number assigned to a submission or an answer.
     pub(super) number: u64,
 }
 
@@ -156,7 +156,8 @@ pub(super) struct State {
     pub(super) totals: Totals,
 }
 
-/// Whether `at` is less than a period away. A time in the future expires too, because a clock can be set back.
+/// Whether `at` is less than `period_ms` before or after `now`. Future times expire too, because the clock can be set
+/// back.
 pub(super) const fn is_within(at: u64, now: u64, period_ms: u64) -> bool {
     now.abs_diff(at) < period_ms
 }

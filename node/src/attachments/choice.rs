@@ -14,10 +14,11 @@ use tally::storage::{BUCKET_LEVEL, Storage, StorageChoice};
 
 use super::{AttachmentStore, OwnerNote};
 
-/// Interval at which a node reads the notes in the bucket. That also shows an outage while there are no uploads.
+/// Interval for reading the owner and scrub notes in the bucket. The reads also detect an outage while there are no
+/// uploads.
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How long a check that timed out raises the alarm.
+/// How long the alarm stays on after the check of a form's attachment timed out.
 const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
 
 pub(super) const OWNER_MISSING: &str =
@@ -30,7 +31,7 @@ fn bucket_error(cause: impl ToString) -> OperationError {
 
 fn summary(progress: &ScrubProgress) -> BucketScrub {
     let (running, last) = (progress.running, progress.last);
-    // Ids are evenly spread, so the first byte is the position.
+    // Ids are uniformly distributed, so the first byte of the last checked id gives the progress.
     let shard = progress.after.as_deref().and_then(store::attachments::parse_name).map_or(0, |id| id.0[0]);
     let percent = u8::try_from(u16::from(shard) * 100 / 256).unwrap_or_default();
     BucketScrub {
@@ -44,7 +45,7 @@ fn summary(progress: &ScrubProgress) -> BucketScrub {
 }
 
 impl AttachmentStore {
-    /// Tries the bucket of the settings. An edge needs no right to write.
+    /// Tests access to the configured bucket. An edge needs no write permission.
     pub(super) async fn check(&self) -> Result<(), OperationError> {
         self.bucket
             .as_ref()
@@ -89,7 +90,7 @@ impl AttachmentStore {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
-            // Also with `take_over`: a copy of the bucket has the note, and a wrong prefix or store has none.
+            // Fails even with `take_over`: a copy of the bucket has the owner note, so the prefix or store is wrong.
             Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(
@@ -109,7 +110,7 @@ impl AttachmentStore {
         loop {
             let choice = self.choice();
             if let (Ok(bucket), true) = (self.bucket(&choice), choice.storage != Storage::Nodes) {
-                // The client records and logs its failures.
+                // The bucket client records and logs failures itself.
                 drop(self.read_notes(bucket).await);
             }
             tokio::time::sleep(WATCH_INTERVAL).await;

@@ -19,7 +19,8 @@ use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
 /// Timeout for fetching an attachment from another node.
 pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
-/// The same after a move, when nodes have only the attachments of forms that raced with its start.
+/// The fetch timeout after a move to the bucket. Nodes then hold only attachments of forms that raced with the move's
+/// start.
 const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 
 type Lookup = Result<Option<Attachment>, BucketError>;
@@ -44,7 +45,7 @@ fn predecessor(AttachmentId(mut id): AttachmentId) -> Option<AttachmentId> {
     None
 }
 
-/// An intact copy from either folder.
+/// An intact copy from the photos folder or the trash.
 pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Lookup {
     let mut outcome = Ok(None);
     for folder in [Folder::Photos, Folder::Trash, Folder::Photos] {
@@ -58,7 +59,7 @@ pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Lookup 
 }
 
 impl AttachmentStore {
-    /// An intact copy from anywhere. `None` only if the bucket has answered that it has none.
+    /// An intact copy from the bucket or any node. `None` only if the bucket has confirmed that it has no copy.
     pub(super) async fn find(&self, choice: &StorageChoice, id: AttachmentId) -> Lookup {
         let in_bucket = async || find_in_bucket(self.bucket(choice)?, id).await;
         let first = in_bucket().await;
@@ -86,7 +87,8 @@ impl AttachmentStore {
         }
     }
 
-    /// Those of the sorted `ids` that the bucket lacks, or that the scrub found damaged and that still are.
+    /// The attachments among `ids` that have no intact copy in the bucket. `ids` must be sorted. A listed object is
+    /// read only if the scrub found it damaged.
     pub(super) async fn missing_from_bucket(
         &self,
         choice: &StorageChoice,

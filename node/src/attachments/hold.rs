@@ -24,17 +24,18 @@ const HOLD_DEADLINE: Duration = Duration::from_secs(2);
 /// Ids in each generation of [`ConfirmationCache`].
 const CONFIRMED_MAX: usize = 50_000;
 
-/// Attachments that the bucket had a short time ago. Their forms need no request, and go on during an outage.
+/// Attachments recently confirmed to be in the bucket. Their forms need no request to the bucket, so they are accepted
+/// during an outage.
 #[derive(Default)]
 pub(super) struct ConfirmationCache {
-    /// The log index of the choice that they belong to.
+    /// The log index of the storage choice that the entries belong to.
     index: u64,
     newer: BTreeMap<AttachmentId, Instant>,
     older: BTreeMap<AttachmentId, Instant>,
 }
 
 impl ConfirmationCache {
-    /// `at` is the start of the request that confirmed it.
+    /// Records a confirmed attachment. `at` is the start time of the request that confirmed it.
     pub(super) fn insert(&mut self, choice: &StorageChoice, id: AttachmentId, at: Instant) {
         if self.index != choice.index {
             *self = Self { index: choice.index, ..Self::default() };
@@ -52,7 +53,7 @@ impl ConfirmationCache {
 }
 
 impl AttachmentStore {
-    /// What the bucket says about the attachments of these items. The voters are asked about all others.
+    /// Checks the attachments of these items against the bucket. The voters check any attachment that the result omits.
     pub async fn hold(&self, items: &[Item]) -> BucketChecks {
         let ids = referenced_by(items);
         if ids.is_empty() {
@@ -68,7 +69,8 @@ impl AttachmentStore {
                 self.state.lock().slow_at = Some(Instant::now());
             }
             let check = check.ok().and_then(Result::ok).unwrap_or_else(|| {
-                // The scrub removes nothing that a form names, so a correction with the same attachments need not wait.
+                // The check failed. Accept an attachment that a form already references, because the scrub never
+                // removes it.
                 let is_named = matches!(self.cluster.view().attachment(id), Ok(Some(_)));
                 Some(if is_named && choice.storage.writes_to_bucket() {
                     Ok(())
@@ -81,7 +83,7 @@ impl AttachmentStore {
         checks.buffer_unordered(HOLDS_MAX).filter_map(std::future::ready).collect().await
     }
 
-    /// `None` leaves the attachment to the voters.
+    /// Checks one attachment. `None` means that the voters must check it.
     async fn hold_one(
         &self,
         choice: &StorageChoice,
@@ -106,7 +108,8 @@ impl AttachmentStore {
         Ok(Some(Ok(())))
     }
 
-    /// Copies an upload from before the move back, so that the voters can fetch it from this node.
+    /// During a move to the nodes, copies an attachment that only the bucket has to this node, so that voters can fetch
+    /// it.
     async fn copy_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
         let on_nodes =
             self.cluster.describe_attachments(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;

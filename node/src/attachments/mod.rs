@@ -1,7 +1,7 @@
-//! Stores attachments where the cluster has chosen: on the nodes, which `cluster` replicates, or in a bucket.
+//! Stores attachments either on the nodes, where `cluster` replicates them, or in a bucket. The cluster chooses which.
 //!
-//! Invariant: a copy is removed only while another one is known to be intact, or after no form has named it for two
-//! periods of `bucket.keep_unnamed_s`. A reader looks in every place that a move or the scrub may have left it.
+//! Invariant: a copy is removed only while another one is known to be intact, or after no form has referenced it for
+//! twice `bucket.keep_unnamed_s`. A reader checks every place where a move or the scrub may have put an attachment.
 
 mod choice;
 mod convert;
@@ -26,7 +26,8 @@ use tally::storage::StorageChoice;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
-/// Concurrent requests to the bucket for readers, of each kind. A download is in memory until it is checked.
+/// Limit for concurrent downloads from the bucket, and separately for lookups. A download stays in memory until it is
+/// checked.
 const READS_MAX: usize = 16;
 /// Concurrent checks for forms. They have their own limit, so that readers cannot delay them.
 const HOLDS_MAX: usize = 32;
@@ -40,7 +41,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 pub struct AttachmentStore {
     cluster: Cluster<RocksEngine>,
     scratch: Arc<dyn Scratch>,
-    /// The bucket of the settings, or why there is none.
+    /// The configured bucket, or why there is none.
     bucket: Result<Bucket, String>,
     /// Without a slash at the end.
     cdn_url: Option<String>,
@@ -64,7 +65,7 @@ struct BucketState {
     scrub_failure: Option<String>,
     /// When the check of a form's attachment last timed out.
     slow_at: Option<tokio::time::Instant>,
-    /// The log index of the choice for which this node has copied the whole bucket.
+    /// The log index of the storage choice for which this node has copied the whole bucket to its disk.
     copied_index: Option<u64>,
 }
 
@@ -77,7 +78,8 @@ enum OwnerNote {
 }
 
 impl AttachmentStore {
-    /// Starts the background tasks on `runtime`, if the settings name a bucket. A bucket that cannot be used stops no form.
+    /// Starts the background tasks on `runtime` if a bucket is configured. An unusable bucket is logged, and the node
+    /// still starts.
     pub fn start(
         cluster: Cluster<RocksEngine>,
         scratch: Arc<dyn Scratch>,
@@ -110,7 +112,7 @@ impl AttachmentStore {
         store
     }
 
-    /// The choice in this node's state. Readiness reports a state that cannot be read.
+    /// The storage choice in this node's state. An unreadable state gives the default; the readiness check reports it.
     fn choice(&self) -> StorageChoice {
         self.cluster.view().storage().unwrap_or_default()
     }
@@ -120,7 +122,7 @@ impl AttachmentStore {
         Owner { cluster: hex(&settings.cluster), epoch: settings.epoch }
     }
 
-    /// The bucket of the settings, if it is the cluster's.
+    /// The configured bucket. Fails unless it is the bucket that the cluster chose.
     fn bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket.as_ref().map_err(|cause| BucketError::Unavailable(cause.clone()))?;
         if bucket.url().to_string() != choice.url {
@@ -129,7 +131,8 @@ impl AttachmentStore {
         Ok(bucket)
     }
 
-    /// Like [`Self::bucket`], once the owner's note was seen there. Another store may have a bucket of the same name.
+    /// Like [`Self::bucket`], but also requires an owner note, because another store may have a bucket of the same
+    /// name.
     async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket(choice)?;
         if !matches!(self.state.lock().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none()
@@ -160,7 +163,7 @@ fn unavailable(error: impl ToString) -> BucketError {
     BucketError::Unavailable(error.to_string())
 }
 
-/// Waits as long as `count` attachments of `bytes` in all take at a rate. Each request counts as 4 KiB.
+/// Sleeps for the time that `bytes` take at `bytes_per_s`. Each of the `count` attachments adds 4 KiB for its request.
 async fn throttle(count: usize, bytes: u64, bytes_per_s: u64) {
     let cost = bytes + 4_096 * tally::units::to_u64(count);
     tokio::time::sleep(Duration::from_micros(cost * 1_000_000 / bytes_per_s.max(1))).await;

@@ -18,7 +18,7 @@ use tally::units;
 use super::find::{find_in_bucket, read_whole};
 use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavailable};
 
-/// Ids of one listing of this node's files.
+/// Page size for listing this node's files.
 const PAGE: usize = 1_024;
 
 impl AttachmentStore {
@@ -26,7 +26,8 @@ impl AttachmentStore {
         let mut drained_index = None;
         loop {
             let (choice, files) = (self.choice(), self.cluster.attachment_status());
-            // The count saves a scan of all directories. It misses files that an operator has copied in.
+            // The file count avoids a scan of all directories. It misses files that an operator copied in, so scan once
+            // anyway.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
             let must_copy =
                 !self.cluster.settings().edge && self.state.lock().copied_index != Some(choice.index);
@@ -49,7 +50,7 @@ impl AttachmentStore {
         }
     }
 
-    /// Counts and paces some moved attachments. Returns whether the move still runs.
+    /// Counts moved attachments and applies the rate limit. Returns whether the move is still running.
     async fn record_moved(&self, choice: &StorageChoice, sizes: &[Option<u64>]) -> bool {
         let (count, bytes) = (sizes.iter().flatten().count(), sizes.iter().flatten().sum());
         if count > 0 {
@@ -83,7 +84,7 @@ impl AttachmentStore {
     }
 
     async fn drain_one(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
-        // An edge's files are a cache.
+        // An edge's files are only a cache, so they are removed without an upload.
         let size =
             if self.cluster.settings().edge { Some(0) } else { self.copy_to_bucket(bucket, id).await? };
         self.on_disk(move |attachment_files| {
@@ -107,7 +108,7 @@ impl AttachmentStore {
             Err(BucketError::Damaged(_)) => None,
             stored => stored?,
         };
-        // Each node has its own verdict, and a finding of any of them must last.
+        // Nodes may have different scan verdicts. An infected verdict from any node replaces a clean one.
         let is_needed = |local: &Attachment| {
             stored.as_ref().is_none_or(|stored| local.is_infected() && !stored.is_infected())
         };
@@ -120,7 +121,7 @@ impl AttachmentStore {
         Ok(stored.map(|stored| units::to_u64(stored.bytes.len())))
     }
 
-    /// One pass over the bucket. It includes uploads that no form names yet.
+    /// Copies the bucket to this node in one pass, including uploads that no form references yet.
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
         // An empty bucket at another store must not count as copied.
         let (bucket, mut damaged) = (self.verified_bucket(choice).await?, None);
@@ -159,7 +160,8 @@ impl AttachmentStore {
         Ok(true)
     }
 
-    /// Returns the size if it was copied now. The inner error is damage to a named attachment, which does not end the pass.
+    /// Returns the size if this call copied the attachment. The inner error reports a damaged attachment that a form
+    /// references; it does not end the pass.
     async fn copy_one(
         &self,
         bucket: &Bucket,

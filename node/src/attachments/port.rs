@@ -28,15 +28,17 @@ use super::{AttachmentStore, unavailable};
 const FINISH_DEADLINE: Duration = Duration::from_secs(30);
 /// Timeout for looking up an attachment's kind and size on the nodes.
 const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
-/// The same in the bucket. A form's numbers wait for it, and the shipped proxies give up after two seconds.
+/// Timeout for that lookup in the bucket. It delays a form's numbers, and the shipped proxies time out after two
+/// seconds.
 const HEAD_DEADLINE: Duration = Duration::from_secs(1);
-/// How long such lookups are skipped after a read has failed. It exceeds the time until the node's next own read fails.
+/// How long lookups in the bucket are skipped after a failed read. It exceeds the time until the next background read
+/// fails, so lookups stay off throughout an outage.
 const SKIP_TIME: Duration = Duration::from_secs(20);
-/// Longest wait of a download for its turn at the bucket.
+/// Longest time that a download from the bucket waits for a permit.
 const PERMIT_DEADLINE: Duration = Duration::from_secs(5);
-/// How long uploads are refused at once after the bucket has refused one.
+/// After the bucket refuses an upload, further uploads fail immediately for this long.
 const REFUSAL_TIME: Duration = Duration::from_secs(5);
-/// A larger attachment from the bucket waits for its reader in a temporary file.
+/// A larger attachment from the bucket is buffered in a temporary file instead of memory.
 const IN_MEMORY_BYTES_MAX: usize = 256 * 1024;
 
 struct Reader(AttachmentInfo, Box<dyn Content>);
@@ -105,7 +107,7 @@ impl AttachmentStore {
     async fn open_on_nodes(&self, id: AttachmentId, storage: Storage) -> Result<Reader, AttachmentError> {
         let file = self.cluster.open_attachment(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
         if storage.writes_to_bucket() {
-            // The move may remove the file before its reader has all of it.
+            // Read the whole file now, because the move may remove it before the client has finished.
             let _permit = self.download_permit().await?;
             return self.reader(self.on_disk(move |_| read_whole(&file)).await.map_err(from_bucket)?).await;
         }
@@ -164,7 +166,7 @@ impl AttachmentStore {
         Ok(page.objects.iter().map(|object| object.id).collect())
     }
 
-    /// Rewrites the object only for another verdict, because a rescan would otherwise write the whole bucket.
+    /// Rewrites the object only if its verdict changes. Otherwise a rescan would rewrite the whole bucket.
     async fn set_verdict(
         &self,
         choice: &StorageChoice,
@@ -209,7 +211,7 @@ impl Attachments for AttachmentStore {
             if choice.storage.writes_to_bucket() {
                 let id =
                     self.store_in_bucket(&choice, bytes.clone(), about.clone()).await.map_err(from_bucket)?;
-                // A move back that began meanwhile may have passed this object already.
+                // A move to the nodes may have begun meanwhile and missed this object, so check the choice again.
                 if self.choice().storage.writes_to_bucket() {
                     return Ok(info(id, units::to_u64(bytes.len()), &about));
                 }
@@ -283,7 +285,7 @@ impl Attachments for AttachmentStore {
                 (self.cluster.list_attachments(after, limit).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
-                // Beyond the end of either list, the other one may be incomplete.
+                // Cut the merged page at the lower of the two last ids. Beyond that id, one source is not listed yet.
                 let end = ids.last().into_iter().chain(in_bucket.last()).min().copied();
                 ids.extend(in_bucket);
                 ids.retain(|id| Some(*id) <= end);

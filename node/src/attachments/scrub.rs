@@ -1,7 +1,7 @@
-//! The leader's passes over the bucket: it checks what forms name, and removes what none does.
+//! The leader's scrub of the bucket: it verifies attachments that forms reference, and removes the others.
 //!
-//! Invariant: an object is deleted only from the trash, by the bucket's owner, after a linearizable read. Ages are measured
-//! on the store's clock alone. The position is saved in the bucket, so the next leader continues there.
+//! Invariant: an object is deleted only from the trash, by the bucket's owner, after a linearizable read. Ages are
+//! measured on the store's clock alone. The position is saved in the bucket, so the next leader continues there.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,9 +21,9 @@ use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavai
 
 /// Interval between saves of the position.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
-/// Most named attachments in one step. It exceeds a page of the bucket.
+/// Limit for referenced attachments in one step. It exceeds the bucket's page size.
 const NAMED_MAX: usize = 2_048;
-/// Most damaged attachments that are listed by id.
+/// Limit for damaged attachments that are listed by id.
 const DAMAGED_MAX: usize = 1_000;
 
 /// What the check of one attachment found.
@@ -31,7 +31,7 @@ enum Finding {
     Intact(u64),
     Missing,
     Damaged,
-    /// No form names it, or it was in the trash.
+    /// No form references the attachment, or it was in the trash.
     Other,
 }
 
@@ -73,7 +73,7 @@ impl AttachmentStore {
             Err(BucketError::Damaged(_)) => ScrubProgress::default(),
             note => note?.map(|(progress, _)| progress).unwrap_or_default(),
         };
-        // The trash comes first, so that what it gives back does not count as missing.
+        // Scrub the trash first, so that attachments restored from it do not count as missing.
         progress.folder.get_or_insert(Folder::Trash);
         let mut pass = Pass { store: self, choice, bucket, progress, saved_at: Instant::now(), now_s: 0 };
         pass.save().await?;
@@ -100,7 +100,7 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// Fails if this node must stop. Saves the position when that is due.
+    /// Fails if the leader or the storage choice has changed. Saves the position when a save is due.
     async fn checkpoint(&mut self) -> Result<(), BucketError> {
         if !self.store.scrubs(self.choice) {
             return Err(unavailable("the leader or the storage has changed"));
@@ -108,7 +108,7 @@ impl Pass<'_> {
         if self.saved_at.elapsed() < SAVE_INTERVAL { Ok(()) } else { self.save().await }
     }
 
-    /// Checks the next page of a folder, and the named attachments in its range.
+    /// Checks the next page of a folder, and the referenced attachments in the page's id range.
     async fn step(&mut self, folder: Folder) -> Result<(), BucketError> {
         self.checkpoint().await?;
         let after = self.progress.after.as_deref().and_then(store::attachments::parse_name);
@@ -121,7 +121,7 @@ impl Pass<'_> {
             .chain(listed.map(|object| (object.id, Some(object.written_s))));
         let work = Vec::from_iter(work.collect::<BTreeMap<_, _>>());
         if !page.objects.is_empty() {
-            // Every form from before the listing is then in this node's state.
+            // After this read, the local state has every form that was committed before the listing.
             self.store.cluster.read(ReadMode::Linearizable, None).await.map(drop).map_err(unavailable)?;
         }
         for some in work.chunks(BACKGROUND_MAX) {
@@ -147,7 +147,7 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// The named attachments in the range of a page. If they are too many, the range is shortened.
+    /// The referenced attachments in a page's id range. Shortens the range if they reach `NAMED_MAX`.
     fn named(&self, after: Option<AttachmentId>, page: &mut Page) -> Result<Vec<AttachmentId>, BucketError> {
         let mut named = self.store.cluster.view().attachments(after, NAMED_MAX).map_err(unavailable)?;
         if let Some(last) = named.get(NAMED_MAX - 1) {
@@ -157,7 +157,7 @@ impl Pass<'_> {
         Ok(named)
     }
 
-    /// The counts continue those of a note in the bucket, which may hold any number.
+    /// Adds a finding to the counters. They saturate, because they start from untrusted values in the bucket.
     fn count(&mut self, id: AttachmentId, finding: &Finding) {
         let (name, ScrubProgress { running, damaged, after, .. }) = (hex(&id.0), &mut self.progress);
         damaged.remove(&name);
@@ -198,13 +198,13 @@ impl Pass<'_> {
             checked = attempt().await;
         }
         let Err(error) = checked else { return checked };
-        // While the store answers for other objects, this one must not stop the pass. It stays where it is.
+        // If the store still serves other objects, report this object and continue the pass.
         self.store.read_owner(self.bucket).await?;
         self.bucket.report(&error);
         Ok(if is_named && folder == Folder::Photos { Finding::Damaged } else { Finding::Other })
     }
 
-    /// Reads a named attachment, and repairs it from any other copy.
+    /// Reads a referenced attachment. Repairs a missing or damaged one from any other copy.
     async fn verify(&self, id: AttachmentId) -> Result<Finding, BucketError> {
         let attachment = match self.bucket.get(Folder::Photos, id).await {
             Ok(Some(attachment)) => attachment,
@@ -220,14 +220,16 @@ impl Pass<'_> {
         Ok(Finding::Intact(units::to_u64(attachment.bytes.len())))
     }
 
-    /// Writes the copy itself. A copy by the store might keep the old time, and would then expire at once.
+    /// Moves an attachment to the trash by uploading it again. A server-side copy might keep the old timestamp and
+    /// expire at once.
     async fn discard(&self, id: AttachmentId) -> Result<(), BucketError> {
         let Some(attachment) = self.bucket.get(Folder::Photos, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Trash, &attachment).await?;
         self.bucket.delete(Folder::Photos, id).await
     }
 
-    /// A young copy stays in the trash too, because the delete of an earlier leader may still be on its way.
+    /// Copies an attachment back to the photos folder. A recent copy also stays in the trash, because an earlier
+    /// leader's delete request may still be in flight.
     async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;

@@ -25,7 +25,7 @@ use tokio::time::Instant;
 
 use super::Gateway;
 
-/// Read rate for backups. It leaves half of a slow disk to the count.
+/// Read rate limit for backups. It leaves half of a slow disk's bandwidth for normal work.
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
 /// Longest wait for the previous chunk; shorter than a request's deadline.
 const TURN_MAX: Duration = Duration::from_secs(20);
@@ -46,7 +46,7 @@ struct Offer {
     source: Arc<BackupSource<RocksEngine>>,
     manifest: Bytes,
     used: Instant,
-    /// When the leader confirmed its state.
+    /// When the leader confirmed the backup's state.
     confirmed_at: Option<(LogTime, Instant)>,
 }
 
@@ -69,7 +69,7 @@ pub(super) struct Offers {
     turn: Semaphore,
     /// When the state of the last offered backup was confirmed, in milliseconds since 1970; 0 for none since the start.
     pub(super) offered_ms: AtomicU64,
-    /// The same for the last backup that a client has stored.
+    /// Like `offered_ms`, for the last backup that a client has stored.
     pub(super) stored_ms: AtomicU64,
 }
 

@@ -156,7 +156,7 @@ impl Queries for Gateway {
                 cluster::ReadError::Storage(text) => ReadError::Store(text),
                 cluster::ReadError::Quarantined(_) => ReadError::Quarantined,
             })?;
-            // At least as new as the one that was read.
+            // This view is at least as new as the state that passed the consistency check.
             let view: Arc<dyn StateView> = Arc::new(NodeView::pin(self));
             Ok(view)
         })

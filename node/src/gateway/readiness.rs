@@ -15,7 +15,7 @@ use super::Gateway;
 /// After this many milliseconds without a leader, the node reports not ready to officers. A write waits five seconds, so
 /// a load balancer has dropped the node when the officer retries.
 const LEADER_AGE_MS_MAX: u64 = 3_000;
-/// With slow timers it waits for this many election timeouts instead.
+/// The node waits this many election timeouts instead, if that is longer than `LEADER_AGE_MS_MAX`.
 const ELECTIONS_MAX: u64 = 3;
 
 impl Gateway {
@@ -28,7 +28,7 @@ impl Gateway {
         Self::check("stopping", !stopping, texts::node_stopping)
     }
 
-    /// Reasons for not being ready that apply to every listener, as lines and as causes.
+    /// The failed readiness checks of the public and officer listeners, as lines and as causes.
     pub(super) fn not_ready(&self) -> (Vec<String>, Vec<Option<Cause>>) {
         let officer = if self.serves_officers() { self.ready_officer() } else { Vec::new() };
         let failed = self.ready_public().into_iter().chain(officer);

@@ -31,7 +31,7 @@ use self::key_file::KeyFile;
 /// How often a node checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// How often it checks after the state has not changed for that long. A change ends the wait.
+/// The poll interval once the state has been unchanged for this long. A state change ends the wait early.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The pauses between two checks for work.
@@ -85,7 +85,7 @@ impl Signer {
         self.totals.load_full()
     }
 
-    /// The checkpoints that contradicted this node's state since its start.
+    /// Number of checkpoints that contradicted this node's state since the node started.
     pub(crate) fn refusals(&self) -> u64 {
         self.refusals.load(Ordering::Relaxed)
     }
@@ -151,13 +151,13 @@ impl Round {
         checkpoint.keys == self.keys.to_string()
     }
 
-    /// Whether this node has a key and has not signed a checkpoint yet.
+    /// Whether the checkpoint names the current keys, and this node has a listed key and has not signed it yet.
     fn may_sign(&self, checkpoint: &SignedText) -> bool {
         self.has_keys_of(checkpoint)
             && self.own.as_ref().is_some_and(|(node, _)| !checkpoint.is_signed_by(*node))
     }
 
-    /// The statement of a checkpoint if this node's state confirms all of it but the totals.
+    /// The checkpoint's statement, if it matches this node's state. The totals are not checked.
     fn confirm(&self, checkpoint: &SignedText) -> Result<Option<Statement>, StoreError> {
         let Some(stated) = Statement::parse(&checkpoint.text) else { return Ok(None) };
         let own = self.statement();
@@ -166,7 +166,8 @@ impl Round {
         Ok((same && stated.at <= own.at && has_history(&self.view, &stated)?).then_some(stated))
     }
 
-    /// Whether the leader should open a checkpoint: the log has grown, or the last one cannot stay.
+    /// Whether the leader should open a checkpoint: the open draft was refused, or there is no draft and no signed
+    /// checkpoint matches the current log and keys.
     fn needs_draft(&self, kind: CheckpointKind, refused: &str) -> bool {
         let checkpoints = self.signatures.of(kind);
         if let Some(draft) = &checkpoints.draft {

@@ -19,19 +19,20 @@ use super::{PollTimer, Round, Signer};
 
 /// The least time from the start of one recomputation to the start of the next.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// The interval as a multiple of the last recomputation's CPU time. It limits a light load to a twentieth of a core.
+/// The interval as a multiple of the last recomputation's CPU time. Under light load this uses at most 5% of a core.
 const INTERVAL_FACTOR: u32 = 20;
 /// The longest interval.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
-/// Older totals are late. Their recomputation continues at normal priority, because a busy node would never catch up.
+/// Totals older than this are late. Their recomputation then runs at normal priority, or a busy node would never catch
+/// up.
 const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
-/// The niceness of a recomputation that is on time: that of readers.
+/// Niceness of a recomputation that is not late. It equals that of the public threads.
 const NICENESS: i32 = 10;
-/// A checkpoint that has waited this long for the one before is computed again.
+/// The next checkpoint is recomputed if it has waited this long for the previous one to be signed.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
-/// The least time between two saves. A start reads the forms of that time again.
+/// Minimum time between two saves of the tree. After a restart, the forms since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The tree at one index of one log.
@@ -39,13 +40,13 @@ struct Progress {
     log: LogName,
     index: u64,
     tree: TotalsTree,
-    /// Whether the tree came from the file and has not given a signed root yet.
+    /// Whether the tree was loaded from the file and has not been checked against a checkpoint yet.
     is_unconfirmed: bool,
     /// The index and time of the last save.
     saved: Option<(u64, Instant)>,
     /// The leader's next checkpoint. It is computed while the followers confirm the one before.
     next: Option<(Statement, TotalsTree)>,
-    /// When the leader may compute it.
+    /// When the leader may compute `next`.
     due: Instant,
     /// When the signed totals will be late.
     deadline: Instant,
@@ -53,7 +54,7 @@ struct Progress {
     stop: watch::Receiver<bool>,
 }
 
-/// On a busy machine this thread mostly waits. The wall clock would count that as work and lengthen the interval.
+/// CPU time of this thread. Wall time would include waiting on a busy machine, and so lengthen the interval.
 fn thread_cpu_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
@@ -205,7 +206,7 @@ impl Signer {
                 progress.reset(round.log.name);
             }
         }
-        // First, because under load a slow follower finds a checkpoint to confirm in every round.
+        // Save before the early returns: under load, a slow follower has a checkpoint to confirm in every round.
         self.save_when_due(progress);
         let age_ms =
             self.signed_totals().map_or(u64::MAX, |kept| round.at.0.saturating_sub(kept.statement.at.0));
@@ -230,7 +231,8 @@ impl Signer {
         Ok(None)
     }
 
-    /// Like [`Self::confirm_totals`], with the tree. A late signature needs no recomputation, which might go backwards.
+    /// Like [`Self::confirm_totals`], but also returns the tree. Reuses the cached tree if the checkpoint is already
+    /// confirmed, because a recomputation might have to go back to an older index.
     fn confirm_signed(
         &self,
         round: &Round,
@@ -243,7 +245,8 @@ impl Signer {
         Ok(self.confirm_totals(round, progress, signed)?.map(|statement| (statement, progress.tree.clone())))
     }
 
-    /// The statement of a checkpoint if this node's forms give the same totals. The tree is then that of the checkpoint.
+    /// The checkpoint's statement, if this node's forms give the same totals. `progress` then holds the checkpoint's
+    /// tree.
     fn confirm_totals(
         &self,
         round: &Round,
@@ -261,7 +264,7 @@ impl Signer {
         let statement = statement.filter(|statement| statement.totals == Some(progress.tree.root()));
         let was_unconfirmed = std::mem::take(&mut progress.is_unconfirmed);
         if statement.is_none() {
-            // A wrong tree must not outlive the repair of the state that it came from.
+            // Discard the tree: it may come from a wrong state, and would stay wrong after that state is repaired.
             progress.reset(round.log.name);
             if was_unconfirmed {
                 tracing::warn!("the saved totals do not give the signed ones; reading all forms");
@@ -282,7 +285,7 @@ mod tests {
         let niceness = || rustix::process::getpriority_process(None).unwrap();
         let before = niceness();
         let lowered = at_low_priority(niceness);
-        // A process that is nicer already may be refused.
+        // Setting the niceness may fail if the process already has a higher one.
         assert!(lowered == Some(NICENESS) || before > NICENESS, "{lowered:?}");
         assert_eq!(niceness(), before);
     }

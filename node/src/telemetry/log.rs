@@ -30,7 +30,7 @@ pub struct LogControl {
     current: Mutex<(String, String)>,
 }
 
-/// The filter of the layer that prints `own`.
+/// The filter for the layer with the format `own`: `filter` if that is the active `format`, otherwise off.
 fn filter_of(own: &str, filter: &str, format: &str) -> Result<EnvFilter, String> {
     parse(if own == format { filter } else { "off" })
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use api_reads::ports::OperationError;
 use pprof::{ProfilerGuardBuilder, Report};
 
-/// Samples in a second of processor time; odd, so that it does not beat with timers.
+/// Samples per second of CPU time. The odd rate avoids sampling in lockstep with timers.
 const SAMPLES_PER_SECOND: i32 = 99;
 /// A sample inside these libraries is dropped: the unwinder could wait there for a lock that its own thread holds.
 const UNSAFE_LIBRARIES: [&str; 5] = ["libc", "libgcc", "pthread", "vdso", "ld-linux"];
@@ -19,7 +19,7 @@ pub(super) async fn folded_stacks(time: Duration) -> Result<String, OperationErr
     let profiler =
         builder.build().map_err(|error| OperationError::Precondition(texts::profiler_busy(error)))?;
     tokio::time::sleep(time).await;
-    // Finding the names of functions reads the program file.
+    // Resolving function names reads the executable, which blocks.
     let folded = tokio::task::spawn_blocking(move || profiler.report().build().map(|report| fold(&report)));
     let folded = folded.await.map_err(|error| OperationError::Failed(error.to_string()))?;
     folded.map_err(|error| OperationError::Failed(error.to_string()))

@@ -33,13 +33,13 @@ use tracing_subscriber::registry::{LookupSpan, SpanRef};
 
 /// Capacity of the span queue. Further spans are dropped.
 const QUEUE_SPANS_MAX: usize = 8_192;
-/// Spans of one message.
+/// Limit for spans in one export request.
 const BATCH_SPANS_MAX: usize = 512;
 /// Longest time from the end of a span to the collector.
 const DELAY: Duration = Duration::from_secs(2);
 /// Longest wait for the collector's answer, and for the last spans when the node ends.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// Events kept of one span.
+/// Limit for events in one span.
 const EVENTS_MAX: usize = 64;
 
 /// The span exporter. Inactive unless the settings name a collector.
@@ -139,7 +139,7 @@ struct SpanLayer {
     percent: u8,
 }
 
-/// A span that has not ended. All times of a trace are counted from the wall time at which its first span of this node began.
+/// A span that has not ended. All times in a trace are relative to the wall time at which the trace began on this node.
 struct OpenSpan {
     trace: TraceId,
     span: SpanId,
@@ -223,7 +223,8 @@ impl SpanLayer {
     }
 }
 
-/// `{method} {route}`, as OpenTelemetry names the spans of HTTP servers. Clients cannot invent names.
+/// `{method} {route}`, OpenTelemetry's name for an HTTP server span. An unknown method becomes `HTTP`, so that clients
+/// cannot create new span names.
 fn span_name(method: &str, route: Option<String>) -> String {
     let known = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(&method);
     let method = if known { method } else { "HTTP" };
@@ -232,7 +233,7 @@ fn span_name(method: &str, route: Option<String>) -> String {
 
 /// Whether a trace is sampled. The trace id alone decides, so all nodes agree.
 fn is_sampled(trace: TraceId, percent: u8) -> bool {
-    // A version 1 UUID ends with a MAC address and begins with a fast clock. Other versions end with random bytes.
+    // Most UUIDs end with random bytes. Version 1 ends with a fixed MAC address, so mix in its timestamp.
     let [_, _, clock_high, clock_low, _, _, version, .., high, low] = trace.to_bytes();
     let (high, low) = if version >> 4 == 1 { (high ^ clock_high, low ^ clock_low) } else { (high, low) };
     u32::from(u16::from_be_bytes([high, low])) * 100 < u32::from(percent) * (1 << 16)

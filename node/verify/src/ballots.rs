@@ -67,7 +67,8 @@ fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contes
     for raw in list.contests {
         let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
         let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
-        // Of two contests that overlap, the earlier one is the constituency. The list does not say which that is.
+        // If two contests overlap, the one defined first is the constituency. The list lacks that order, so rank the
+        // contests with an election's identifier first.
         contest.index = election_in(contest.id).is_none().into();
         if listed.insert(contest.id, Arc::new(contest)).is_some() {
             return Err(ambiguous().into());
@@ -133,7 +134,8 @@ impl Ballots {
         summary.or_else(|| self.listed.get(&id).map(AsRef::as_ref)).or_else(|| self.unlisted.get(&id))
     }
 
-    /// The contest that a region's HTML page shows. An election without parties shows its only constituency there.
+    /// The contest that a region's HTML page shows. For an election without parties, that is its constituency in the
+    /// region, if there is only one.
     pub(crate) fn shown_at(&self, id: ContestId, region: RegionCode) -> ContestId {
         let election = self.catalog.election(&id).filter(|election| election.summary().options.is_empty());
         election.and_then(|election| election.only_contest_in(region)).map_or(id, |contest| contest.id)

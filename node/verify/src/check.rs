@@ -26,7 +26,7 @@ use indicatif::ProgressBar;
 
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub const RECHECK_PAUSE: Duration = Duration::from_secs(3);
-/// What no check compares. Scripts read these words, and `docs/using/verify.md` explains them.
+/// The data that no check compares. Scripts read these words, and `docs/using/verify.md` explains them.
 pub const NOT_COMPARED: [&str; 10] = [
     "names",
     "parties",
@@ -44,15 +44,15 @@ pub struct SiteCheck<'c> {
     pub(crate) site: &'c Site,
     pub ballots: &'c mut Ballots,
     selection: Selection<'c>,
-    /// Its pages are those that wait for the recount, by falling index.
+    /// The fetched pages that wait for the recount, by descending log index.
     pub collection: Collection,
     pub compared: Vec<Page>,
     pub findings: Findings,
     /// Contests with forms that the site calls retired.
     pub retired: Vec<ContestId>,
-    /// Contests with forms that are of an election's kind, and not in its sums.
+    /// Contests with forms that have an election's kind but are not in that election's sums.
     pub excluded: Vec<ContestId>,
-    /// Sirekap's files that differ from their page, which a newer form may explain.
+    /// The number of Sirekap files that differ from their page, where a newer form may explain the difference.
     pub sirekap_undecided: usize,
 }
 
@@ -111,7 +111,7 @@ impl<'c> SiteCheck<'c> {
         self.collection.pages.first().map(|page| page.index)
     }
 
-    /// Compares the pages up to a log index. The recount must hold every entry up to it.
+    /// Compares the pages up to log index `index`. The recount must hold every entry up to that index.
     pub fn reach(&mut self, index: u64, replay: &mut Replay, log: &Statement) {
         while let Some(page) = self.collection.pages.pop_if(|page| page.index <= index) {
             compare(&page, self.ballots, replay, log.is_rehearsal(), &mut self.findings);
@@ -119,7 +119,8 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Makes the checks that need the recount up to `log`. The user knows that `accepted` are in no election's sums.
+    /// Runs the checks that need the recount up to `log`. `accepted` are the contests that the user knows to be outside
+    /// every election's sums.
     pub async fn finish(
         &mut self,
         replay: &mut Replay,
@@ -169,7 +170,7 @@ impl<'c> SiteCheck<'c> {
         Ok(())
     }
 
-    /// Whether a cache, a lagging node or an amendment can explain all faults. A second check must confirm those.
+    /// Whether a cache, a lagging node or an amendment could explain all faults. A second check must then confirm them.
     pub fn needs_recheck(&self) -> bool {
         let findings = &self.findings;
         self.site.is_live() && !findings.is_certain && (findings.has_faults() || findings.unsettled.is_some())
@@ -207,7 +208,7 @@ impl<'c> SiteCheck<'c> {
     /// Checks what the site says about a contest that has forms.
     fn check_contest(&mut self, id: ContestId, replay: &Replay) {
         let (catalog, findings) = (&self.ballots.catalog, &mut self.findings);
-        // An election takes over the addresses of a retired contest with its identifier.
+        // If an election has the same identifier as a retired contest, the election takes over that contest's URLs.
         if catalog.election(&id).is_some() {
             self.excluded.push(id);
             return;
@@ -241,7 +242,7 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Decides which absent pages must exist, and which of Sirekap's files had no reason to differ.
+    /// Reports missing pages of regions that have forms, and Sirekap mismatches that no newer entry explains.
     fn check_files(&mut self, replay: &Replay, log: &Statement) {
         let Collection { absent, depth, sirekap_mismatches, .. } = &self.collection;
         let logs = |place| region_logs(replay, &self.ballots.catalog, place);

@@ -19,7 +19,7 @@ use super::replay::{RegionLog, Replay};
 
 const COUNTED: &str = "counted_votes.";
 
-/// What the log says about a region, for each contest whose forms a page adds up there.
+/// The log's data for a region: one item for each contest that the region's page sums.
 pub fn region_logs(
     replay: &Replay,
     catalog: &Catalog,
@@ -41,7 +41,7 @@ fn overflow() -> Mismatch {
     )
 }
 
-/// Refuses numbers whose votes do not have a `u64` sum, so that later code can add any of them.
+/// Fails if the sum of the votes overflows `u64`, so that later code can add them without checks.
 fn summable(numbers: Numbers) -> Result<Numbers, Mismatch> {
     let fits = |votes: &[u64]| votes.iter().copied().try_fold(0, u64::checked_add).is_some();
     if fits(&numbers.votes) && fits(numbers.counted()) { Ok(numbers) } else { Err(overflow()) }
@@ -131,7 +131,8 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
             let field = format!("{prefix}{name}").replace(char::is_control, " ");
             let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
             findings.differ(Difference { contest, region, page, index, field, published, recounted });
-            // The sums of an election, and the votes that count, depend on the list of contests.
+            // A difference in an election's sums or in the counted votes is not certain, because both depend on the
+            // list of contests.
             findings.is_certain |= !is_election_id && prefix != COUNTED;
         };
         for (field, numbers) in
@@ -165,7 +166,7 @@ pub(crate) fn compare(
     if page.is_rehearsal != is_rehearsal && page.index > 0 {
         let path = page.path();
         if page.is_rehearsal {
-            // A cache keeps it for a while, and the rehearsal's log is gone.
+            // A cache may still serve a rehearsal's page after the rehearsal's log is gone.
             findings.unsettled =
                 Some(text!("{path} masih menampilkan gladi", "{path} still shows a rehearsal"));
         } else {

@@ -25,7 +25,7 @@ fn read_all(reader: impl Read, bytes_max: usize) -> Option<Bytes> {
 impl Encoding {
     pub(crate) const ALL: [Self; 3] = [Self::Identity, Self::Gzip, Self::Brotli];
 
-    /// One that a site cannot predict.
+    /// A random encoding, so that a site cannot predict the choice.
     pub(crate) fn random() -> Self {
         match getrandom::u32().unwrap_or_default() % 3 {
             0 => Self::Identity,
@@ -34,7 +34,7 @@ impl Encoding {
         }
     }
 
-    /// Its name in headers.
+    /// The encoding's name in HTTP headers.
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Identity => "identity",
@@ -43,7 +43,7 @@ impl Encoding {
         }
     }
 
-    /// What `rakit publish` adds to the name of the plain file.
+    /// The extension that `rakit publish` adds to the name of the plain file.
     pub(crate) const fn extension(self) -> Option<&'static str> {
         match self {
             Self::Identity => None,
@@ -52,13 +52,13 @@ impl Encoding {
         }
     }
 
-    /// The plain bytes; `None` if the input is malformed, or they exceed `bytes_max`.
+    /// The decoded bytes; `None` if the input is malformed or the output exceeds `bytes_max`.
     pub(crate) fn decode(self, bytes: Bytes, bytes_max: usize) -> Option<Bytes> {
         match self {
             Self::Identity => Some(bytes),
             Self::Gzip => {
                 let mut decoder = flate2::bufread::GzDecoder::new(bytes.as_ref());
-                // Some clients read a second member, and others ignore it.
+                // Reject trailing data: some clients decode a second gzip member, and others ignore it.
                 read_all(&mut decoder, bytes_max).filter(|_| decoder.get_ref().is_empty())
             }
             Self::Brotli => {

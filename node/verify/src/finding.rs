@@ -6,7 +6,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Serialize;
 
-/// Most differences, and most faults, that are listed. All differences are counted.
+/// Limit for the listed differences, and for the listed faults. Unlisted differences are still counted.
 const LISTED_MAX: usize = 10_000;
 const NOTICES_MAX: usize = 100;
 const EXCERPT_CHARS_MAX: usize = 80;
@@ -43,10 +43,10 @@ pub(crate) type Mismatch = (FindingKind, String);
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
     pub kind: FindingKind,
-    /// The URL or directory that it concerns.
+    /// The URL or directory that the finding concerns.
     pub(crate) url: String,
     pub(crate) text: String,
-    /// The signed notes that show it.
+    /// The signed notes that are evidence for the finding.
     #[serde(skip)]
     pub(crate) notes: Vec<String>,
 }
@@ -75,7 +75,7 @@ pub(crate) fn excerpt(text: &str) -> String {
     format!("\"{}\"", text.trim().chars().take(EXCERPT_CHARS_MAX).collect::<String>())
 }
 
-/// One published number that is not the recount's.
+/// A published number that differs from the recount.
 #[derive(Clone, Debug, Serialize)]
 pub struct Difference {
     pub(super) contest: String,
@@ -106,11 +106,11 @@ pub struct Findings {
     pub differences: Vec<Difference>,
     pub difference_count: u64,
     pub faults: Vec<Finding>,
-    /// What the log neither confirms nor refutes.
+    /// Findings that the log neither confirms nor refutes.
     pub notices: Vec<Finding>,
     /// Whether a page contradicts the log, whatever the list of contests says and however old the page is.
     pub(crate) is_certain: bool,
-    /// Why the site's files may be of different moments, so that the check must be repeated later.
+    /// Why the site's files may come from different points in time. If set, the check must be repeated later.
     pub(crate) unsettled: Option<String>,
 }
 
@@ -143,7 +143,7 @@ impl Findings {
         self.difference_count > 0 || !self.faults.is_empty()
     }
 
-    /// Drops the faults and differences of a site whose files may be of different moments.
+    /// Drops the faults and differences if the site's files may come from different points in time.
     pub(super) fn withdraw_if_unsettled(&mut self) {
         if self.unsettled.is_some() {
             (self.differences, self.difference_count, self.faults) = (Vec::new(), 0, Vec::new());

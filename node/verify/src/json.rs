@@ -53,11 +53,11 @@ fn remove_unknown(served: &mut Value, known: &Value, unknown: &mut Vec<String>) 
     }
 }
 
-/// The keys of `bytes` that `parsed` has dropped, as a later release may add them. `None` if another parser could read
-/// other values from the bytes.
+/// The keys in `bytes` that are missing from `parsed`, such as keys added by a later release. `None` if another parser
+/// could read different values from the bytes.
 pub(crate) fn unknown_keys(bytes: &[u8], parsed: &impl Serialize) -> Option<Vec<String>> {
     let mut unknown = Vec::new();
-    // A node writes exactly these bytes, so its pages need no tree of values.
+    // Fast path: a node's page serialises back to the same bytes, so it needs no second parse.
     if serde_json::to_vec(parsed).ok()? == bytes {
         return Some(unknown);
     }

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-/// Marks the start of a row or an option's bar, and of a cell. Texts are trimmed, so none equals a mark.
+/// Markers in a block's texts: `ROW` starts a row or an option's bar, and `CELL` starts a cell. Texts are trimmed, so
+/// no text equals a marker.
 pub(crate) const ROW: &str = "\ntr";
 pub(crate) const CELL: &str = "\ntd";
 
@@ -13,7 +14,7 @@ const ELEMENTS: &str = "a body button caption circle dd defs div dl dt footer fo
     li line link main meta nav ol p path pattern rect script section small span strong svg table tbody td text th thead \
     title tr ul";
 const VOID_ELEMENTS: [&str; 3] = ["input", "link", "meta"];
-/// Those that begin with `aria-` or `data-` are accepted too.
+/// The accepted attributes. Those that begin with `aria-` or `data-` are accepted too.
 const ATTRIBUTES: &str = "action autocomplete charset checked class content cx cy d defer download enterkeyhint fill for \
     height href id lang lengthAdjust maxlength method name patternUnits property r rel reversed role rx scope src tabindex \
     textLength title transform type viewBox width x x1 x2 y y1 y2";
@@ -36,9 +37,9 @@ const BLOCKS: [&str; 14] = [
 ];
 /// Outside blocks, these elements hold names, which may have digits.
 const NAME_ELEMENTS: [&str; 5] = ["a", "h1", "nav", "small", "title"];
-/// What may be inside those.
+/// The elements allowed inside `NAME_ELEMENTS`.
 const IN_NAMES: &str = "a li ol rect small span svg ul";
-/// What may be around a block. A browser shows the content of these as it is.
+/// The elements allowed around a block. A browser shows their content unchanged.
 const CONTAINERS: &str = "body div footer header html main section table";
 const NAMES: &str = "names";
 /// Release 0.3.0 writes a space before a percent sign.
@@ -50,7 +51,7 @@ const ENTITIES: [(&str, &str); 6] =
 pub(crate) struct PageText {
     /// The log index that the page names.
     pub(crate) index: u64,
-    /// Whether it has a place for the sentence on who leads. Pages of release 0.3.0 have none, and another layout.
+    /// Whether the page has the headline that names the leader. Pages of release 0.3.0 lack it and have another layout.
     pub(crate) has_headline: bool,
     blocks: BTreeMap<&'static str, Vec<String>>,
 }
@@ -96,24 +97,24 @@ impl<'h> Tag<'h> {
         self.attributes.get(attribute).copied().unwrap_or_default()
     }
 
-    /// Whether it may stand inside these open elements.
+    /// Whether this tag is allowed inside these open elements.
     fn fits(&self, open: &[(&str, Option<&'static str>)]) -> bool {
         let is_shown = || open.iter().all(|(name, _)| is_among(CONTAINERS, name));
         match open.last() {
-            // Only the squares of the map are moved. Anywhere else this could stretch a bar.
+            // Allow `transform` only on the squares of the map. Anywhere else it could stretch a bar.
             inside if self.attributes.contains_key("transform") => {
                 self.name == "a"
                     && inside == Some(&("svg", Some("petak")))
                     && !BLOCKS.contains(&self.get("id"))
             }
-            // A browser reads the content of these as text.
+            // A browser treats tags inside these elements as text.
             Some(("script" | "title", _)) => false,
             Some((_, Some(NAMES))) if !is_among(IN_NAMES, self.name) => false,
             _ => !BLOCKS.contains(&self.get("id")) || is_shown(),
         }
     }
 
-    /// The block of its texts, inside an element whose block is `outer`.
+    /// The block that this tag's texts belong to. `outer` is the block of the parent element.
     fn block(&self, outer: Option<&'static str>) -> Option<&'static str> {
         let own = BLOCKS.into_iter().find(|id| *id == self.get("id")).or(outer);
         own.or((self.name == "thead").then_some("thead"))

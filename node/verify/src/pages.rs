@@ -14,7 +14,7 @@ use tally::region::{Level, RegionCode, StationCode};
 use tally::shares::Shares;
 use tally::station::TallyState;
 
-/// A code adds at most four digits to its parent's.
+/// Limit for the rows of a page. A child's code adds at most four digits to its parent's code.
 const ROWS_MAX: usize = 10_000;
 use super::finding::{FindingKind, Mismatch};
 use super::markup::PageText;
@@ -29,7 +29,7 @@ pub(crate) enum RowPlace {
 }
 
 impl RowPlace {
-    /// The names of [`Numbers::fields`]. A state has the number that it has in an entry, and 0 without a form.
+    /// The names of [`Numbers::fields`]. `state` is encoded as in a log entry, and is 0 without a form.
     pub(crate) const fn fields(self) -> [&'static str; FIELD_COUNT] {
         let [third, fourth] = match self {
             Self::Region(_) => ["certified", "partial"],
@@ -63,7 +63,7 @@ impl Numbers {
         self.counted().get(position).copied().unwrap_or(0)
     }
 
-    /// Only for recounted numbers, whose sum is known to fit.
+    /// The sum of the counted votes. Call it only on recounted numbers, whose sum is known to fit into `u64`.
     pub(crate) fn counted_sum(&self) -> u64 {
         self.counted().iter().sum()
     }
@@ -165,7 +165,7 @@ pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
     /// For the region and then each child: its code, its fields, and the votes of each option.
     varints: Box<[u8]>,
-    /// Whether the votes that count follow those of each row.
+    /// Whether each row in `varints` has the counted votes after its votes.
     has_counted: bool,
 }
 
@@ -197,13 +197,14 @@ fn push_row(
 }
 
 impl Rows {
-    /// The rows of a page and its child regions; `None` if a row is not of a child, or has other options.
+    /// Packs a page's rows, and returns its child regions too. `None` if a row is not a child of `region`, or has other
+    /// options.
     pub(crate) fn of(
         page: &ResultsPage,
         region: RegionCode,
         options: Arc<[String]>,
     ) -> Option<(Self, Vec<RegionCode>)> {
-        // A row without totals takes a byte for each option here, and none on the page.
+        // Limit the size: a row without totals takes no bytes for options on the page, but one byte per option here.
         (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
         let (mut rows, mut children) = (Vec::new(), Vec::new());
         let below = page.children.iter().filter_map(|child| match child {

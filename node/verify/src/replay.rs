@@ -34,12 +34,12 @@ const ALL_PARTS: u8 = 0x7f;
 /// What the log says about one region in one contest.
 #[derive(Clone, Copy, Default)]
 pub struct RegionLog {
-    /// The log index and time of its last entry; 0 without any.
+    /// The log index and time of the region's last entry; 0 if it has none.
     pub(crate) index: u64,
     pub(crate) at: LogTime,
     /// The log index of its last entry up to [`Replay::deadline`].
     pub due_index: u64,
-    /// Its stations with a form.
+    /// The number of the region's stations that have a form.
     pub(crate) forms: u64,
     certified: u64,
     partial: u64,
@@ -56,7 +56,7 @@ struct StationLog {
 }
 
 impl StationLog {
-    /// Its part in a region's forms, certified forms and partial forms.
+    /// The station's contribution to a region's counts of forms, certified forms and partial forms.
     fn counts(self) -> [u64; 3] {
         let has_form = self.state.is_some();
         [has_form, self.state == Some(TallyState::Certified), has_form && self.is_partial].map(u64::from)
@@ -81,13 +81,13 @@ struct Bundle {
 
 #[derive(Default)]
 pub struct Replay {
-    /// The log time up to which a site's pages are expected to include the entries.
+    /// A site's pages must include all entries up to this log time.
     pub deadline: LogTime,
     recount: Recount,
     contests: BTreeMap<ContestId, LoggedContest>,
     /// The root of each full bundle: the hashes of tile level 1.
     bundle_roots: Vec<Hash>,
-    /// The tiles of level 1 before this one are verified.
+    /// The number of leading tiles of level 1 that are verified.
     verified_tiles: u64,
 }
 
@@ -145,7 +145,7 @@ impl Replay {
         self.recount.size()
     }
 
-    /// The number of forms that stations have.
+    /// The number of current forms.
     pub fn forms(&self) -> usize {
         self.recount.stations().count()
     }

@@ -1,6 +1,7 @@
-//! A site's signed checkpoints, and the key list under which they count.
+//! A site's signed checkpoints, and the key list that verifies them.
 //!
-//! Invariant: a key list replaces a trusted one only if a checkpoint names its hash and counts under the trusted one.
+//! Invariant: a key list replaces the trusted list only if a checkpoint names its hash and is signed by a quorum of the
+//! trusted list.
 
 use std::path::Path;
 use std::time::Duration;
@@ -24,7 +25,7 @@ pub const KEYS: &str = "/log/keys";
 pub const WITNESSES: &str = "/log/witnesses";
 /// Pause between two reads of a live site's checkpoints.
 pub const POLL_PAUSE: Duration = Duration::from_millis(500);
-/// Reads of a live site before its files count as inconsistent. They are not replaced at the same moment.
+/// Reads of a live site before its files count as inconsistent. A site does not replace all files at the same moment.
 const READS_MAX: u32 = 4;
 /// Polls of a live site that has only one of its two checkpoints.
 const START_POLLS_MAX: u32 = 20;
@@ -42,7 +43,7 @@ impl SignedCheckpoint {
         Some(Self { statement: Statement::parse(&note.text)?, note })
     }
 
-    /// Whether a quorum of the list has signed it.
+    /// Whether a quorum of `keys` has signed this checkpoint.
     pub(crate) fn counts_under(&self, keys: &KeyList) -> bool {
         keys.verify(&self.note).is_ok()
     }
@@ -101,7 +102,7 @@ pub async fn witnesses(site: &Site) -> Result<Option<Vec<ListedWitness>>, Failur
 pub struct LogView {
     pub checkpoint: SignedCheckpoint,
     pub totals: SignedCheckpoint,
-    /// The list that one of them names.
+    /// The key list that one of the checkpoints names.
     pub keys: KeyList,
 }
 
@@ -179,7 +180,7 @@ impl LogView {
         }
     }
 
-    /// The checkpoint whose tiles contain both.
+    /// The newer checkpoint. Its tiles cover both checkpoints.
     pub const fn newest(&self) -> &SignedCheckpoint {
         let [_, newest] = self.in_order();
         newest
@@ -189,7 +190,8 @@ impl LogView {
         &self.checkpoint.statement.origin
     }
 
-    /// Checks that both checkpoints count under `trusted`, or under the served list if `trusted` vouches for that.
+    /// Checks that a quorum of `trusted` has signed both checkpoints. A quorum of the served list is enough if a
+    /// checkpoint signed by `trusted` names that list's hash.
     pub fn verify(&self, trusted: &KeyList, url: &str) -> Result<(), Finding> {
         let both = [&self.totals, &self.checkpoint];
         let hash = self.keys.hash();

@@ -15,7 +15,7 @@ use tally::region::RegionCode;
 use super::finding::excerpt;
 use super::json;
 
-/// Limits of the path to a value.
+/// Limits for the nesting depth and key length of a file.
 const DEPTH_MAX: usize = 4;
 const KEY_BYTES_MAX: usize = 64;
 
@@ -24,7 +24,7 @@ type Values = BTreeMap<Vec<String>, String>;
 
 /// How a file differs from the page.
 pub(crate) struct Mismatch {
-    /// Whether it claims an earlier state of the count.
+    /// Whether the file claims an earlier state of the count than the page.
     pub(crate) is_older: bool,
     pub(crate) text: String,
 }
@@ -47,7 +47,7 @@ fn insert(values: &mut Values, keys: &[&str], value: &str) {
 
 fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
     if keys.len() > DEPTH_MAX || keys.last().is_some_and(|key| key.len() > KEY_BYTES_MAX) {
-        // No true file has this key. Copying a long path for each value would exhaust the memory.
+        // Record a placeholder that no valid file has. Copying a long path for each value would exhaust memory.
         insert(values, &["?"], "?");
     } else if let Some(object) = value.as_object() {
         for (key, value) in object {
@@ -102,7 +102,7 @@ pub(crate) fn compare(bytes: &[u8], page: &ResultsPage, is_election: bool) -> Op
         text!("{field} adalah {shown}, seharusnya {expected}", "{field} is {shown} in place of {expected}");
     let time = page.as_of.at.as_deref().and_then(parse_time).and_then(|at| local_seconds(at, Zone::West));
     let reported = file.pointer("/progres/progres").and_then(Value::as_u64);
-    // Before its first form a file has the poll day as its time.
+    // Before the region's first form, a file's timestamp is polling day.
     let is_older = reported.is_some_and(|reported| reported < page.progress.reported)
         || file
             .get("ts")

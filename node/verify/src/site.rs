@@ -40,17 +40,17 @@ enum Backend {
 struct Clients {
     files: Client<HttpTransport>,
     list: Client<HttpTransport>,
-    /// Makes one attempt.
+    /// A client that does not retry.
     probes: Client<HttpTransport>,
     patience: Duration,
 }
 
-/// Whether a site has reason to serve a page.
+/// Whether a site is expected to serve a page.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Presence {
     Expected,
-    /// Any error counts as absence: for a path that it lacks, a static copy answers 503 while no node runs, and an
-    /// object store 403.
+    /// Any error means that the page is absent. For a missing path, a static copy answers 503 while no node runs, and
+    /// an object store answers 403.
     Optional,
 }
 
@@ -105,7 +105,7 @@ impl Site {
     pub fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
         let limited = |bytes_max| transport.clone().with_body_max(bytes_max);
         let [files, list] = [BODY_BYTES_MAX, LIST_BYTES_MAX].map(|max| client(limited(max), urls, patience));
-        // The first backoff exceeds the deadline.
+        // Disable retries: the first backoff already exceeds the deadline.
         let once = ClientSettings {
             backoff_first_ms: u64::MAX,
             backoff_ms_max: u64::MAX,
@@ -126,7 +126,8 @@ impl Site {
     /// publisher cannot mix two.
     pub fn directory(path: &Path) -> Result<Self, Failure> {
         let name = path.display().to_string();
-        // A folder `current` inside a version is not what its readers get.
+        // If `path` is itself a version, ignore any `current` folder inside it, because readers are not served from
+        // there.
         let is_version = ["api", "index.html"].iter().any(|name| path.join(name).exists());
         let root = fs::canonicalize(if is_version { path.to_owned() } else { path.join("current") });
         let root = root.or_else(|_| fs::canonicalize(path));
@@ -149,7 +150,7 @@ impl Site {
         matches!(self.backend, Backend::Web(_))
     }
 
-    /// The log time up to which its pages should include the entries. A live site may lag by the patience.
+    /// The site's pages must include all entries up to this log time. A live site may lag by `patience`.
     pub fn deadline(&self) -> LogTime {
         let Backend::Web(clients) = &self.backend else { return LogTime(u64::MAX) };
         let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
@@ -205,7 +206,7 @@ impl Site {
         bytes_max: usize,
     ) -> Result<Option<Bytes>, AuditError> {
         let file = file_of(root, path);
-        // Caddy tries `index.html` before `index.json`.
+        // An HTML file here would shadow the JSON, because Caddy tries `index.html` before `index.json`.
         if path.starts_with("/api/") && file.with_extension("html").exists() {
             return Err(self.ambiguous(path));
         }

@@ -57,7 +57,7 @@ impl TileFile {
         }
     }
 
-    /// The length of its items at the start of `bytes`; `None` if there are fewer.
+    /// The byte length of this tile's items at the start of `bytes`; `None` if `bytes` holds too few items.
     fn length_in(self, bytes: &[u8]) -> Option<usize> {
         let Tile { kind, width, .. } = self.tile();
         let length = match kind {
@@ -88,7 +88,7 @@ impl TileFile {
         bundles.into_iter().flatten().chain(hashes.map(Self::Tile))
     }
 
-    /// Downloads it. A partial file that is gone is cut from the full one.
+    /// Downloads the file. If a partial tile is gone, returns the matching prefix of the full tile.
     pub async fn fetch(self, site: &Site) -> Result<Bytes, AuditError> {
         let (name, path) = (site.name(), self.path());
         let kind = if matches!(self, Self::Forms(_)) { FindingKind::Form } else { FindingKind::Tile };
@@ -142,8 +142,8 @@ impl<'s> Tiles<'s> {
         }
     }
 
-    /// Whether this tree starts with the older one. `false` is proven by the signed root; tiles that do not lead to
-    /// that root are an error.
+    /// Whether `old` is a prefix of this tree. A `false` is proven by the signed root. Tiles that do not hash to that
+    /// root are an error.
     pub(crate) async fn extends(&self, old: &TreeHead) -> Result<bool, AuditError> {
         let size = self.head.size;
         if old.size >= size {

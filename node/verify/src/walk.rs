@@ -23,7 +23,7 @@ use super::site::{IN_FLIGHT_MAX, Presence, Site};
 use super::{json, sirekap};
 use indicatif::ProgressBar;
 
-/// Most pages of one walk. A general election has less than a million.
+/// Limit for the pages of one walk. A general election has less than a million.
 const PAGES_MAX: usize = 4_000_000;
 /// Pages of a sample at each level.
 const SAMPLE_PAGES: usize = 48;
@@ -33,7 +33,7 @@ pub(crate) type Place = (ContestId, RegionCode);
 
 #[derive(Clone, Copy, Debug)]
 pub enum Selection<'s> {
-    /// All down to this level.
+    /// All pages down to this level.
     DownTo(Level),
     /// The top page of each election and single contest, and a sample of the others. The same state draws the same
     /// sample.
@@ -105,7 +105,8 @@ struct RegionFiles {
     html: Option<Vec<Bytes>>,
 }
 
-/// The distinct bodies of a page in all encodings. Below its top pages, a live site is asked for a random one.
+/// The distinct bodies of a page across all encodings. A live site is asked for one random encoding, except for top
+/// pages.
 async fn bodies(site: &Site, path: &str, is_top: bool, presence: Presence) -> Result<Vec<Bytes>, AuditError> {
     let (mut bodies, only) = (Vec::new(), (site.is_live() && !is_top).then(Encoding::random));
     for encoding in Encoding::ALL.into_iter().filter(|encoding| only.is_none_or(|only| only == *encoding)) {
@@ -127,7 +128,8 @@ async fn fetch(
     let is_first = region.level() <= Level::Province
         || region.level() < Level::Village
             && ballots.contest(contest).is_some_and(|of| of.region() == region);
-    // Sirekap's file comes first, so that it is not newer than the page. Only a constituency's page has the candidates.
+    // Fetch Sirekap's file first, so that it is not newer than the page. Skip it if the region shows a constituency
+    // instead: only the constituency's page has the candidates.
     let sirekap = if is_first && ballots.shown_at(contest, region) == contest {
         bodies(site, &sirekap::path(contest, region), is_top, Presence::Optional).await?
     } else {

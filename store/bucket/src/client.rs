@@ -1,6 +1,6 @@
-//! The connection to a bucket: single requests with deadlines and retries, and the record of what fails.
+//! The connection to a bucket: single requests with deadlines and retries, and a record of recent failures.
 //!
-//! Invariant: requests run on the runtime that the connection names, and end when their caller gives up.
+//! Invariant: requests run on the connection's runtime, and are cancelled when their caller gives up.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,14 +30,14 @@ const REQUEST_MAX: Duration = Duration::from_secs(10);
 const RETRIES_MAX: usize = 3;
 /// Largest object that is read, in bytes: the largest attachment.
 const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Keys in one list request. S3 returns no more, and Alibaba OSS only 100 unless it is asked for more.
+/// Keys per list request. This is S3's maximum. Alibaba OSS returns only 100 unless the request sets a limit.
 pub(crate) const LIST_KEYS_MAX: usize = 1_000;
-/// How long a failure raises the alarm unless a success ends it. Phones with a waiting photo try again sooner.
+/// How long a failure keeps the alarm on, unless a success clears it. Phones with a pending photo retry within this
+/// time.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
-/// What is needed to reach a bucket.
+/// The settings for reaching a bucket.
 pub struct Connection {
-    /// The bucket and the prefix.
     pub url: BucketUrl,
     /// The store's `http://` or `https://` address, without the bucket.
     pub endpoint: String,
@@ -47,7 +47,7 @@ pub struct Connection {
     pub virtual_hosted: bool,
     /// How requests are signed.
     pub credentials: Credentials,
-    /// Decides about TLS and proxies.
+    /// The HTTP client, which has the TLS and proxy settings.
     pub http: reqwest::Client,
     /// Runs the requests and the hashing.
     pub runtime: Handle,
@@ -62,7 +62,8 @@ struct Shared {
     url: BucketUrl,
     secrets: Vec<String>,
     runtime: Handle,
-    /// The last failure of each kind of access. A full store still answers reads, so they must not end its alarm.
+    /// The last failure of each kind of access. A full store still serves reads, so a successful read must not clear a
+    /// write failure.
     failures: [Mutex<Option<(Instant, String)>>; 3],
 }
 
@@ -140,12 +141,12 @@ impl Bucket {
         self.failure_within(Access::Write, age)
     }
 
-    /// The same for reads.
+    /// The cause, if the last read failed less than `age` ago.
     pub fn read_failure(&self, age: Duration) -> Option<String> {
         self.failure_within(Access::Read, age)
     }
 
-    /// Raises the alarm for a fault of single objects. Successes with other objects do not end it.
+    /// Raises the alarm for a fault in a single object. Successful requests for other objects do not clear the alarm.
     pub fn report(&self, error: &BucketError) {
         self.record(Access::Content, Some(error.to_string()));
     }
@@ -177,7 +178,7 @@ impl Bucket {
         *self.last_failure(access) = failure.map(|cause| (Instant::now(), cause));
     }
 
-    /// Records that an object is not what was stored.
+    /// Records that an object's content differs from what was stored.
     pub(crate) fn damaged(&self, key: &str) -> BucketError {
         let error = BucketError::Damaged(format!("{}/{key}", self.0.url));
         self.report(&error);
@@ -261,7 +262,8 @@ impl Bucket {
         .await
     }
 
-    /// Succeeds also if there is no such object. A full store may still delete, so this ends no failure of writes.
+    /// Succeeds also if there is no such object. A full store may still delete, so a success does not clear a write
+    /// failure.
     pub async fn remove(&self, key: &str) -> Result<(), BucketError> {
         let (s3, path) = self.target(key);
         self.request(Access::Read, async move {

@@ -4,7 +4,7 @@
 #[derive(Clone, Eq, PartialEq)]
 pub enum Credentials {
     Key {
-        /// Its public part.
+        /// The access key id, which is not secret.
         id: String,
         secret: String,
         /// The token of a temporary key.

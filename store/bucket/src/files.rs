@@ -20,7 +20,7 @@ const PART_MAX: Duration = Duration::from_mins(2);
 /// Most list requests for one folder.
 const PAGES_MAX: usize = 100;
 
-/// What is directly in a folder.
+/// The direct children of a folder.
 #[derive(Debug, Default)]
 pub struct Entries {
     /// Names of its folders.
@@ -30,7 +30,7 @@ pub struct Entries {
 
 #[derive(Debug)]
 pub struct ListedFile {
-    /// It has no slash.
+    /// The file name without its folder.
     pub name: String,
     /// In bytes.
     pub size: u64,
@@ -136,7 +136,7 @@ impl Bucket {
         let uploaded = self.upload_parts(key, &id, first, read).await;
         if uploaded.is_err() {
             let (s3, path) = self.target(key);
-            // The first error says more. A lifecycle rule can remove the parts that stay.
+            // Ignore a failed abort: the upload's error is more useful. A lifecycle rule can remove leftover parts.
             drop(self.send(async move { s3.abort_multipart(&path, &id).await }).await);
         }
         uploaded

@@ -16,7 +16,7 @@ pub trait Note: Serialize + DeserializeOwned + Sync {
     const KEY: &'static str;
 }
 
-/// The cluster and epoch that may remove objects. No other knows which objects its forms reference.
+/// The cluster and epoch that may remove objects. Only the owner knows which objects its forms reference.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Owner {
     /// The cluster's identifier, hexadecimal.
@@ -31,12 +31,12 @@ impl Note for Owner {
 /// What a pass of the scrub has found.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ScrubCounts {
-    /// Intact attachments that forms name.
+    /// Referenced attachments that are intact.
     pub intact: u64,
     pub bytes: u64,
-    /// Attachments that forms name and that are nowhere.
+    /// Referenced attachments that have no copy.
     pub missing: u64,
-    /// Attachments that forms name and that have no intact copy.
+    /// Referenced attachments that have only damaged copies.
     pub damaged: u64,
 }
 
@@ -46,11 +46,11 @@ pub struct ScrubProgress {
     pub passes: u64,
     /// The folder of the running pass; `None` between passes.
     pub folder: Option<Folder>,
-    /// The last id that it has checked there, hexadecimal.
+    /// The last id that the pass has checked in `folder`, hexadecimal.
     pub after: Option<String>,
     /// The findings of the running pass.
     pub running: ScrubCounts,
-    /// Those of the last completed pass.
+    /// The findings of the last completed pass.
     pub last: ScrubCounts,
     /// Ids of damaged attachments, up to a limit.
     pub damaged: BTreeSet<String>,

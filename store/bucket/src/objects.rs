@@ -14,9 +14,10 @@ use tally::ids::{AttachmentId, LogTime, hex};
 use crate::client::Bucket;
 use crate::error::BucketError;
 
-/// The header `x-amz-meta-rakit-scan`: the format 1, the verdict, the time and the escaped engine.
+/// The header `x-amz-meta-rakit-scan`. It holds the format number (1), the verdict, the time and the escaped name of
+/// the scan engine.
 const SCAN: Attribute = Attribute::Metadata(std::borrow::Cow::Borrowed("rakit-scan"));
-/// Most list requests for one page, if a store keeps returning no attachment.
+/// Most list requests for one page. Bounds the loop if a store keeps returning results without an attachment.
 const LISTS_MAX: usize = 100;
 
 /// A folder below the prefix.
@@ -25,7 +26,7 @@ const LISTS_MAX: usize = 100;
 pub enum Folder {
     /// Where uploads go.
     Photos,
-    /// Attachments that no form named for a long time. They can still be read and put back.
+    /// Attachments that no form has referenced for a long time. They can still be read and restored.
     Trash,
 }
 

@@ -34,9 +34,10 @@ const ROOT: &str = "blobs";
 const STAGING: &str = "blobs/staging";
 /// Damaged files, kept for inspection until an intact copy arrives.
 const DAMAGED: &str = "blobs/damaged";
-/// Count and bytes.
+/// The file with the number and total size of the attachments.
 const TOTALS_FILE: &str = "blobs/TOTALS";
-/// Directories: the first three hexadecimal digits. Five million files are 1,221 in each.
+/// Number of directories, named after the first three hexadecimal digits of an id. Five million files make 1,221 per
+/// directory.
 const SHARDS: usize = 4_096;
 const SHARD_DIGITS: usize = 3;
 
@@ -344,7 +345,7 @@ impl<F: AttachmentDisk> AttachmentFiles<F> {
         self.shared.shards.get(shard).map(Mutex::lock)
     }
 
-    /// Bytes of an attachment by the length of its file.
+    /// The size of an attachment's content: the length of its file without the trailer.
     fn size(&self, path: &str) -> Result<u64, StoreError> {
         let size = self.shared.files.size(path).map_err(failed("reading", path))?;
         Ok(size.saturating_sub(TRAILER_BYTES))

@@ -41,7 +41,7 @@ struct State {
     saved_exact: bool,
     /// Operations in progress, whose effect on the disk is not known yet.
     in_progress: u32,
-    /// The next directory to count and what was counted before it.
+    /// During a recount: the next directory, and the totals of the directories before it.
     recount: Option<(usize, Totals)>,
 }
 

@@ -158,7 +158,7 @@ impl<F: AttachmentDisk> Drop for AttachmentWriter<F> {
             return;
         }
         if let Err(error) = self.attachment_files.shared.files.remove_tree(&self.path) {
-            // The next start removes it.
+            // The next start removes the staged file.
             tracing::warn!(%error, path = self.path, "an unfinished attachment could not be removed");
         }
     }

@@ -113,7 +113,8 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(ids.into_iter().map(str::to_owned).collect())
     }
 
-    /// Whether a manifest matches its checksum file. One that does and cannot be decoded is of a newer release.
+    /// Whether a manifest matches its checksum file. A manifest that matches but cannot be decoded is from a newer
+    /// release.
     pub fn is_intact(&self, id: &str) -> bool {
         let read = |path: String| self.disk.read(&path).ok().flatten();
         let files = read(manifest_path(id)).zip(read(hash_path(id)));
@@ -213,8 +214,9 @@ impl<D: Disk> BackupDirectory<D> {
         self.disk.rename(&partial, &path).map_err(failed())
     }
 
-    /// Completes a backup whose objects are all present, and returns the stored manifest. That has a longer name if
-    /// another backup has taken this one, as two nodes at one index do. Removes leftover partial objects.
+    /// Completes a backup whose objects are all present, and returns the stored manifest. Its id gets a numeric suffix
+    /// if another backup has the same id, as when two nodes are backed up at the same index. Removes leftover partial
+    /// objects.
     pub fn finish(&mut self, manifest: &BackupManifest) -> Result<BackupManifest, StoreError> {
         let id = &manifest.id;
         let failed = || StoreError::file(format!("completing backup {id}"));
@@ -245,8 +247,8 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(stored)
     }
 
-    /// Removes those backups, then every object that no other backup names. Returns the bytes that were freed.
-    /// Manifests go first, so a crash leaves only objects that the next call removes.
+    /// Removes the backups `ids`, then every object that no other backup references. Returns the bytes that were freed.
+    /// Manifests are removed first, so a crash leaves only unreferenced objects, which the next call removes.
     pub fn remove(&mut self, ids: &[String]) -> Result<u64, StoreError> {
         let failed = || StoreError::file("removing backups");
         let kept = self.list()?.into_iter().filter(|id| !ids.contains(id));

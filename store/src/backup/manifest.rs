@@ -31,12 +31,11 @@ impl BackupManifest {
         Sha256::digest(self.encode()).into()
     }
 
-    /// Bytes of all objects.
+    /// Total size of all objects, in bytes.
     pub fn size(&self) -> u64 {
         self.objects.iter().fold(0, |sum, object| sum.saturating_add(object.size))
     }
 
-    /// The object with that hash.
     pub fn object(&self, sha256: &[u8; 32]) -> Option<&BackupObject> {
         self.objects.iter().find(|object| object.sha256 == *sha256)
     }

@@ -21,7 +21,7 @@ fn checksum(index: u64, covered: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&index.to_be_bytes()), covered)
 }
 
-/// The value of an entry.
+/// Encodes an entry as the value under its index.
 pub(crate) fn encode_entry(entry: &LogEntry) -> Vec<u8> {
     let mut value = Vec::with_capacity(entry_bytes(entry));
     append_entry(entry, &mut value);
@@ -51,7 +51,7 @@ pub(super) fn append_entry(entry: &LogEntry, buffer: &mut Vec<u8>) {
     }
 }
 
-/// Reads the value under an index.
+/// Decodes the value that is stored under `index`.
 pub(crate) fn decode_entry(index: u64, value: &Bytes) -> Result<LogEntry, CodecError> {
     let (header, payload) = value.split_first_chunk::<HEADER_BYTES>().ok_or(CodecError::Short)?;
     let [format, c0, c1, c2, c3, kind, term @ ..] = *header;

@@ -19,7 +19,7 @@ pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Store
     if *field == F::default() { seal(Format::RowV1, &row) } else { seal(Format::RowV2, &(row, X::of(field))) }
 }
 
-/// Reads a row of either format. `field` finds the new field in it.
+/// Decodes a row of format 1 or 2. `field` returns the row's extra field.
 pub(super) fn unseal_extended<T, S: Decode<()> + Stored<T>, F, X: Decode<()> + Stored<F>>(
     frame: &[u8],
     field: impl FnOnce(&mut T) -> &mut F,

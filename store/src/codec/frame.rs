@@ -36,7 +36,7 @@ pub enum CodecError {
     Value(&'static str),
 }
 
-/// Every format byte, once. Retired ones stay here.
+/// The list of all format bytes. Retired formats stay in it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Format {
     RowV1,
@@ -91,7 +91,7 @@ impl Writer for Body<'_> {
     }
 }
 
-/// The checksum of a frame: over all its bytes but its own four.
+/// The checksum of a frame. It covers the format byte and the body.
 fn checksum(format: u8, body: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&[format]), body)
 }

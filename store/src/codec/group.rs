@@ -15,11 +15,12 @@ use crate::entry::LogEntry;
 
 /// Format, checksum of the header, sequence, length of the entries, length of the body, checksum of the body.
 const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
-/// Where the part begins that the header's checksum covers.
+/// The offset from which the header's checksum covers the header.
 const COVERED_FROM: usize = 5;
 /// Index and length, before each entry.
 const ENTRY_PREFIX_BYTES: usize = 8 + 4;
-/// The sequence before that of the first group. No log database reaches it, so `SYNCED` shows that segments are missing.
+/// Group sequences begin after this value. No log database reaches it, so a `SYNCED` mark above it proves that the log
+/// must have segments.
 pub(crate) const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
 /// More groups than a node writes in thirty years.
 const GROUPS_MAX: u64 = 1 << 44;
@@ -98,7 +99,7 @@ fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
     (front.get_u8() == Format::GroupV1.byte() && front.get_u32() == salt.checksum(covered)).then_some(covered)
 }
 
-/// Whether any group begins after the first byte. It proves that the write before it had been flushed.
+/// Whether a group begins after the first byte of `bytes`. Such a group proves that the write before it was flushed.
 pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
     let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
     let mut headers = starts.filter_map(|(start, _)| header(salt, bytes.get(start..)?));
@@ -128,7 +129,7 @@ pub(crate) fn decode_group(salt: Salt, bytes: &[u8]) -> Result<Option<Group>, Co
     Ok(Some(Group { sequence, entries, positions, bytes: group_end }))
 }
 
-/// Decodes any body behind valid checksums. The first byte is the length of its entries.
+/// Fuzzes the body of a group, with valid checksums. The first input byte is the length of the group's entries.
 #[cfg(any(test, fuzzing))]
 pub(crate) fn fuzz(data: &[u8]) {
     let Some((entries_bytes, body)) = data.split_first() else { return };

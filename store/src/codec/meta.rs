@@ -31,9 +31,9 @@ pub(crate) struct Mark {
     pub(crate) generation: u64,
     /// Sequence of the log database that a flush had covered.
     pub(crate) sequence: u64,
-    /// The vote then.
+    /// The vote at that flush.
     pub(crate) vote: Option<Vote>,
-    /// The last entry then.
+    /// The last entry at that flush.
     pub(crate) last: Option<LogId>,
 }
 

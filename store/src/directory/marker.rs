@@ -25,7 +25,7 @@ pub(crate) fn check<D: Disk>(disk: &D) -> Result<(), StoreError> {
         return Err(if found.is_empty() {
             StoreError::Missing { dir }
         } else if found.iter().any(|name| name == SNAPSHOTS) {
-            // The first open creates the snapshots directory, and no open succeeds without this file.
+            // The snapshots directory proves an earlier successful open, so `FORMAT` existed and was lost.
             StoreError::FileMissing { dir, file: FILE }
         } else {
             StoreError::Incomplete { dir }

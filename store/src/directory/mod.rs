@@ -27,16 +27,16 @@ const CURRENT: &str = "CURRENT";
 const IDENTITY: &str = "IDENTITY";
 /// Prefix of the directories of state databases.
 pub(crate) const STATE_PREFIX: &str = "state-";
-/// The file that an owner holds; it may be there in an otherwise empty directory.
+/// The lock file. It may exist in an otherwise empty directory.
 pub(crate) const LOCK: &str = "LOCK";
-/// Files that keep their name for the life of the data. The last is RocksDB's.
+/// Files whose names never change. `log/CURRENT` belongs to `RocksDB`.
 pub(crate) const FIXED_FILES: [&str; 4] = [marker::FILE, IDENTITY, CURRENT, "log/CURRENT"];
 
 pub(crate) fn state_directory(number: u64) -> String {
     format!("{STATE_PREFIX}{number:06}")
 }
 
-/// The name after that of a state database.
+/// The name of the state directory that follows `current`.
 pub(crate) fn next_state_directory(current: &str) -> String {
     let number: u64 = current.strip_prefix(STATE_PREFIX).and_then(|digits| digits.parse().ok()).unwrap_or(0);
     state_directory(number.saturating_add(1))
@@ -52,11 +52,12 @@ pub(crate) fn lock<D: Disk>(disk: &D) -> Result<Arc<D::Lock>, StoreError> {
     lock.map(Arc::new).ok_or_else(|| StoreError::Locked { dir: place(disk) })
 }
 
-/// Makes later reads show the disk instead of the page cache; see [`Disk::evict`]. Call it with the lock, before any
-/// file counts as durable.
+/// Makes later reads show the disk instead of the page cache; see [`Disk::evict`]. Call it while holding the lock,
+/// before any file is treated as durable.
 ///
-/// Attachments and finished snapshots need none of it: they get their names after their flush. Nor do the databases: opening
-/// one turns its write-ahead log into tables and writes a new manifest, both flushed.
+/// Attachments and finished snapshots need no eviction, because they get their names only after their flush. The
+/// databases need none either: opening one turns its write-ahead log into tables and writes a new manifest, and flushes
+/// both.
 pub(crate) fn evict<D: Disk>(disk: &D) -> Result<(), StoreError> {
     ["", SEGMENTS, SNAPSHOTS].into_iter().try_for_each(|name| {
         disk.evict(name).map_err(StoreError::file(format!("flushing {}", disk.root().join(name).display())))
@@ -83,7 +84,7 @@ pub(crate) fn refuse_occupied<D: Disk>(disk: &D) -> Result<(), StoreError> {
     Err(StoreError::NotEmpty { dir: place(disk), names: names.join(", ") })
 }
 
-/// Writes the small files of a directory whose databases are there.
+/// Writes `CURRENT`, `IDENTITY` and `FORMAT`. The databases must exist already.
 pub(crate) fn complete<D: Disk>(disk: &D, state: &str, identity: &Identity) -> Result<(), StoreError> {
     let failed = || StoreError::file(format!("creating {}", place(disk)));
     point_to(disk, state).map_err(failed())?;

@@ -108,7 +108,7 @@ fn ingested_rows_are_durable<D: Disk>(disk: &D) {
     assert_eq!(all(&engine), [(b"b".to_vec(), b"3".to_vec()), (b"c".to_vec(), b"4".to_vec())]);
 }
 
-/// Stretches of deleted rows, of any length, lie before, in and after the ranges.
+/// `scan_ranges` equals single scans, with runs of deleted rows of any length before, inside and after the ranges.
 fn ranges_equal_single_scans<D: Disk>(disk: &D) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     let keys: Vec<[u8; 2]> = (0..2_000_u16).map(u16::to_be_bytes).collect();
@@ -183,7 +183,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// Any history reads as that of an ordered map, now and at each snapshot.
+/// After any sequence of changes, the database and each snapshot read like an ordered map.
 fn random_history_matches_ordered_map<D: Disk>(disk: &D, steps: &[Step]) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     let mut model: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
@@ -323,7 +323,7 @@ fn flush_waits_while_compaction_is_behind() {
     let disk = super::rocks::RocksDisk::new(directory.path());
     let engine = disk.open("state", Purpose::State, OpenMode::Create).unwrap();
     let flush = |value: u8| engine.ingest(&mut [(&b"key"[..], Some(&[value][..]))].into_iter()).unwrap();
-    // The threads belong to the process, and each test has its own.
+    // RocksDB's background threads are shared by the process, and each test runs in its own process.
     let mut threads = rocksdb::Env::new().unwrap();
     threads.set_background_threads(0);
     let runs_max = super::rocks_options::RUNS_MAX;

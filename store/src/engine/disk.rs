@@ -1,7 +1,7 @@
 //! The storage that holds databases and plain files: a directory, or memory that can simulate crashes.
 //!
-//! Invariant: all paths are relative to one root, with `/` between names. `write_whole`, `rename` and
-//! `remove_tree` are durable when they return; `write_at` is after `sync_file`.
+//! Invariant: all paths are relative to one root, with `/` between names. `write_whole`, `rename` and `remove_tree` are
+//! durable when they return. `write_at` is durable only after `sync_file`.
 
 use std::io;
 use std::path::Path;
@@ -12,11 +12,11 @@ use crate::engine::{Engine, EngineError, Purpose};
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum OpenMode {
-    /// It must not exist yet.
+    /// The database must not exist yet.
     Create,
-    /// It must exist.
+    /// The database must exist.
     Open,
-    /// It must exist and is not changed in any way.
+    /// The database must exist and is not changed in any way.
     ReadOnly,
 }
 
@@ -68,7 +68,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn size(&self, path: &str) -> io::Result<u64>;
     /// Up to `length` bytes of a file from an offset; fewer only at its end.
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes>;
-    /// Makes a directory and what is above it. The names that it already holds become durable too.
+    /// Creates a directory and its parents. Also makes the names that the directory already holds durable.
     fn make_directory(&self, path: &str) -> io::Result<()>;
     /// Replaces a whole file atomically.
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()>;
@@ -95,7 +95,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     }
 
     /// Flushes a file and drops it from the page cache, so that the next read shows what the disk holds. For a
-    /// directory, does that for its names and its files. Does nothing if the path is not there.
+    /// directory, flushes its names and evicts its files. Does nothing if the path does not exist.
     ///
     /// Linux marks pages clean when their write fails. They stay readable, and a later flush skips them.
     fn evict(&self, _path: &str) -> io::Result<()> {

@@ -1,7 +1,7 @@
-//! Files of a data directory, written so that a crash leaves the old or the new.
+//! Files of a data directory, written so that a crash leaves either the old or the new content.
 //!
-//! Invariant: a name is durable once the directory that holds it was synced, and every function that
-//! promises durability syncs it.
+//! Invariant: a name is durable once its directory was synced. Every function that promises durability syncs that
+//! directory.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -209,7 +209,7 @@ impl Files {
         }
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(&target)?;
         if let Err(error) = fallocate(&file, FallocateFlags::empty(), 0, bytes) {
-            // Half a reserve would look like a whole one.
+            // Remove the partly allocated file, which would be mistaken for a complete reserve.
             drop(fs::remove_file(&target));
             return Err(error.into());
         }

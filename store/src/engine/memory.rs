@@ -137,7 +137,7 @@ pub(super) struct Database {
     pub(super) pending: Vec<Batch>,
     /// Set by tests: the next `sync` or `flush` fails.
     fail_next: bool,
-    /// Set by tests: `flush` waits until this is taken and notified.
+    /// Set by tests: `flush` blocks until `set_hangs` removes and notifies this condition variable.
     pub(super) hanging: Option<Arc<Condvar>>,
     syncs: u64,
     pub(super) faults: InjectedFaults,

@@ -17,7 +17,7 @@ use crate::engine::memory_faults::InjectedFault;
 use crate::engine::memory_file::File;
 use crate::engine::{Direction, Disk, EngineError, OpenMode, Purpose, Reader};
 
-/// The only file of a checkpoint in memory; its name ends as those of shared table files do.
+/// The only file of an in-memory checkpoint. It has the same suffix as shared table files.
 const ROWS_FILE: &str = "rows.sst";
 
 #[derive(Debug, Default)]

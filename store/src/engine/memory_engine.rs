@@ -1,4 +1,5 @@
-//! The [`Engine`] contract for an in-memory database. It names both the database and its disk, so it lies above them.
+//! Implements [`Engine`] for the in-memory database. A separate module, because it depends on both the database and its
+//! disk.
 
 use std::any::Any;
 use std::sync::{Arc, Weak};

@@ -36,7 +36,7 @@ pub struct EngineError {
     pub message: String,
 }
 
-/// Which of the two databases of a node.
+/// Selects one of a node's two databases.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Purpose {
     /// Raft log, vote and marks: every write goes to a write-ahead log that [`Engine::sync`] makes durable.

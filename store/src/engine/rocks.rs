@@ -27,9 +27,9 @@ use crate::engine::{
 /// The table that is being written for [`Engine::ingest`], in the database's directory. RocksDB ignores the name.
 pub(super) const INCOMING: &str = "incoming";
 
-/// A flush that waits for compaction counts the sorted runs this often, in microseconds.
+/// Interval at which a flush that waits for compaction rechecks the number of sorted runs, in microseconds.
 const COMPACTION_ROUND_US: u64 = 100_000;
-/// Ten minutes.
+/// Most checks of one wait for compaction: ten minutes in total.
 const COMPACTION_ROUNDS_MAX: u32 = 6_000;
 
 /// An [`Engine`] on `RocksDB`. Clones share the database.
@@ -42,7 +42,7 @@ pub struct RocksEngine {
 }
 
 impl RocksEngine {
-    /// Bounds the sorted runs. RocksDB's own stalls do not apply to ingested tables.
+    /// Waits while level 0 has too many sorted runs. RocksDB's own write stalls do not apply to ingested tables.
     pub(super) fn wait_for_compaction(&self, rounds_max: u32) -> Result<(), EngineError> {
         let mut options = WaitForCompactOptions::default();
         options.set_timeout(COMPACTION_ROUND_US);
@@ -135,7 +135,7 @@ impl Engine for RocksEngine {
                 .map_err(failed("flush"))?;
         }
         table.finish().map_err(failed("flush"))?;
-        // The writer has dropped the file from the page cache, but its rows are the next to be read.
+        // Read the file back into the page cache. The writer has evicted it, but its rows are the next to be read.
         io::copy(&mut File::open(&path).map_err(refused)?, &mut io::sink()).map_err(refused)?;
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);

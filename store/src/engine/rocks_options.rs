@@ -35,8 +35,8 @@ fn table(shared: &Shared) -> BlockBasedOptions {
     table.set_block_cache(&shared.cache);
     // Frozen by feature level 1: any release of that level reads format 5 and these filters.
     table.set_format_version(5);
-    // Most reads of a decision are for rows that are not there yet (first form, fresh key): ten bits a key
-    // answer 99 % of them from memory.
+    // Most reads while applying are for rows that do not exist yet (a station's first form, a new request key). A Bloom
+    // filter with ten bits per key answers 99 % of those reads from memory.
     table.set_bloom_filter(10.0, false);
     table.set_block_size(8 * 1024);
     // The filter of a large file takes megabytes, and decisions read random keys. Once filters exceed the cache, each
@@ -45,7 +45,7 @@ fn table(shared: &Shared) -> BlockBasedOptions {
     table.set_partition_filters(true);
     table.set_metadata_block_size(4 * 1024);
     table.set_pin_top_level_index_and_filter(true);
-    // Without this, indexes and filters of 820,161 stations live outside any limit.
+    // Without this, the indexes and filters for 820,161 stations would not count against any memory limit.
     table.set_cache_index_and_filter_blocks(true);
     table.set_cache_index_and_filter_blocks_with_high_priority(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
@@ -88,7 +88,7 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     // The default, point in time, silently drops acknowledged entries after a damaged one. This mode refuses to open
     // instead. It accepts a torn tail, which is then checked against the SYNCED mark.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
-    // Opening writes the entries again, so none rests on a write-ahead log whose flush has failed.
+    // Opening rewrites the recovered entries into tables, so no entry depends on a write-ahead log whose flush failed.
     options.set_avoid_flush_during_recovery(false);
     // Required by the recovery mode.
     options.set_recycle_log_file_num(0);
@@ -112,16 +112,18 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_atomic_flush(true);
     // A restore that is interrupted must leave none of its writes.
     options.set_avoid_flush_during_shutdown(true);
-    // Request keys are random, so each flushed file overlaps all others. Levels would rewrite their base for every few
-    // small files. Merging runs of similar size takes three fifths of that time. Older releases open the result.
+    // Request keys are random, so each flushed file overlaps all others. Leveled compaction would rewrite its base
+    // level for every few small files. Universal compaction takes three fifths of that time. Older releases can open
+    // the result.
     options.set_compaction_style(DBCompactionStyle::Universal);
-    // A scan seeks in every run. With 20 runs compaction would take only a tenth less.
+    // A scan seeks in every sorted run, so keep them few. A trigger of 20 would save only a tenth of the compaction
+    // time.
     options.set_level_zero_file_num_compaction_trigger(12);
     // A second compaction starts only when runs pile up behind a long one.
     options.set_max_background_jobs(3);
     options.set_level_zero_slowdown_writes_trigger(RUNS_MAX.into());
     options.set_level_zero_stop_writes_trigger(80);
-    // Takes a thirtieth of applying, and halves the state.
+    // LZ4 costs a thirtieth of the apply time, and halves the size of the state.
     options.set_compression_type(DBCompressionType::Lz4);
     options
 }

@@ -38,8 +38,8 @@ impl Damage {
 /// Bytes read ahead by a survey.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
-/// Most deleted or replaced rows that the iterator of many ranges skips in one move. Beyond them, a range gets its own
-/// scan. Otherwise the gaps between ranges would cost a read of all forms of a rehearsal.
+/// Most deleted or overwritten rows that the shared iterator of `scan_ranges` skips in one move. Above this limit, the
+/// range gets its own scan. Without it, the iterator could read all deleted forms of a rehearsal between two ranges.
 const SKIPPED_ROWS_MAX: u64 = 64;
 
 pub(super) fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {
@@ -113,7 +113,8 @@ impl Reader for RocksSnapshot {
         })
     }
 
-    /// One iterator serves all ranges. It keeps its block in each sorted run, and most ranges need no other.
+    /// One iterator serves all ranges. It keeps its current block of each sorted run, and most ranges need no other
+    /// block.
     fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
         let whole = ranges.first().zip(ranges.last()).map(|((lower, _), (_, upper))| (lower, upper));
         let Some((lower, upper)) = whole.filter(|(lower, upper)| lower < upper) else { return Ok(()) };

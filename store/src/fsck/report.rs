@@ -10,16 +10,15 @@ pub struct Check {
     pub count: u64,
     /// Number of faults.
     pub wrong: u64,
-    /// The first of them, [`FINDINGS_MAX`] at most, each in one line.
+    /// The first faults, one line each. At most [`FINDINGS_MAX`].
     pub findings: Vec<String>,
 }
 
-/// All checks, in the order they were done.
+/// The results of all checks, in the order in which they ran.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Report {
-    /// Number of the node.
     pub node: Option<u64>,
-    /// Its cluster, hexadecimal digits.
+    /// The cluster id, hexadecimal.
     pub cluster: Option<String>,
     /// Index of the last entry in the state.
     pub applied: Option<u64>,

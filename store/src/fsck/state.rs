@@ -36,7 +36,6 @@ impl<E: Engine> Source for Rows<'_, E> {
     }
 }
 
-/// Findings by what they are about.
 #[derive(Default)]
 struct FindingsByKind {
     rows: Findings,

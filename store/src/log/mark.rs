@@ -11,10 +11,10 @@ use crate::codec::{self, Mark};
 use crate::engine::Disk;
 
 pub(crate) const MARK_FILE: &str = "SYNCED";
-/// Bytes of a slot: own sectors, so that a torn write of one does not touch the other.
+/// Bytes of a slot. Slots share no disk sector, so a torn write of one cannot damage the other.
 const SLOT_BYTES: u64 = 4096;
-/// Where a slot has the mark of a log in segments. The mark at its start then claims nothing: release 0.1.0 checks the
-/// log before the feature level, and would report the entries in segments as lost.
+/// Offset of the mark within a slot once the log uses segments. The mark at offset 0 then claims nothing, because
+/// release 0.1.0 checks the log before the feature level and would report the entries in segments as lost.
 const SEGMENTS_MARK_OFFSET: usize = 256;
 /// Shortest time between two flushes of the file, in microseconds.
 const FLUSH_INTERVAL_US: u64 = 1_000_000;

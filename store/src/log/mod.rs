@@ -54,15 +54,16 @@ pub struct LogStatistics {
     pub fsyncs: u64,
     /// Flushes by duration: one bucket per bound of [`FSYNC_BOUNDS_US`] (not cumulative), and one above the last.
     pub fsync_counts: [u64; FSYNC_BUCKETS],
-    /// Time all of them took, in microseconds.
+    /// Total duration of all flushes, in microseconds.
     pub fsync_total_us: u64,
-    /// Time the last one took, in microseconds.
+    /// Duration of the last flush, in microseconds.
     pub fsync_last_us: u64,
     /// Age of the oldest write that no flush has covered, in milliseconds; 0 for none.
     pub oldest_unsynced_ms: u64,
 }
 
-/// The positions of the log and its newest entries. One lock, held for memory work and buffered writes.
+/// The log's positions and its newest entries, under one lock. The lock is held only for in-memory work and buffered
+/// writes.
 struct Ends {
     state: LogState,
     vote: Option<Vote>,
@@ -208,7 +209,7 @@ impl<E: Engine> Log<E> {
     /// Purges all entries up to and including `through`, which may lie beyond the last one. They are unreadable on
     /// return, and deleted later in large steps.
     pub fn purge(&self, through: LogId) -> Result<(), StoreError> {
-        // A segment may go only after the purge is durable, so this starts a flush.
+        // A segment may be removed only after the purge is durable, so this starts a flush.
         self.change(Box::new(drop), |ends| {
             if ends.state.purged.is_some_and(|purged| purged.index >= through.index) {
                 return Ok(());
@@ -265,7 +266,7 @@ impl<E: Engine> Log<E> {
         Ok(())
     }
 
-    /// Writes a batch, unless the log uses segments. Their next group records the same change.
+    /// Writes a batch to the database. Does nothing if the log uses segments: their next group records the same change.
     fn write_to_database(&self, ends: &Ends, fill: impl FnOnce(&mut Batch)) -> Result<(), StoreError> {
         if ends.segments.is_some() {
             return Ok(());

@@ -159,7 +159,8 @@ impl Entries {
         if let Some(segments) = &stored.segments {
             let after = |last: Option<LogId>| last.map(|last| last.index.saturating_add(1));
             let next = segments.index.first().or(after(segments.positions.last));
-            // Without any entry before them, the segments must hold the whole log, which begins at 0 or 1.
+            // If no entry is in the database or purged, the segments must begin at the log's first index, which is 0 or
+            // 1.
             let end = after(entries.last).or(next.map(|next| next.min(1)));
             if let Some(index) = end.filter(|end| Some(*end) != next) {
                 entries.broken.get_or_insert(StoreError::LogBroken { index, detail: "an entry is missing" });

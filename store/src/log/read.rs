@@ -13,7 +13,7 @@ use crate::entry::LogEntry;
 use crate::error::StoreError;
 use crate::{codec, keys};
 
-/// Where entries that are both in memory and on disk are read.
+/// Which copy to read when an entry is both in memory and on disk.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum Source {
     Memory,
@@ -39,7 +39,7 @@ impl<E: Engine> Log<E> {
                 .visit(&self.shared.engine, &self.shared.disk, &mut |key, value| found.add(key, value));
             let read = found.error.take().map_or(read, Err);
             let whole = found.next == disk_read.entries.end && !disk_read.entries.is_empty();
-            // Entries can be purged and deleted during the read. Each retry begins above the last one, so this ends.
+            // Entries can be purged and deleted during the read. Each retry begins at a higher index, so the loop ends.
             if !whole && self.state().purged.is_some_and(|purged| purged.index >= found.next) {
                 continue;
             }

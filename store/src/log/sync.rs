@@ -36,7 +36,8 @@ enum FlushOutcome {
     Group { group: SealedGroup, opened_segment: bool },
 }
 
-/// Makes all writes durable and calls `done`. Upkeep comes after it, because waking their thread takes time.
+/// Makes all writes durable and calls `done`. Upkeep tasks are queued afterwards, because waking their thread takes
+/// time.
 fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
     let worker = &shared.worker;
     let flushed = worker.timed(|| {

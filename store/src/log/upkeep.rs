@@ -12,7 +12,7 @@ use super::worker::UpkeepTasks;
 use crate::engine::{Batch, Direction, Engine, EngineError};
 use crate::keys;
 
-/// What earlier tasks have done.
+/// The state that upkeep keeps between rounds.
 pub(super) struct Upkeep {
     mark: MarkFile,
     first_segment: u64,
@@ -34,7 +34,7 @@ impl Upkeep {
         if let Some(mark) = tasks.mark {
             self.mark.record(disk, mark, closing).map_err(|error| format!("{MARK_FILE}: {error}"))?;
         }
-        // The next start repeats the rest.
+        // When closing, skip the other tasks. The next start repeats them.
         if closing {
             return Ok(());
         }
@@ -62,7 +62,7 @@ fn delete<E: Engine>(engine: &E, end: Vec<u8>) -> Result<(), EngineError> {
     engine.write(&batch)
 }
 
-/// Deletes all entries of the database. No later write would make it free their space.
+/// Deletes all entries of the log database and frees their space. The database gets no later write that would free it.
 fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
     let mut holds_entries = false;
     engine.scan(&keys::entry(0), &keys::ENTRIES_END, Direction::Forward, &mut |_, _| {

@@ -47,7 +47,7 @@ pub(super) struct Worker {
     fsyncs: Durations,
     fsync_total_us: AtomicU64,
     fsync_last_us: AtomicU64,
-    /// When the oldest write that waits for a flush was made, and the oldest one in a running flush; 0 for none.
+    /// Time of the oldest write that waits for a flush, or 0. `oldest_flushing_us` is the same for the running flush.
     oldest_waiting_us: AtomicU64,
     oldest_flushing_us: AtomicU64,
 }

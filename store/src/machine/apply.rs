@@ -64,7 +64,8 @@ fn master_data(ledger: Option<&Row>) -> MasterData {
     if let Some(Row::Ledger(ledger)) = ledger { ledger.master_data } else { MasterData::default() }
 }
 
-/// The catalog after a round; `None` if it must be read again, as after the change of a stored contest.
+/// The catalog after a round. `None` if it must be reloaded from the rows, for example when an existing contest
+/// changed.
 fn updated_catalog<E: Engine>(
     before: &View<E>,
     round: &Round<'_, E>,
@@ -79,7 +80,7 @@ fn updated_catalog<E: Engine>(
         }
     }
     let mut catalog = before.catalog().clone();
-    // New contests start from the old rows too: the changes follow below.
+    // Build new contests from the rows before the round too. The loop below applies the round's changes.
     catalog.add(added, |code| before.region(code))?;
     for (key, stored) in &round.watched {
         if catalog.depends_on(key)
@@ -151,7 +152,8 @@ impl<E: Engine> Machine<E> {
         chunks.into_iter().try_for_each(|chunk| buffer.push(chunk))?;
 
         let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
-        // Sums of elections keep the time of their last change, which must not outlive a rehearsal.
+        // An election's sums keep the time of their last change. Reload them when a rehearsal is cleared, to reset that
+        // time.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let contests = round.contests();
         let catalog = updated_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());

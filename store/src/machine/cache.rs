@@ -37,7 +37,7 @@ fn place_of(key: &RowKey) -> Option<u64> {
     match key {
         RowKey::Ledger => Some(0),
         RowKey::Log => Some(1),
-        // Only the oldest few are read, so the new ones must not push out other rows.
+        // Only the oldest few queue rows are read. They share four cells, so that new ones do not evict other rows.
         RowKey::RequestQueue(sequence) => Some(2 + sequence % 4),
         RowKey::Storage => Some(6),
         RowKey::Account(id) => Some(xxh3_64(&id.0.to_be_bytes()) >> 32),

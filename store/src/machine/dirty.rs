@@ -18,9 +18,9 @@ pub enum Dirty {
     All,
 }
 
-/// Collects the regions unsorted, so that their reader sorts them and applying does not.
+/// Collects the regions unsorted. The reader sorts them, which keeps that work off the apply thread.
 pub(super) struct DirtyRegions {
-    /// `None` stands for everything.
+    /// `None` means that all regions are dirty.
     regions: Option<Vec<(ContestId, RegionCode)>>,
 }
 
@@ -55,7 +55,7 @@ impl DirtyRegions {
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
             | RowKey::Amendment(..) => *self = Self::ALL,
-            // Forms and events change sums, or at least the version of them, in the same round.
+            // A changed form or event needs no entry here: the same round changes the sums, or at least their version.
             RowKey::Ledger
             | RowKey::Account(_)
             | RowKey::Username(_)

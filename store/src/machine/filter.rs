@@ -20,7 +20,8 @@ impl KeyFilter {
         Self { words, is_complete: AtomicBool::new(false) }
     }
 
-    /// A key's word and its four bits there. One word keeps a lookup to one cache miss.
+    /// The word of the filter for a key, and the key's four bits in it. One word per key limits a lookup to one cache
+    /// miss.
     fn place(&self, key: &[u8]) -> Option<(&AtomicU64, u64)> {
         key.first().filter(|family| keys::FILTERED.contains(family))?;
         let hash = xxh3_64(key);

@@ -16,7 +16,7 @@ use crate::error::StoreError;
 use crate::keys;
 
 impl<E: Engine> StateSnapshot<E> {
-    /// The same state, with its position and sums in the closed buffer.
+    /// A copy of the state for flushing: adds the applied position and the sums to its buffer, and closes the buffer.
     fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
         let AppliedPosition { id, membership_id, membership } = self.applied.clone();
         let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };

@@ -181,14 +181,15 @@ mod tests {
 pub struct Sums {
     /// The state hash.
     pub state: u128,
-    /// The hash without ledger, sessions, epoch records and what new nodes record of their release. A restore leaves it unchanged.
+    /// The hash without the ledger, sessions, epoch records and the release records of new nodes. A restore leaves it
+    /// unchanged.
     pub content: u128,
-    /// Stations' current forms.
+    /// Number of current forms.
     pub forms: u64,
 }
 
 /// Whether a row is the audit line of a node's start after a restore or recovery, which gives all nodes new numbers.
-/// Starts in the first epoch count, so that a backup keeps the content hash that earlier releases printed.
+/// Starts in the first epoch stay in the content hash, so that a backup keeps the hash that earlier releases printed.
 fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
     let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
     let row = codec::decode_row(&key, value);

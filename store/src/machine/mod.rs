@@ -58,7 +58,7 @@ use dirty::DirtyRegions;
 use recent::RecentSums;
 use view::StateSnapshot;
 
-/// Remembered sums, oldest first. Shared: a view of every round holds them.
+/// The sums at the hash points, oldest first. In an `Arc`, because the view of every round holds them.
 type Points = Arc<Vec<SumsPoint>>;
 
 /// The applied position and membership of the state.

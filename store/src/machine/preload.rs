@@ -28,7 +28,7 @@ impl<E: Engine> Machine<E> {
                 }
                 left -= 1;
                 lookup.filter.add(key);
-                // A damaged row is left to the reader that needs it.
+                // Skip a damaged row. The reader that needs the row gets the error.
                 if family == keys::STATION
                     && let Some(key @ RowKey::Station(_)) = keys::parse_row(key)
                     && let Ok(Row::Station(station)) = codec::decode_row(&key, value)

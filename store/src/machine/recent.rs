@@ -4,10 +4,10 @@
 
 use tally::row::{RowKey, RowMap};
 
-/// The memory of an entry besides its value.
+/// Memory overhead of an entry, in bytes.
 const ENTRY_BYTES: usize = 112;
 
-/// When the young half is full, it replaces the old one.
+/// A cache with two generations. When `young` is full, it replaces `old`.
 pub(super) struct RecentSums {
     young: RowMap<Box<[u8]>>,
     old: RowMap<Box<[u8]>>,

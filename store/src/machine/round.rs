@@ -23,7 +23,7 @@ use crate::error::StoreError;
 use crate::records::StateSums;
 use crate::{codec, keys};
 
-/// The rows that a form adds to a round.
+/// Number of rows that a form adds to a round.
 const FORM_ROWS: usize = 12;
 
 /// The state before a round.
@@ -50,7 +50,7 @@ impl<E: Engine> Base<'_, E> {
         self.lookup.slot(&self.rows, self.index, key)
     }
 
-    /// A row that memory has without its hash.
+    /// A contest or station that is held in memory, where its hash is not available.
     fn resident(&self, key: &RowKey) -> Option<Row> {
         if let RowKey::Contest(id) = key {
             return self.contests.get(id).cloned().map(Row::Contest);
@@ -64,7 +64,7 @@ impl<E: Engine> Base<'_, E> {
 enum Status {
     Read,
     Changed,
-    /// Changed, and in a chunk as it is now.
+    /// Changed, and its current value is already encoded in a chunk.
     Encoded,
 }
 
@@ -75,8 +75,8 @@ pub(super) struct Round<'a, E> {
     /// The changed rows that contests and catalog may depend on, as they were before the round.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
-    /// Whether the item is a step on a form. Unless it has read them, it writes events, the change feed and the queue
-    /// of requests only under keys that are free.
+    /// Whether the current item is a step on a form. Such an item writes events, change feed rows and request queue
+    /// rows only under unused keys, unless it has read them first. These writes therefore need no lookup.
     pub(super) is_form_step: bool,
     /// Why a row could not be read.
     pub(super) failure: Option<StoreError>,

@@ -21,7 +21,7 @@ struct PlainStation {
 struct Village {
     /// The last log index that changed one of its stations, since the database was opened.
     changed: u64,
-    /// By number.
+    /// Sorted by station number.
     stations: Vec<PlainStation>,
 }
 

@@ -2,7 +2,7 @@
 
 use tally::ids::{AttachmentId, LogTime};
 
-/// Longest name of an engine, so that a record fits into its slot.
+/// Longest name of a virus scan engine, in bytes, so that a record fits into its slot.
 pub const ENGINE_BYTES_MAX: usize = 100;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -72,7 +72,7 @@ impl ScanResult {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scan {
     pub at: LogTime,
-    /// Engine and signatures; at most [`ENGINE_BYTES_MAX`] bytes.
+    /// The virus scan engine and its signatures; at most [`ENGINE_BYTES_MAX`] bytes.
     pub engine: String,
     pub verdict: ScanResult,
 }

@@ -64,7 +64,6 @@ pub struct BackupObject {
 pub struct BackupManifest {
     /// Name of the backup: index and term of its last entry, and a number.
     pub id: String,
-    /// Name of the cluster.
     pub name: String,
     /// The node it was taken from.
     pub node: u64,

@@ -1,6 +1,6 @@
 //! The stored sums of the state hash. `machine::hash` computes them.
 
-/// Parts of the state with a sum of their own.
+/// Number of parts of the state that have their own sum.
 pub const BUCKETS: usize = 64;
 
 /// The sums over all rows.
@@ -8,7 +8,7 @@ pub const BUCKETS: usize = 64;
 pub struct StateSums {
     /// The state hash.
     pub hash: u128,
-    /// The low half of it by bucket.
+    /// The low 64 bits of the hash, summed by bucket.
     pub buckets: [u64; BUCKETS],
 }
 

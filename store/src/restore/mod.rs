@@ -38,7 +38,6 @@ pub const NODE_LEAP: u64 = 1_000;
 pub struct EpochPlan {
     /// Identity of the new data directory.
     pub identity: Identity,
-    /// Name of the cluster.
     pub name: String,
     pub next_node: NodeId,
     /// The members, as the cluster layer encoded them.
@@ -52,7 +51,7 @@ pub struct EpochPlan {
 /// The result of a restore or recovery.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct NewEpoch {
-    /// Where the new log begins: all up to here is in the state.
+    /// Where the new log begins. The state includes everything up to this position.
     pub position: LogId,
     /// Hashes and counts of the resulting rows. The content hash is that from before any session was ended.
     pub sums: Sums,

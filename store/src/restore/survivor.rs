@@ -33,7 +33,6 @@ const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 #[derive(Clone, Debug)]
 pub struct SurvivorReport {
     pub identity: Identity,
-    /// Name of the cluster.
     pub name: String,
     /// Log time of the last entry.
     pub log_time: LogTime,
@@ -46,13 +45,13 @@ pub struct SurvivorReport {
     pub committed: LogId,
     /// Last entry in the state.
     pub applied: LogId,
-    /// State hash there, from the rows.
+    /// The state hash at `applied`, recomputed from the rows.
     pub hash: u128,
-    /// The last membership it holds, committed or not, as the cluster layer encoded it.
+    /// The survivor's last membership, committed or not, as the cluster layer encoded it.
     pub membership: Bytes,
-    /// Its faults; empty if there are none. They rule it out for recovery, unless it is `state_only`.
+    /// The faults found. A survivor with faults cannot be used for recovery, unless `state_only` is set.
     pub faults: Vec<String>,
-    /// Whether only its log has faults. The other fields then describe the state, which is committed.
+    /// Whether only the log has faults. The other fields then describe the state, which is committed.
     pub state_only: bool,
 }
 
@@ -60,7 +59,7 @@ pub struct SurvivorReport {
 pub struct Survivor<D: Disk> {
     disk: D,
     state: String,
-    /// The log and its first entry that is not in the state; `None` if it has a fault.
+    /// The log, and the index of its first entry that is not in the state. `None` if the log has a fault.
     log: Option<(StoredLog<D::Engine>, u64)>,
     report: SurvivorReport,
     _lock: Arc<D::Lock>,
@@ -114,8 +113,8 @@ impl<D: Disk> Survivor<D> {
         &self.report
     }
 
-    /// Counts the attachments that its state or log names and that none of `holders` has. The log may also name those of
-    /// refused forms. `None` if attachments may be in a bucket.
+    /// Counts the attachments that the survivor's state or log references and that none of `holders` has. The log may
+    /// also reference attachments of refused forms. `None` if attachments may be in a bucket.
     pub fn lost_attachments(&self, holders: &[D]) -> Result<Option<u64>, StoreError> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
         let (mut only_in_log, mut has_moved) = (BTreeSet::new(), false);
@@ -132,7 +131,7 @@ impl<D: Disk> Survivor<D> {
         Ok(in_state.map(|lost| lost + tally::units::to_u64(only_in_log.len())))
     }
 
-    /// Copies its state to a directory of another disk and applies its whole log, if that is usable.
+    /// Copies the survivor's state to a directory of another disk, and applies the whole log if it is usable.
     pub(super) fn copy_and_replay(
         &self,
         disk: &D,
@@ -171,7 +170,7 @@ impl<D: Disk> Survivor<D> {
 /// Why a log cannot be used.
 struct LogFault {
     text: String,
-    /// False if another release, user or attempt may be able to read it. Such a log must not be given up.
+    /// False if another release, user or attempt may be able to read the log. Recovery must not discard such a log.
     is_damage: bool,
 }
 
@@ -188,7 +187,8 @@ impl From<StoreError> for LogFault {
     }
 }
 
-/// Checks the log, and moves the report from the end of the state to the end of the log. An error leaves it unchanged.
+/// Checks the log, and advances `report` from the end of the state to the end of the log. An error leaves `report`
+/// unchanged.
 fn continue_with_log<D: Disk>(
     disk: &D,
     has_state: bool,

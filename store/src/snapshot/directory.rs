@@ -13,7 +13,7 @@ use crate::directory::SNAPSHOTS;
 use crate::engine::{Disk, Engine};
 use crate::error::StoreError;
 
-/// Snapshots kept.
+/// Number of snapshots that are kept.
 const KEPT: usize = 2;
 
 /// A whole snapshot on disk.
@@ -62,7 +62,7 @@ pub(crate) struct SnapshotDirectory<E: Engine> {
     kept: Mutex<Vec<Arc<StoredSnapshot<E>>>>,
     /// Held while a snapshot is built or finished: one at a time.
     pub(crate) building: Mutex<()>,
-    /// Lives while a received snapshot is verified and installed.
+    /// Upgradable while a received snapshot is being verified and installed.
     staged: Mutex<Weak<()>>,
 }
 
@@ -115,7 +115,7 @@ impl<E: Engine> SnapshotDirectory<E> {
         self.kept.lock().last().map(|kept| SnapshotHandle { kept: Arc::clone(kept) })
     }
 
-    /// Whether one of that name is there.
+    /// Whether a snapshot with this id is on this node.
     pub(crate) fn holds(&self, id: &str) -> bool {
         self.kept.lock().iter().any(|kept| kept.manifest.id == id)
     }

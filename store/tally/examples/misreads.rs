@@ -106,8 +106,8 @@ struct Pairs {
     held: u64,
     noted: u64,
     passed: u64,
-    /// Indexed by whether the printed sum is right. Counts: rows, rows with one proposal, of which correct, rows with
-    /// several, of which one is correct, of which the first is.
+    /// Indexed by whether the printed sum is right. The six counts are: all rows; rows with one proposal; those where
+    /// it is correct; rows with several proposals; those where one is correct; rows whose first proposal is correct.
     proposals: [[u64; 6]; 2],
 }
 

@@ -13,17 +13,17 @@ use crate::region::{RegionCode, StationCode};
 pub enum Role {
     /// May do everything.
     SuperAdmin,
-    /// Accounts and master data within scope.
+    /// Manages accounts within its scope.
     Admin,
-    /// Certify, hold, release, approve within scope.
+    /// Certifies, holds, releases and approves forms within its scope.
     Certifier,
-    /// Second reading within scope.
+    /// Reads forms a second time within its scope.
     Reviewer,
-    /// Report and correct, own stations.
+    /// Reports and corrects the forms of its own stations.
     Officer,
-    /// Read all, audit log.
+    /// Reads everything, including the audit log.
     Auditor,
-    /// Passes on officers' SMS within scope; from [`SMS_LEVEL`] on.
+    /// Forwards officers' SMS within its scope. Exists from [`SMS_LEVEL`] on.
     SmsGateway,
 }
 
@@ -121,7 +121,7 @@ impl Scope {
         RegionCode::parse(text).map(Self::Region).or_else(|| StationCode::parse(text).map(Self::Station))
     }
 
-    /// Whether a station lies in it.
+    /// Whether the scope contains a station.
     pub fn covers(self, station: StationCode) -> bool {
         match self {
             Self::Region(region) => region.contains(station.village()),
@@ -129,7 +129,7 @@ impl Scope {
         }
     }
 
-    /// Whether a whole region lies in it.
+    /// Whether the scope contains a whole region.
     pub fn covers_region(self, region: RegionCode) -> bool {
         match self {
             Self::Region(own) => own.contains(region),
@@ -137,7 +137,7 @@ impl Scope {
         }
     }
 
-    /// Whether all of another scope lies in it.
+    /// Whether the scope contains all of another scope.
     pub fn covers_scope(self, other: Self) -> bool {
         match other {
             Self::Region(region) => self.covers_region(region),
@@ -168,18 +168,18 @@ pub const SECRET_BYTES_MAX: usize = 64;
 pub struct CodeUse {
     /// The client's key for the attempt that used it, so that the client can retry after a lost answer.
     pub attempt: RequestKey,
-    /// The session it opened last.
+    /// The last session that the code opened.
     pub session: SessionId,
     /// Log time of the first use.
     pub at: LogTime,
 }
 
-/// A one-time code, which its holder got on paper.
+/// A one-time code, handed to the account holder on paper.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ActivationCode {
-    /// SHA-256 over the name and the code. Codes have 80 random bits: nothing slower is needed.
+    /// SHA-256 over the user name and the code. A code has 80 random bits, so a slow hash is not needed.
     pub digest: [u8; 32],
-    /// Its use, if it was used.
+    /// The first use; `None` while the code is unused.
     pub used: Option<CodeUse>,
 }
 
@@ -195,7 +195,7 @@ pub struct SecondFactor {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Account {
     pub id: AccountId,
-    /// Its name: 1 to 64 of `a-z`, `0-9`, `.`, `-`, `_`.
+    /// The user name: 1 to 64 characters of `a-z`, `0-9`, `.`, `-`, `_`.
     pub username: String,
     pub role: Role,
     /// Where it may act.
@@ -228,7 +228,7 @@ impl Account {
         LogTime(now.0.max(self.sessions_after.0.saturating_add(1)))
     }
 
-    /// The SMS key, unless it has ended with the account's sessions.
+    /// The SMS key. `None` if there is none, or if the account's sessions were ended after it was set.
     pub fn current_sms_key(&self) -> Option<[u8; 32]> {
         self.sms_key.filter(|key| key.sessions_after == self.sessions_after).map(|key| key.bytes)
     }

@@ -50,18 +50,18 @@ pub struct Aggregate {
     pub totals: Totals,
     /// Stations with a current form in any state.
     pub reported: u64,
-    /// Of these, held.
+    /// Reported forms that are held.
     pub held: u64,
-    /// Of these, with at least one flag.
+    /// Reported forms with at least one flag.
     pub flagged: u64,
-    /// Of these, with at least one part not known.
+    /// Reported forms with at least one unknown part.
     pub partial: u64,
-    /// Of these, certified.
+    /// Reported forms that are certified.
     pub certified: u64,
     /// Last log index that changed this row.
     pub index: u64,
     /// Log time of that change.
     pub updated_at: LogTime,
-    /// Number of changes to this row: one per event below it.
+    /// Number of changes to this row: one for each event of a station in the region.
     pub version: u64,
 }

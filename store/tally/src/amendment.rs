@@ -11,7 +11,7 @@ use crate::region::{RegionCode, StationCode};
 
 pub use crate::contest::ContestStatus;
 
-/// The feature level that brings amendments.
+/// The feature level from which master data can be amended.
 pub const AMENDMENTS_LEVEL: u32 = 4;
 /// The feature level from which the ledger has [`MasterData::rehearsal_ended_at`].
 pub const REHEARSAL_END_LEVEL: u32 = 9;
@@ -32,10 +32,10 @@ pub enum Amendment {
     },
     /// Opens a retired contest again.
     RestoreContest(ContestId),
-    /// Takes a station out of the count and sets its forms aside.
+    /// Withdraws a station and takes its forms out of the count.
     WithdrawStation {
         station: StationCode,
-        /// Where its voters went, if they did.
+        /// The station that took over its voters, if any.
         merged_into: Option<StationCode>,
     },
     /// Brings a withdrawn station and its forms back.
@@ -69,7 +69,7 @@ pub enum Amendment {
 }
 
 impl Amendment {
-    /// The feature level from which it is known.
+    /// The lowest feature level that accepts this amendment.
     pub const fn level_required(&self) -> u32 {
         if matches!(self, Self::SetDisqualified { .. }) { DISQUALIFICATION_LEVEL } else { AMENDMENTS_LEVEL }
     }
@@ -90,11 +90,11 @@ pub enum Obstacle {
     RegionHasForms(RegionCode),
     /// The contest has forms, so it can neither gain nor lose an option.
     OptionsHaveForms,
-    /// The target is the subject itself, or of another level or kind.
+    /// The target is the subject itself, or has a different level or kind.
     TargetUnfit,
     /// The new code or identifier is in use.
     CodeTaken,
-    /// The station has a form in this contest, which is not held at the new place.
+    /// The station has a form in this contest, but the contest is not held at the station's new code.
     ContestNotAtTarget(ContestId),
     /// A rehearsal cannot begin: there are forms.
     FormsExist,
@@ -144,7 +144,7 @@ pub struct MasterData {
     pub rehearsal: Option<Rehearsal>,
     /// Remembered requests before this sequence point to events of a rehearsal, which are gone.
     pub first_valid_request: u64,
-    /// When the last rehearsal ended. A form that was observed earlier is practice, even without the mark.
+    /// When the last rehearsal ended. A form read before then belongs to the rehearsal, whatever its count kind.
     pub rehearsal_ended_at: Option<LogTime>,
 }
 
@@ -152,7 +152,7 @@ pub struct MasterData {
 pub struct Rehearsal {
     /// Log index at which it began.
     pub index: u64,
-    /// Once it has ended: the log index below which the change feed is empty.
+    /// Set when the rehearsal stops: the change feed is cleared below this log index.
     pub cleared_index: Option<u64>,
 }
 

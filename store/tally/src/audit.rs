@@ -42,7 +42,6 @@ impl Actor {
 /// An account after a change.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AccountChange {
-    /// Its name.
     pub username: String,
     pub role: Role,
     pub scope: Scope,
@@ -50,7 +49,7 @@ pub struct AccountChange {
     pub active: bool,
     /// Whether it is new.
     pub created: bool,
-    /// Whether it got another password or a code.
+    /// Whether the account got a new password or one-time code.
     pub credential: bool,
 }
 
@@ -98,7 +97,6 @@ impl RejectionKind {
 /// Identical rejections within a few seconds, merged so that a flood cannot fill the log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Observation {
-    /// The kind of rejection.
     pub sighting: RejectionKind,
     /// The user name given, truncated to the maximum length of a name.
     pub username: String,
@@ -111,11 +109,11 @@ pub struct Observation {
 pub enum AuditEvent {
     Founded,
     LevelRaised(u32),
-    /// A node number was taken.
+    /// A node number was allocated.
     NodeAllocated(NodeId),
     RegionsDefined {
         created: u32,
-        /// Renamed ones.
+        /// The number of renamed regions.
         changed: u32,
     },
     StationsDefined {
@@ -130,7 +128,7 @@ pub enum AuditEvent {
         account: AccountId,
         /// The client's address, if known.
         address: Option<Address>,
-        /// Whether by a one-time code.
+        /// Whether the account signed in with a one-time code.
         by_code: bool,
     },
     /// The actor signed out.
@@ -139,7 +137,7 @@ pub enum AuditEvent {
     PasswordChanged,
     /// The actor enabled or removed a second factor.
     SecondFactor {
-        /// Whether there is one now.
+        /// Whether the account has a second factor after the change.
         enabled: bool,
     },
     /// All sessions of an account were ended.
@@ -164,9 +162,9 @@ pub enum AuditEvent {
     },
     /// Totals of an earlier election were stored or removed.
     EarlierDefined {
-        /// Today's contest or election.
+        /// The current contest or election that the totals are compared with.
         contest: ContestId,
-        /// Regions that had none.
+        /// Regions that had no earlier totals before.
         created: u32,
         /// Regions whose totals changed or were removed.
         changed: u32,
@@ -181,7 +179,7 @@ pub enum AuditEvent {
     },
     /// A rehearsal began or ended.
     Rehearsal {
-        /// Whether it runs now.
+        /// True if the rehearsal began, false if it ended.
         running: bool,
         reason: String,
     },

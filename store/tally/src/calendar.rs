@@ -37,14 +37,14 @@ impl core::fmt::Display for Day {
 pub enum Zone {
     /// WIB, seven hours ahead of UTC.
     West,
-    /// WITA, eight hours.
+    /// WITA, eight hours ahead of UTC.
     Central,
-    /// WIT, nine hours.
+    /// WIT, nine hours ahead of UTC.
     East,
 }
 
 impl Zone {
-    /// The zone of a region, by its province; the capital's for the nation and for stations abroad.
+    /// The time zone of a region's province. The nation and stations abroad use the capital's zone.
     pub fn of(region: RegionCode) -> Self {
         let province = region.ancestry().find(|above| above.level() == Level::Province);
         match province.map(RegionCode::number) {

@@ -73,7 +73,7 @@ pub struct StationDefinition {
     /// Its code; the village must be defined before.
     pub code: StationCode,
     pub kind: StationKind,
-    /// A name of its own, if any.
+    /// The station's name, if it has one.
     pub name: Option<String>,
     /// Voters in the register, where known.
     pub registered: Option<u32>,
@@ -104,10 +104,9 @@ pub enum Proof {
     },
 }
 
-/// An account to define. An existing one gets the new role, scope, credential and activity.
+/// An account to define. An existing account gets the new role, scope, credential and `active` flag.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AccountDefinition {
-    /// Its name.
     pub username: String,
     pub role: Role,
     /// Where it may act.
@@ -135,7 +134,7 @@ pub enum Command {
     RaiseLevel {
         level: u32,
     },
-    /// Takes the next node number.
+    /// Allocates the next node number.
     AllocateNode,
     /// Defines or renames regions, parents before children.
     DefineRegions(Vec<RegionDefinition>),
@@ -168,9 +167,9 @@ pub enum Command {
     EndSessions(AccountId),
     /// Changes the caller's password and ends all their sessions.
     SetPassword {
-        /// The hash that the old password was checked against; none if there was none.
+        /// The hash that the old password was checked against; `None` if the account had no password.
         before: Option<String>,
-        /// The argon2id hash of the new one in PHC form.
+        /// The argon2id hash of the new password, in PHC form.
         after: String,
     },
     /// Removes the caller's second factor, or sets one after the gateway has checked a code made with it.
@@ -196,9 +195,9 @@ pub enum Command {
     DefineSeats(SeatPlan),
     /// Replaces or removes totals of an earlier election. From level 5 on.
     DefineEarlier {
-        /// Today's contest or election.
+        /// The current contest or election that the totals are compared with.
         contest: ContestId,
-        /// Each region once.
+        /// At most one result per region.
         results: Vec<EarlierResult>,
     },
     /// Changes stored master data, or begins or ends a rehearsal. From level 4 on.
@@ -262,7 +261,7 @@ pub enum FormStep {
     Certify {
         /// The revision the caller saw.
         revision: u32,
-        /// The level; the caller's own when none is named.
+        /// The level to certify at; `None` means the level of the caller's scope.
         level: Option<Level>,
         reason: String,
     },
@@ -291,7 +290,7 @@ impl FormStep {
         Command::OnForm { contest, station, step: self }
     }
 
-    /// The numbers that a report or a correction brings.
+    /// The submission of a report or a correction; `None` for other steps.
     pub const fn submission(&self) -> Option<&Submission> {
         if let Self::Report { submission } | Self::Correct { submission, .. } = self {
             Some(submission)

@@ -25,11 +25,11 @@ pub const COMPLAINTS_MAX: u32 = 100;
 pub enum ComplaintKind {
     /// A number differs from the paper or the photo.
     WrongNumber,
-    /// The photo cannot be read, or none is there.
+    /// The photo is unreadable or missing.
     UnreadablePhoto,
     /// The form or its photo is of another station.
     WrongStation,
-    /// Something else, which the text says.
+    /// Another problem, described in the text.
     Other,
 }
 
@@ -112,7 +112,7 @@ pub struct NewComplaint {
     pub kind: ComplaintKind,
     /// The box that is wrong, if one is named.
     pub field: Option<Field>,
-    /// The number that was read there instead; only with a box.
+    /// The number that the reporter reads in that box. Requires `field`.
     pub read: Option<u32>,
     /// The reporter's text. May be empty if the kind says enough.
     pub text: String,
@@ -126,9 +126,9 @@ pub struct Complaint {
     pub kind: ComplaintKind,
     /// The box that is wrong, if one is named.
     pub field: Option<Field>,
-    /// The number that was read there instead.
+    /// The number that the reporter reads in that box.
     pub read: Option<u32>,
-    /// In the reporter's words.
+    /// The reporter's text.
     pub text: String,
     /// Log time of submission.
     pub at: LogTime,
@@ -155,7 +155,7 @@ pub struct ComplaintAnswer {
 /// Counts of the complaints about a station's form.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Complaints {
-    /// All complaints. They are numbered from 1 to this.
+    /// The number of complaints, open or answered. Complaints are numbered from 1 to `all`.
     pub all: u32,
     /// Unanswered complaints.
     pub open: u32,

@@ -29,13 +29,13 @@ pub fn same_name(one: &str, other: &str) -> bool {
 /// A rule that does not apply in a region of a contest.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Exemption {
-    /// The rule left out.
+    /// The rule that is skipped.
     pub rule: RuleId,
-    /// Where it is left out.
+    /// The region in which the rule is skipped.
     pub region: RegionCode,
 }
 
-/// The mark of a disqualified option.
+/// The record that an option is disqualified.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Disqualification {
     /// The option's identifier.
@@ -57,7 +57,7 @@ pub struct ContestStatus {
     pub disqualified: Vec<Disqualification>,
 }
 
-/// A contest as defined.
+/// The definition of a contest.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Contest {
     pub id: ContestId,
@@ -65,7 +65,7 @@ pub struct Contest {
     pub name: String,
     /// The kind of election: `ppwp`, `pdpr`, `pdpd`, `pdprdp`, `pdprdk`, `pkwkp` or `pkwkk`.
     pub kind: String,
-    /// Where it is held; every station inside one of them holds it.
+    /// The regions where the contest is held. Every station in them takes part.
     pub regions: Vec<RegionCode>,
     /// Whether officers may leave parts of the form out (imports of older feeds).
     pub partial_forms: bool,
@@ -96,7 +96,7 @@ impl Contest {
         self.regions.iter().any(|held| held.contains(region) || region.contains(*held))
     }
 
-    /// Its regions without repeats, and without those inside another one.
+    /// The contest's regions, without duplicates and without regions that lie inside another listed region.
     pub fn areas(&self) -> Vec<RegionCode> {
         let named: BTreeSet<RegionCode> = self.regions.iter().copied().collect();
         let outermost = |region: &RegionCode| !region.ancestry().skip(1).any(|above| named.contains(&above));

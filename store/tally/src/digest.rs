@@ -57,7 +57,7 @@ fn count(json: &mut String, number: u32) {
     json.extend(char::from_digit(number % 10, 10));
 }
 
-/// Writes an object. Each count comes with the text before it.
+/// Writes a JSON object. Each member is the literal text that precedes a count, and the count.
 fn counts<const N: usize>(json: &mut String, members: [(&str, u32); N]) {
     for (before, number) in members {
         json.push_str(before);

@@ -27,7 +27,7 @@ impl Contest {
         !self.status.disqualified.is_empty()
     }
 
-    /// The mark of an option, if it is disqualified.
+    /// The disqualification of an option, if it has one.
     pub fn disqualification(&self, option: &str) -> Option<&Disqualification> {
         self.status.disqualified.iter().find(|mark| mark.option == option)
     }
@@ -46,7 +46,7 @@ impl Contest {
         self.options.iter().map(recipient).collect()
     }
 
-    /// The votes that count, from those on the forms. Both are by position.
+    /// Converts the votes on the forms into the votes that count. Both lists are indexed by option position.
     pub fn counted_votes(&self, votes: impl IntoIterator<Item = u64>) -> Vec<u64> {
         if !self.has_disqualified() {
             return votes.into_iter().collect();

@@ -11,7 +11,7 @@ pub const EARLIER_LEVEL: u32 = 5;
 pub const REGIONS_MAX: usize = 32;
 /// Most contestants in one region.
 pub const CONTESTANTS_MAX: usize = 64;
-/// Longest name of an election or a contestant.
+/// Longest name of an election or a contestant, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;
 
 /// The result of an earlier election in one region.
@@ -21,18 +21,18 @@ pub struct EarlierResult {
     pub region: RegionCode,
     /// Name of that election.
     pub name: String,
-    /// In the order in which they are shown. An empty list removes the result.
+    /// The contestants, in display order. An empty list removes the result.
     pub contestants: Vec<Contestant>,
 }
 
 /// A party or candidate of an earlier election.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Contestant {
-    /// Its name then.
+    /// The name in the earlier election.
     pub name: String,
-    /// Its votes then.
+    /// The votes in the earlier election.
     pub votes: u32,
-    /// The ballot number that it is compared with today.
+    /// The ballot number in the current election to compare with.
     pub number_now: Option<u32>,
 }
 

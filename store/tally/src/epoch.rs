@@ -48,7 +48,7 @@ pub struct EpochRecord {
     pub cluster: [u8; 16],
     /// The epoch that ended.
     pub epoch: u64,
-    /// The node whose data it was.
+    /// The node whose data the new epoch started from.
     pub node: NodeId,
     /// Index of the last entry kept.
     pub index: u64,

@@ -55,13 +55,13 @@ pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 pub struct RuleSet(pub u64);
 
 impl RuleSet {
-    /// The set with one rule more.
+    /// A copy of the set with a rule added.
     #[must_use]
     pub const fn with(self, rule: RuleId) -> Self {
         Self(self.0 | (1 << rule.0))
     }
 
-    /// Whether a rule is in it.
+    /// Whether the set contains a rule.
     pub const fn contains(self, rule: RuleId) -> bool {
         self.0 & (1 << rule.0) != 0
     }

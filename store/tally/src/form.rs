@@ -24,7 +24,7 @@ pub struct Turnout {
     pub dptb: People,
     /// I.B.3, special voters with an identity card (DPK).
     pub dpk: People,
-    /// I.B.4, all of them.
+    /// I.B.4, all voters who voted.
     pub total: People,
 }
 
@@ -94,7 +94,7 @@ impl Form {
         .filter_map(|(missing, field)| missing.then_some(field))
     }
 
-    /// The rows of men, women and sum that are known, each with its first box; the other two follow it.
+    /// The known rows of male, female and total, each with its first box. The other two boxes follow that box.
     pub fn people_rows(&self) -> impl Iterator<Item = (Field, People)> + use<> {
         [
             (Field(0), self.registered),

@@ -27,7 +27,7 @@ pub struct SessionId(pub [u8; 16]);
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct RequestKey(pub [u8; 16]);
 
-/// The first 16 bytes of a SHA-256 over what makes two requests the same request.
+/// The first 16 bytes of a SHA-256 over a request's content. A retry has the same fingerprint.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Fingerprint(pub [u8; 16]);
 
@@ -53,7 +53,7 @@ pub const CONTEST_ID_BYTES_MAX: usize = 24;
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct ContestId([u8; CONTEST_ID_BYTES_MAX]);
 
-/// Byte order. Most row keys hold a contest, usually the same one, and equality needs no call of `memcmp`.
+/// Compares bytes. Equality is tested first: most row keys hold the same contest, and that test needs no `memcmp` call.
 impl Ord for ContestId {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {

@@ -11,7 +11,7 @@ impl LogState {
             && !ledger.master_data.clearing()
     }
 
-    /// Whether this is the log of the ledger's history. Any other must not grow or be signed.
+    /// Whether this log records the ledger's history. A log that does not must not be extended or signed.
     pub fn belongs_to(&self, ledger: &Ledger) -> bool {
         self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
     }

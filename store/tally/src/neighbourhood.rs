@@ -9,12 +9,13 @@ use crate::form::Form;
 use crate::ids::FormDigest;
 use crate::region::StationCode;
 
-/// With more options than this the shares of votes are not kept: every form rewrites its village's row.
+/// Most options for which a summary keeps the votes. The limit keeps the village's row small, because every form
+/// rewrites it.
 pub const COMPARED_OPTIONS_MAX: usize = 16;
 
-/// Fewest known boxes, apart from votes, of a form that is compared as a whole (R26).
+/// Fewest known boxes, including votes, of a form that is compared as a whole (R26).
 const KNOWN_FIELDS_MIN: usize = 4;
-/// A form of more votes than this is not the same as another by chance (R26).
+/// R26 compares only forms with more votes than this. Smaller forms can be equal by chance.
 const COMPARED_TOTAL_MIN: u32 = 50;
 
 /// The summary of one form.

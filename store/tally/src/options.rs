@@ -1,6 +1,6 @@
 //! The options of a contest, with their order by identifier. Each form's digest needs that order.
 //!
-//! Invariant: the order that is kept is that of the present list, or it is empty.
+//! Invariant: the cached order either matches the current list or is empty.
 
 use alloc::borrow::Cow;
 use alloc::string::String;
@@ -30,7 +30,7 @@ impl ContestOption {
     }
 }
 
-/// A list of options. Changing it in place drops the order, which each reader then sorts again.
+/// A list of options with a cached sort order. Changing the list drops the cache, and `by_id` then sorts on every call.
 #[derive(Clone, Default, Eq)]
 pub struct Options {
     list: Vec<ContestOption>,

@@ -48,9 +48,9 @@ pub enum Outcome {
     },
     /// Success without details: marks, closed sessions, founding.
     Done,
-    /// A node number was taken.
+    /// A node number was allocated.
     NodeAllocated(NodeId),
-    /// The feature level is now this.
+    /// The feature level was raised to this value.
     LevelRaised(u32),
     /// A complaint was filed or answered.
     Complained(ComplaintReceipt),
@@ -65,7 +65,7 @@ pub enum Refusal {
     Unauthenticated,
     /// The role or the scope does not allow it.
     Forbidden,
-    /// The second person must not be one who read or wrote the form.
+    /// The step needs a second person, but the caller has already read or written the form.
     SamePerson,
     /// No such station (R01).
     StationUnknown,
@@ -73,7 +73,7 @@ pub enum Refusal {
     ContestUnknown,
     /// The station does not hold the contest (R01).
     ContestNotHeld,
-    /// The key was used for something else.
+    /// The request key was already used for a different request.
     IdempotencyMismatch,
     /// The form has changed since the caller saw it (R04).
     StaleRevision {
@@ -128,7 +128,7 @@ pub enum ComplaintProblem {
     Text,
     /// The form has no such box.
     Field,
-    /// The number is larger than a box of that station can hold, or no box is named for it.
+    /// The number exceeds what a box can hold at that station, or the complaint gives a number without a box.
     Count,
 }
 
@@ -160,7 +160,7 @@ pub enum DefinitionProblem {
     ContestDiffers,
     /// A region of the contest is not defined.
     RegionUnknown,
-    /// The last active super admin cannot be taken away.
+    /// The last active super admin cannot be deactivated or given another role.
     LastSuperAdmin,
     /// A list is empty or too long.
     Length,

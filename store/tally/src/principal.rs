@@ -16,7 +16,7 @@ pub enum Principal {
     /// An officer whose SMS a node has verified. It can only report and correct.
     Sms {
         account: AccountId,
-        /// The account's `sessions_after` at that check. A reset in between changes it.
+        /// The account's `sessions_after` when the SMS was verified. If it has changed since, the command is refused.
         sessions_after: LogTime,
     },
 }

@@ -34,7 +34,7 @@ pub enum RowKey {
     Session(SessionId),
     /// The current form of a station in a contest.
     Tally(ContestId, StationCode),
-    /// One event of its history, from 1.
+    /// One event of a form's history, numbered from 1.
     Event(ContestId, StationCode, u32),
     /// The sums of a region in a contest.
     Aggregate(ContestId, RegionCode),
@@ -68,15 +68,16 @@ pub enum RowKey {
     EarlierResult(ContestId, RegionCode),
     /// The transparency log; from level 7 on, like those below.
     Log,
-    /// A hash of its tree, by tile level and position.
+    /// A hash of the transparency log's tree, by tile level and position.
     LogNode(u8, u64),
-    /// Its checkpoints, keys and witnesses.
+    /// The checkpoints, keys and witnesses of the transparency log.
     Signatures,
     /// Where attachments are stored; from level 9 on.
     Storage,
 }
 
-/// A map of rows. It iterates in insertion order, so its hash decides nothing. Ordered maps cost a quarter of applying.
+/// A map of rows. It iterates in insertion order, so results do not depend on the hasher. Sorted maps would take a
+/// quarter of the time to apply an entry.
 pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
 
 /// An empty map with the capacity `rows`.
@@ -111,7 +112,7 @@ pub enum Row {
     Node(NodeRelease),
     SeatPlan(SeatPlan),
     Amendment(AmendmentRecord),
-    /// The form as it would count.
+    /// The form of a withdrawn station, kept so that it can be restored.
     SetAside(Tally),
     EarlierResult(EarlierResult),
     Log(LogState),

@@ -1,5 +1,5 @@
-//! Seats from votes, as UU 7/2017 has it: a threshold (article 414), then Sainte-Lague in each constituency
-//! (articles 415 and 420).
+//! Allocates seats according to UU 7/2017: a threshold (article 414), then Sainte-Lague in each constituency (articles
+//! 415 and 420).
 //!
 //! Invariant: quotients are compared exactly. A seat that depends on a tie is given to no party.
 
@@ -21,7 +21,7 @@ pub struct SeatPlan {
     pub election: ContestId,
     /// The share of a council's valid votes that a party needs, in hundredths of a percent.
     pub threshold_basis_points: u32,
-    /// By identifier of the contest.
+    /// The seats of each constituency, sorted by contest identifier.
     pub constituencies: Vec<ConstituencySeats>,
 }
 

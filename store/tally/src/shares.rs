@@ -1,7 +1,7 @@
-//! The two shares that a form has besides those of its votes: turnout, and invalid votes.
+//! The turnout share and the share of invalid votes.
 //!
-//! Invariant: a form adds to a share only if it has both of its numbers. So a share is above 100 % only if that of a
-//! single form is.
+//! Invariant: a form adds to a share only if it has both the numerator and the denominator. So a region's share exceeds
+//! 100 % only if a single form's share does.
 
 use crate::aggregate::Aggregate;
 use crate::form::Form;
@@ -46,7 +46,7 @@ impl Shares {
         }
     }
 
-    /// The shares of a region; `None` if a form there lacks a part, because the sums do not say which.
+    /// The shares of a region. `None` if any of its forms is partial, because the sums do not record the missing part.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
         let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
         (sums.partial == 0).then_some(Self {
@@ -55,13 +55,13 @@ impl Shares {
         })
     }
 
-    /// Adds other forms.
+    /// Adds the shares of other forms.
     pub fn add(&mut self, other: Self) {
         self.turnout.shift(other.turnout, u64::strict_add);
         self.invalid.shift(other.invalid, u64::strict_add);
     }
 
-    /// Takes forms out that were added before. Stops at zero, because the verifier calls it on an untrusted log.
+    /// Subtracts shares that were added before. Saturates at zero, because the verifier calls it on an untrusted log.
     pub fn remove(&mut self, other: Self) {
         self.turnout.shift(other.turnout, u64::saturating_sub);
         self.invalid.shift(other.invalid, u64::saturating_sub);

@@ -39,7 +39,8 @@ pub struct StorageChoice {
 }
 
 impl StorageChoice {
-    /// Whether this may follow. A move can be reversed at any time, but only the move that is under way can be finished.
+    /// Whether the storage may change to `next`. A move can be reversed at any time, but only the running move can be
+    /// finished.
     pub fn allows(&self, next: Storage, url: &str) -> bool {
         let follows = match next {
             Storage::MovingToBucket => return !url.is_empty() && url.len() <= BUCKET_URL_BYTES_MAX,

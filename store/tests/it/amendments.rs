@@ -1,4 +1,5 @@
-//! Amendments in the store: any mix of them keeps every invariant, in any rounds; and their bytes.
+//! Any mix of amendments keeps every invariant, however it is split into rounds. Their encoding matches the golden
+//! bytes.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +30,7 @@ use crate::fixture::{
     entries, form, founding, machine_with, memory, ppwp, proposal, state_memory, station, submission,
 };
 
-/// Three stations of the country, and three codes that are free at first.
+/// Numbers 0 to 2 are existing stations of the sample country. Higher numbers give codes that are unused at first.
 fn code(number: u64) -> StationCode {
     station(if number < 3 { number } else { number + 9 })
 }

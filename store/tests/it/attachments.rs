@@ -19,7 +19,7 @@ fn about() -> AttachmentMetadata {
     AttachmentMetadata { media_type: MediaType::Jpeg, scan: None }
 }
 
-/// Bytes that differ by number and by place.
+/// Test content whose bytes depend on `number` and on their offset.
 fn content(number: usize, length: usize) -> Vec<u8> {
     (0..length).map(|place| u8::try_from((place / 251 + place + number * 7) % 256).unwrap()).collect()
 }
@@ -162,13 +162,13 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
         flip(&disk, &path(id), place);
         assert!(matches!(files.open_checked(id), Err(StoreError::AttachmentDamaged(_))));
         assert_eq!(files.check(id).unwrap(), Condition::Damaged);
-        // Also by a reader that was opened before, wherever it looks.
+        // A reader that was opened before the damage detects it too, at any offset.
         let part = reader.read(place, 1);
         assert!(matches!(part, Err(StoreError::AttachmentDamaged(_))), "{part:?}");
         flip(&disk, &path(id), place);
     }
     assert_eq!(reader.read(0, 10).unwrap(), bytes[..10]);
-    // In the record, too; and a file that ends early.
+    // Damage in the record is detected too, and so is a truncated file.
     flip(&disk, &path(id), 200_010);
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
     assert!(files.quarantine(id).unwrap());
@@ -180,13 +180,13 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
     check_totals(&files);
     Disk::write_whole(&disk, &path(id), &bytes[..1_000]).unwrap();
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
-    // The same bytes replace it.
+    // Storing the same bytes again replaces the damaged file.
     put(&files, &bytes, 1).unwrap();
     assert_eq!(files.check(id).unwrap(), Condition::Whole);
     check_totals(&files);
 }
 
-/// A disk that stops after some steps: before or after the last of them was done.
+/// A disk that fails after a number of steps. `last_is_done` selects whether the failing step still takes effect.
 #[derive(Clone)]
 struct FailingDisk {
     disk: MemoryDisk,
@@ -350,14 +350,14 @@ fn disk_operations_do_not_grow_with_attachment_count() {
     put(&files, &content(0, 5), 1).unwrap();
     let costs: Vec<u64> = (1..400)
         .map(|number| {
-            // Lengths and contents repeat every 256; the length makes them differ.
+            // The content repeats every 256 numbers, so a different length keeps each attachment unique.
             let before = steps.load(Ordering::Relaxed);
             let id = put(&files, &content(number, 300 + number), 1).unwrap().id;
             files.open_checked(id).unwrap().unwrap().read(0, 300).unwrap();
             steps.load(Ordering::Relaxed) - before
         })
         .collect();
-    // A directory is made once, so a step less where one was there.
+    // A write takes one step less if its directory exists already.
     let (least, most) = (costs.iter().min().unwrap(), costs.iter().max().unwrap());
     assert!(most - least <= 1 && *most < 15, "{least} to {most} steps");
 }

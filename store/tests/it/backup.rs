@@ -166,7 +166,7 @@ fn interrupted_backup_resumes_at_its_offset() {
     assert_eq!(directory.list().unwrap(), [from.manifest().id.as_str()]);
 }
 
-/// One byte of each file of a backup, flipped: found, and named.
+/// Flips one byte in each file of a backup. Verification must detect the damage and name the file.
 #[test]
 fn verification_names_backup_file_with_flipped_byte() {
     let (_place, (_log, source)) = rocks();
@@ -242,13 +242,13 @@ fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: u
     assert_eq!(before.applied().id, flushed, "what it was made from is as it was");
 }
 
-/// On disk only: the state of a node in memory has no files that could be taken over.
+/// Runs only on a real disk: an in-memory state has no files that recovery could copy.
 #[test]
 fn recovery_applies_whole_log_of_survivor() {
     let place = tempfile::tempdir().unwrap();
     let disk = |name: &str| RocksDisk::new(&place.path().join(name));
     check_recovery(&disk("old"), &disk("new"), &IDENTITY, 4);
-    // Nothing of its state was flushed before it died.
+    // A survivor that died before the first flush of its state.
     check_recovery(&disk("young"), &disk("of young"), &IDENTITY, 0);
     // An edge is a survivor like any other.
     check_recovery(&disk("edge"), &disk("of edge"), &Identity { edge: true, ..IDENTITY }, 4);

@@ -377,7 +377,7 @@ proptest! {
 
 #[test]
 fn oversized_length_is_refused_before_allocation() {
-    // A list of answers that says it has 2^60 of them.
+    // A list of answers with a declared length of 2^60.
     let mut body = vec![253];
     body.extend_from_slice(&(1_u64 << 60).to_le_bytes());
     assert!(decode_answers(&framed(0x21, &body)).is_err());

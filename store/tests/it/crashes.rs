@@ -57,7 +57,7 @@ fn interrupted_creation_never_opens_as_partial_data() {
             match open_on(disk, None, driven()) {
                 Ok((log, machine)) => assert_eq!((log.identity(), machine.identity()), (IDENTITY, IDENTITY)),
                 Err(StoreError::Missing { .. } | StoreError::Incomplete { .. }) => {
-                    // As the message says: remove it, make it again.
+                    // Do what the error message tells the operator: remove the data and create it again.
                     for name in disk.list("").unwrap() {
                         disk.remove_tree(&name).unwrap();
                     }
@@ -90,7 +90,7 @@ fn install<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>) -> Result<(
     transfer(source, &machine)
 }
 
-/// The old state or the new one, whole; and the new one once it is installed again.
+/// Checks that the disk holds the whole old state or the whole new one, and the new one after a repeated installation.
 fn check_old_or_new_state<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>, step: u64) {
     let meta = &source.manifest().meta;
     {
@@ -129,8 +129,8 @@ fn snapshot_install_is_atomic_across_crashes() {
     assert!(steps >= 12, "only {steps} steps were found");
 }
 
-/// A node's life in short: entries, votes, state, snapshots, a purge, a level. `acknowledged` is the last entry
-/// whose callback came. The log moves to segments before the entry at the place `segments_from`.
+/// A short workload: entries, votes, state, snapshots, a purge and a level raise. `acknowledged` receives the last
+/// entry whose callback ran. The log switches to segments before the entry at position `segments_from`.
 fn run_workload<D: Disk>(
     disk: &D,
     all: &[LogEntry],

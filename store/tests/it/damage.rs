@@ -15,11 +15,10 @@ use crate::fixture::{IDENTITY, entries, flushed, founding, reports, wait};
 enum Damage {
     /// A bit is flipped at this position, in thousandths of the length.
     Flip(usize),
-    /// It is truncated to this many thousandths.
+    /// The file is truncated to this many thousandths of its length.
     Cut(usize),
-    /// It loses its last bytes.
+    /// The file loses its last bytes.
     CutTail,
-    /// It is gone.
     Remove,
 }
 
@@ -28,9 +27,9 @@ enum Damage {
 enum OpenOutcome {
     /// The directory is refused, with this message.
     Refusal(String),
-    /// It opens, and reading it finds this.
+    /// The directory opens, and reading it reports this fault.
     Finding(String),
-    /// Everything is there.
+    /// All data is intact.
     Whole,
 }
 
@@ -197,9 +196,9 @@ fn kind(path: &Path) -> String {
 /// Whether this damage may go unnoticed because it hits nothing needed. All data must then be intact.
 fn may_be_harmless(kind: &str, damage: Damage) -> bool {
     match kind {
-        // Two marks: one that is torn must be survived, for a power loss tears too.
+        // The file has two marks. One damaged mark must be tolerated, because a power loss can tear a write too.
         "SYNCED" => !matches!(damage, Damage::Cut(0) | Damage::Remove),
-        // The last change of a manifest may be torn by a crash: then the state before it counts, or the log.
+        // A crash can tear the last record of a manifest. The previous state, or the log, is then used.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
         // Options and identity files are never read. The state's write-ahead log is empty. A snapshot with a damaged
         // manifest is removed at opening.
@@ -231,7 +230,8 @@ fn damaged_file_is_reported_or_harmless() {
             copy(fixture.place.path(), &directory);
             damage_file(&directory.join(path), damage);
             let name = path.file_name().unwrap().to_str().unwrap();
-            // A cut or missing write-ahead log shows by what is not there, and a pointer by where it leads.
+            // The error for a truncated or missing write-ahead log names the log directory. The error for a damaged
+            // `CURRENT` may name the manifest that it points to.
             let named = |text: &str| {
                 text.contains(name)
                     || (kind == "log/wal" && text.contains("log/ with"))

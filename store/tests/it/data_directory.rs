@@ -81,7 +81,7 @@ fn databases_with_different_identities_are_refused() {
 fn interrupted_snapshot_install_keeps_old_state() {
     let (disk, opened) = memory();
     drop(opened);
-    // Renamed into place, but the pointer still names the old one.
+    // The new state directory is in place, but `CURRENT` still names the old one.
     disk.write_whole("state-000002/rows.sst", b"half").unwrap();
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
     assert_eq!(machine.applied().id, None);

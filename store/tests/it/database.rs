@@ -1,4 +1,4 @@
-//! Checks the build options that `RocksDB` reports: `.ci/cxx` must keep all that its crate selects.
+//! Checks the build options that `RocksDB` reports. `.ci/cxx` must keep every option that the `RocksDB` crate selects.
 
 use std::fs;
 

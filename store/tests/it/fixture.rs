@@ -34,7 +34,7 @@ pub(crate) fn memory() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     (disk, opened)
 }
 
-/// A machine in memory that keeps this much in front of its database.
+/// An in-memory machine with the given limits for its caches and write buffer.
 pub(crate) fn machine_with(memory: StateMemory) -> Machine<store::MemoryEngine> {
     let machine =
         create_on(&MemoryDisk::new(), &IDENTITY, Options { memory, ..Options::default() }).unwrap().1;
@@ -42,7 +42,7 @@ pub(crate) fn machine_with(memory: StateMemory) -> Machine<store::MemoryEngine> 
     machine
 }
 
-/// From nothing in memory to everything.
+/// Random memory limits, from no caching to caching everything.
 pub(crate) fn state_memory() -> impl Strategy<Value = StateMemory> {
     [(); 4].map(|()| proptest::sample::select(&[0, 4, 20, 60, 10_000])).prop_map(
         |[buffer, rows, sums, words]| StateMemory {
@@ -125,7 +125,7 @@ pub(crate) fn form(votes: [u32; 3], invalid: u32) -> Form {
 }
 
 pub(crate) fn submission(form: Form) -> Submission {
-    // Few different ones, so that some are named again and again.
+    // Use only five attachment ids, so that forms reference the same ones repeatedly.
     let attachments = vec![AttachmentId([u8::try_from(form.votes[0] % 5).unwrap(); 32])];
     Submission {
         form,

@@ -115,7 +115,7 @@ fn fsck_refuses_open_directory() {
 fn fsck_names_region_of_wrong_sum() {
     let (disk, opened) = memory();
     let report = after(filled(&disk, opened), |engine| {
-        // The nation's sums are the first.
+        // The first row of this family holds the national sums.
         let (key, value) = first(engine, 0x19);
         let row = decode_row(&RowKey::Aggregate(ppwp(), RegionCode::NATION), &value).unwrap();
         let Row::Aggregate(mut sums) = row else { panic!("sums") };
@@ -206,7 +206,7 @@ fn fsck_names_missing_and_misplaced_log_entries() {
         let key = |index: u64| [&[1_u8][..], &index.to_be_bytes()].concat();
         let mut batch = Batch::new();
         batch.delete(key(5));
-        // An entry under another's key.
+        // Store an entry under the key of another index.
         batch.put(key(9), entry);
         log.write(&batch).unwrap();
         log.sync().unwrap();

@@ -32,7 +32,7 @@ fn refused<T>(result: Result<T, StoreError>) {
     assert!(newer && error.next_step() == NextStep::Operator, "{error}");
 }
 
-/// Founded, and the next level in force.
+/// A founded store whose feature level was raised to `LEVEL_NEXT`.
 fn raised() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     let disk = MemoryDisk::new();
     let opened = create_on(&disk, &IDENTITY, newer()).unwrap();
@@ -55,7 +55,7 @@ fn raise_to_unknown_level_is_not_applied() {
     assert_eq!(machine.state_hash(), before);
     machine.flush().unwrap();
     drop((log, machine));
-    // The release that knows it goes on from there.
+    // A release that supports the level continues from the same state.
     let (_log, machine) = open_on(&disk, None, newer()).unwrap();
     assert_eq!(machine.state_hash(), before);
     machine.apply(raise).unwrap();

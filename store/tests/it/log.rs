@@ -148,7 +148,7 @@ impl Model {
 }
 
 fn history<D: Disk>(disk: &D, tail: usize, steps: &[Step]) {
-    // A tail of next to nothing, of a few entries, of all. A segment holds a few groups.
+    // The in-memory tail holds almost nothing, a few entries, or all entries. A segment holds a few groups.
     let tail_bytes_max = [1, 300, 1_000_000][tail];
     let options = Options { tail_bytes_max, segment_bytes: Some(500), ..Options::default() };
     let mut log = create_on(disk, &IDENTITY, options.clone()).unwrap().0;
@@ -233,7 +233,7 @@ fn power_loss_drops_only_unacknowledged_writes() {
 fn log_reopens_after_vote_changes_within_one_term() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, driven()).unwrap();
-    // The mark of the first vote is flushed at once, that of the second, for another node, only later.
+    // The first vote's mark is flushed at once. The second vote is for another node, and its mark is flushed later.
     let votes = [Vote { term: 5, node: 2, committed: false }, Vote { term: 5, node: 1, committed: true }];
     for vote in votes {
         log.save_vote(vote, Box::new(drop)).unwrap();
@@ -340,7 +340,7 @@ fn read_during_appends_misses_no_entry() {
     let mut seen = 0;
     while seen < ENTRIES {
         let end = log.state().last.map_or(0, |last| last.index + 1);
-        // Across where the newest entries begin, which moves on meanwhile.
+        // Read across the start of the in-memory tail, which moves while entries are appended.
         let first = end.saturating_sub(60);
         let found = log.read(first, end, usize::MAX).unwrap();
         assert!(found.iter().map(|entry| entry.id.index).eq(first..end), "{first}..{end}: {}", found.len());

@@ -118,7 +118,7 @@ proptest! {
         prop_assert_eq!(&on_disk.apply(log).unwrap(), &expected);
         check_rows(&in_memory, &model);
         check_rows(&on_disk, &model);
-        // Equal hashes, whatever the rounds and the engine; and as a scan of all rows says.
+        // The hash does not depend on the rounds or the engine, and equals the hash recomputed from all rows.
         prop_assert_eq!(in_memory.state_hash(), on_disk.state_hash());
         prop_assert_eq!(in_memory.recompute_hash().unwrap(), in_memory.state_hash());
         prop_assert_eq!(on_disk.recompute_hash().unwrap(), on_disk.state_hash());
@@ -271,7 +271,7 @@ fn membership_and_hash_points_survive_restart() {
         LogEntry { id: LogId { term: 3, index: 5 }, payload: Payload::Membership(frame.clone()) };
     let blank = |index| LogEntry { id: LogId { term: 3, index }, payload: Payload::Blank };
     let mut round = vec![membership];
-    // A mark every three entries; each is one cut, wherever the rounds end.
+    // Every third entry is a time mark. Each gives one hash point, wherever the rounds end.
     round.extend((6..=LAST).map(|index| match index % 3 {
         0 => entries(index, &[mark(index)]).remove(0),
         _ => blank(index),

@@ -1,4 +1,4 @@
-//! What the machine keeps in memory changes no result, and spares a first form every read of the database.
+//! The machine's caches change no result. With them, applying a station's first form needs no database read.
 
 use std::ops::ControlFlow;
 

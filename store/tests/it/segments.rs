@@ -65,7 +65,7 @@ fn torn_last_group_is_discarded_at_any_offset() {
         let torn = before.copy();
         torn.write_whole(&last, &[&front[..place], &back[place..]].concat()).unwrap();
         assert_eq!(read_all(&torn).unwrap(), entries(0..ENTRIES), "at {place}");
-        // A shorter group over the remains of the torn one.
+        // Write a shorter group over the remains of the torn one.
         let (log, machine) = open_on(&torn, None, options()).unwrap();
         log.append(vec![entry(ENTRIES, 2, 0)], Box::new(drop)).unwrap();
         drop((log, machine));

@@ -28,7 +28,7 @@ fn wire(manifest: &Manifest) -> Manifest {
     Manifest::decode(&manifest.encode()).unwrap()
 }
 
-/// `closes` where the disk knows that a database is not read any more.
+/// `closes` says whether the disk detects that a replaced database has no readers left, so that it can be removed.
 fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
     apply(source, 1, &founding());
     apply(source, 5, &reports(4));
@@ -174,7 +174,7 @@ fn foreign_or_forged_snapshot_is_refused() {
     assert!(refused(|manifest| manifest.meta.level = 99));
     assert!(refused(|manifest| manifest.files[0].name = "../CURRENT".to_owned()));
     assert!(refused(|manifest| manifest.id = "..".to_owned()));
-    // Files that are right, with a hash that is not that of their rows.
+    // The files are intact, but the manifest's state hash does not match their rows.
     let mut manifest = good.clone();
     manifest.meta.hash ^= 1;
     manifest.id.push_str("-forged");

@@ -27,7 +27,7 @@ pub(crate) enum CrashMode {
 
 type Hook = Box<dyn FnOnce() + Send>;
 
-/// Durable steps until the end.
+/// Counts durable steps, and triggers the crash at a limit.
 #[derive(Clone)]
 pub(crate) struct Steps {
     taken: Arc<AtomicU64>,

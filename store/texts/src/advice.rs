@@ -1,4 +1,4 @@
-//! Problems of a cluster, each with its cure.
+//! Problems of a cluster, each with advice on how to fix it.
 
 catalog! { ADVICE:
     voter_unreachable(node, address):

@@ -55,7 +55,7 @@ struct Template {
 
 const VERBATIM: Template = Template { code: "", names: &["text"], indonesian: "{text}", english: "{text}" };
 
-/// A message in no language yet.
+/// A message with its values, not yet rendered in a language.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Message {
     template: &'static Template,
@@ -99,7 +99,7 @@ impl Message {
             let mut values = self.template.names.iter().zip(&self.values);
             values.find(|(name, _)| **name == wanted).map_or("", |(_, value)| value.as_str())
         };
-        // Text and names alternate.
+        // The parts alternate between literal text and the names of values.
         let parts = template.split(['{', '}']).zip([false, true].into_iter().cycle());
         parts.map(|(part, is_name)| if is_name { value(part) } else { part }).collect()
     }
@@ -129,7 +129,7 @@ mod tests {
         }
     }
 
-    /// Add a line for each new message. Change or remove none that a release has.
+    /// Add a line to the golden file for each new message. Never change or remove a released line.
     #[test]
     fn codes_and_value_names_match_the_golden_file() {
         let mut lines: Vec<String> = templates()

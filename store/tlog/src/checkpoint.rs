@@ -14,9 +14,9 @@ use crate::tree::TreeHead;
 /// The head of a named log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Checkpoint {
-    /// The name of the log.
+    /// The name of the log, which is the first line of the text.
     pub origin: String,
-    /// Its size and root.
+    /// The size and root of the log's tree.
     pub head: TreeHead,
     /// Further lines, none of them empty. Signatures cover them.
     pub extensions: Vec<String>,

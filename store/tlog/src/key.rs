@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::note::{Note, Signature, is_key_name};
 
-/// The statement that a key makes.
+/// The role of a key, which determines what its signature covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum KeyRole {
     /// Signs the text alone.
@@ -33,7 +33,7 @@ impl KeyRole {
     }
 }
 
-/// What a note says about one key.
+/// The result of verifying a note with one key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Verification {
     /// No line names the key.
@@ -69,7 +69,6 @@ impl VerifierKey {
         &self.name
     }
 
-    /// The statement that it makes.
     pub const fn role(&self) -> KeyRole {
         self.role
     }
@@ -79,7 +78,7 @@ impl VerifierKey {
         self.public
     }
 
-    /// Whether a signature line claims to be of this key.
+    /// Whether a signature line has this key's name and ID.
     pub fn is_named_by(&self, line: &Signature) -> bool {
         line.name == self.name && line.key_id == self.id()
     }
@@ -146,7 +145,7 @@ impl SigningKey {
         Some(Self { pair, verifier: VerifierKey::new(name, role, public)? })
     }
 
-    /// Its public half.
+    /// The matching public key.
     pub const fn verifier(&self) -> &VerifierKey {
         &self.verifier
     }

@@ -9,14 +9,14 @@ use core::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// Largest note. It has room for 16 post-quantum signatures, the least that a verifier must accept.
+/// Largest note, in bytes. It fits 16 post-quantum signatures, the minimum that a verifier must accept.
 pub const NOTE_BYTES_MAX: usize = 128 * 1024;
-/// Most signatures of a note. It bounds the work of verifying one.
+/// Most signatures of a note. The limit bounds the work of verification.
 pub const SIGNATURES_MAX: usize = 100;
 /// The start of a signature line: an em dash and a space.
 const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
-/// Why a text is no signed note.
+/// Why a text is not a valid signed note.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum NoteError {
     /// It exceeds [`NOTE_BYTES_MAX`] or [`SIGNATURES_MAX`].

@@ -11,7 +11,7 @@ use core::ops::Range;
 
 use crate::tree::{Frontier, Hash, root_of};
 
-/// The hashes or entries of a full tile.
+/// The number of hashes or entries in a full tile.
 pub const FULL_WIDTH: u16 = 256;
 /// The tree levels that one tile spans.
 const HEIGHT: u32 = 8;
@@ -21,9 +21,9 @@ const LEVEL_MAX: u32 = 63;
 /// The content of a tile.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum TileKind {
-    /// The entries behind a tile of level 0.
+    /// An entry bundle: the entries whose hashes form a tile of level 0.
     Entries,
-    /// Hashes of subtrees with 256 to the power of this level leaves.
+    /// Hashes of subtrees. At level `n`, each subtree has `256^n` leaves.
     Hashes(u32),
 }
 

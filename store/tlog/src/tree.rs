@@ -11,7 +11,7 @@ pub fn leaf_hash(entry: &[u8]) -> Hash {
     Sha256::new().chain_update([0]).chain_update(entry).finalize().into()
 }
 
-/// The hash above two subtrees.
+/// The hash of an inner node, from the hashes of its two children.
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
 }
@@ -21,7 +21,7 @@ pub fn empty_root() -> Hash {
     Sha256::digest([]).into()
 }
 
-/// The root above complete subtrees of falling size.
+/// The root of a tree, from the hashes of its complete subtrees, largest first.
 pub fn root_of(subtrees: &[Hash]) -> Hash {
     subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right)).unwrap_or_else(empty_root)
 }

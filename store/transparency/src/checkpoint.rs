@@ -18,7 +18,7 @@ use crate::keys::KeyList;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Previous {
     pub origin: String,
-    /// The entries that the new log kept.
+    /// The size and root of the entries that the new log kept.
     pub head: TreeHead,
 }
 
@@ -27,7 +27,7 @@ pub struct Previous {
 pub struct Statement {
     /// The name of the log.
     pub origin: String,
-    /// Its size and root.
+    /// The size and root of the log's tree.
     pub head: TreeHead,
     /// The tree holds exactly the events up to this log index.
     pub index: u64,

@@ -12,7 +12,7 @@ pub enum ProofError {
     /// The named part is malformed.
     #[error("the {0} is malformed")]
     Malformed(&'static str),
-    /// The checkpoint is of another log than the keys.
+    /// The checkpoint and the keys belong to different logs.
     #[error("the checkpoint is of the log {found}, but the keys are of {expected}")]
     OtherOrigin {
         /// The origin of the keys.
@@ -26,9 +26,9 @@ pub enum ProofError {
     /// Too few known keys have signed.
     #[error("{signers} known keys have signed the checkpoint, and {quorum} must")]
     NoQuorum {
-        /// The known keys that signed.
+        /// The number of known keys that signed.
         signers: usize,
-        /// The number that must.
+        /// The number of signatures required.
         quorum: usize,
     },
     /// The hashes do not lead to the checkpoint's root.

@@ -1,7 +1,7 @@
 //! The key list: the voters' keys, and how many of them must sign a checkpoint.
 //!
-//! Invariant: the quorum is a majority of the listed keys, and no key or node is listed twice. So two checkpoints that
-//! count always share a signer.
+//! Invariant: the quorum is a majority of the listed keys, and no key or node is listed twice. So any two checkpoints
+//! with a quorum share a signer.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -19,7 +19,7 @@ const HEADER: &str = "rakit/keys@v1";
 /// The keys of one log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct KeyList {
-    /// The signatures that make a checkpoint count.
+    /// The number of signatures that a checkpoint needs.
     pub quorum: usize,
     /// Each voter's number and key, by number.
     pub keys: Vec<(u64, VerifierKey)>,
@@ -60,7 +60,7 @@ impl KeyList {
         self.keys.first().map_or("", |(_, key)| key.name())
     }
 
-    /// The hash that checkpoints name.
+    /// The hash of the key list, which each checkpoint includes.
     pub fn hash(&self) -> Hash {
         Sha256::digest(self.to_string()).into()
     }

@@ -71,7 +71,8 @@ fn feed<Q: StateQueries + ?Sized>(
         .collect())
 }
 
-/// Concatenates an item for each event of a bundle.
+/// Builds a bundle by calling `append` for each of its events. `None` if an event is missing or `append` returns
+/// `None`.
 fn collect<Q: StateQueries + ?Sized>(
     state: &Q,
     tile: Tile,
@@ -188,12 +189,12 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointChoice<'a> {
     Newest,
-    /// The one with the most cosignatures, or the last one of a named witness.
+    /// The checkpoint with the most cosignatures, or the last checkpoint of the named witness.
     Cosigned(Option<&'a str>),
 }
 
-/// The proof of a revision, or without one of the form's last event. The entry of a revision from before a move names
-/// the station's former code.
+/// The proof of a revision, or of the form's last event if `revision` is `None`. The entry of a revision from before a
+/// move names the station's former code.
 pub fn receipt<Q: StateQueries + ?Sized>(
     state: &Q,
     (contest, station): (ContestId, StationCode),

@@ -20,7 +20,7 @@ pub struct ReceiptProof {
     pub entry: Entry,
     /// Its position in the log, from 0.
     pub position: u64,
-    /// The hashes from its sibling upwards.
+    /// The inclusion proof: sibling hashes from the leaf up to the root.
     pub path: Vec<Hash>,
     /// The signed checkpoint.
     pub note: Note,

@@ -19,13 +19,13 @@ use crate::totals::{Sums, TableRow, TotalsTree, district_of, villages};
 /// Why an entry cannot be counted.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum RecountError {
-    /// The form's bytes are no form, or are missing or unexpected.
+    /// The form's bytes are malformed, missing or unexpected.
     #[error("its form is malformed")]
     MalformedForm,
     /// The form is not the one that the entry names.
     #[error("its form does not have the digest that the log names")]
     Digest,
-    /// The entry does not follow the form's previous one, or the log's.
+    /// The entry's event number does not follow the form's previous event, or its log index goes backwards.
     #[error("it does not continue the history")]
     History,
 }
@@ -101,7 +101,7 @@ impl Recount {
         let CheckedEntry { entry, leaf, form } = checked;
         let forms = self.forms.entry(entry.contest).or_default();
         let before = forms.get(&entry.station);
-        // A form that moves brings the events of its former code, so its numbers jump.
+        // A moved form keeps the events of its former code, so a `Move` entry may skip event numbers.
         let follows = before.map_or(0, |before| before.event).checked_add(1) == Some(entry.event);
         if entry.index < self.index || !(follows || entry.kind == EventKind::Move) {
             return Err(RecountError::History);

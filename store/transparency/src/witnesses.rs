@@ -11,17 +11,17 @@ const BEHIND_MS_MAX: u64 = 600_000;
 /// How many witnesses agree, and up to when.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Agreement {
-    /// The registered witnesses.
+    /// The number of registered witnesses.
     pub registered: usize,
-    /// Those that have cosigned the log up to `until`.
+    /// The number of witnesses that have cosigned the log up to `until`.
     pub agreeing: usize,
-    /// The log time up to which all of these have; `None` without any.
+    /// The log time up to which all agreeing witnesses have cosigned; `None` if no witness agrees.
     pub until: Option<LogTime>,
-    /// The entries that all of these have seen.
+    /// The number of entries that all agreeing witnesses have cosigned.
     pub size: u64,
 }
 
-/// The agreement of the witnesses that keep up. One that is offline does not hold the others' time back.
+/// The agreement of the witnesses that are up to date. A lagging witness is left out, so it does not lower `until`.
 pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Error> {
     let (signatures, current) = (state.signatures()?, state.log()?.is_some());
     let cosigned =
@@ -47,8 +47,8 @@ pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     note
 }
 
-/// Of the witnesses' last checkpoints that reach a log index, the one with the most cosignatures, and then the newest.
-/// With a name, only that witness's checkpoint counts.
+/// Chooses among the witnesses' last checkpoints that cover a log index: most cosignatures first, then the newest. With
+/// a name, only that witness's checkpoint is considered.
 pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Option<Note> {
     let all =
         || signatures.witnesses.iter().filter_map(|witness| Some((witness, witness.cosigned.as_ref()?)));
@@ -59,7 +59,7 @@ pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Opti
     // A witness can post a note without the nodes' lines, and such a receipt would prove nothing.
     let signed = notes.filter(|(_, note)| note.signatures.len() > signatures.quorum());
     let (_, mut note) = signed.max_by_key(|(index, _)| (alike(*index), *index))?;
-    // Its witness's line returns with the others'.
+    // Remove the witness's line, because `with_cosignatures` adds it again.
     note.signatures.pop();
     Some(with_cosignatures(note, signatures))
 }

@@ -23,7 +23,7 @@ use crate::officers::report_latency;
 use crate::report::{Report, Row};
 
 const PART: &str = "general election";
-/// The demo counts its progress in steps of 300,000 stations.
+/// Timeout for one progress step of the demo, which covers 300,000 stations.
 const STEP_MAX: Duration = Duration::from_mins(45);
 const START_MAX: Duration = Duration::from_mins(10);
 
@@ -126,7 +126,7 @@ async fn play(processes: &mut Processes, stations: u64) -> (Value, f64) {
         })
         .await;
     }
-    // Its last step reads the whole feed, which would disturb what follows. The nodes outlive it.
+    // Kill the demo: its last step reads the whole feed, which would disturb the measurement. Its nodes keep running.
     drop(processes.children[0].kill());
     (read_json(&dir.join("cluster.json")).expect("cluster.json"), began.elapsed().as_secs_f64())
 }
@@ -143,7 +143,7 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
     let count = usize::try_from(u64::from(arguments.forms) * arguments.duration).expect("a small number");
     let peaks = |nodes: &[Value]| nodes.iter().map(pid).map(peak_mib).collect();
     let (site, loaded) = (&sites[0], Instant::now());
-    // A load that saturates the cores leaves little time for threads of low priority.
+    // The load can starve the low-priority threads that compute totals and trends, so wait until they catch up.
     join_all(sites.iter().map(Site::catch_up)).await;
     if is_new {
         let entries = site.size("/log/checkpoint").await.expect("a checkpoint");

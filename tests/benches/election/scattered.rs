@@ -1,4 +1,5 @@
-//! Forms for random villages of a finished count. No two share contest and village, so each costs the totals a village.
+//! Forms for random villages of a finished count. No two forms share both contest and village, so each one makes the
+//! signed totals recompute a village.
 
 use std::cell::RefCell;
 use std::time::SystemTime;
@@ -21,14 +22,14 @@ const STATIONS_PER_CALL: usize = 1_000;
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum Kind {
-    /// Each village gets one more station, which sends the forms of the first.
+    /// Each village gets a new station, which reports copies of the first station's forms.
     FirstForms,
-    /// The first station repeats its forms.
+    /// Each village's first station sends its forms again as corrections.
     Corrections,
 }
 
 pub(super) struct Write {
-    /// Contest and station.
+    /// `CONTEST/STATION`.
     pub(super) path: String,
     revision: u64,
     body: String,
@@ -60,7 +61,7 @@ pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count:
         places = site.below(places).await.concat();
     }
     places.sort_by_cached_key(|_| Uuid::new_v4());
-    // Jakarta and the stations abroad have fewer ballots.
+    // Assume one ballot fewer per village, because Jakarta and the stations abroad have fewer ballots.
     places.truncate(count / (BALLOTS - 1));
     let villages = site.below(places).await;
     let read = villages.iter().map(|stations| of_village(site, stations, kind));
@@ -109,7 +110,7 @@ pub(super) async fn send_all(
     let age_ms = RefCell::new(0);
     let sampling = async {
         loop {
-            // Totals from before the first form lacked nothing until then.
+            // Older totals were complete until the run began, so their age counts from its start.
             let time = site.totals_time().await.unwrap_or(0).max(began_ms);
             age_ms.replace_with(|age_ms| now_ms().saturating_sub(time).max(*age_ms));
             tokio::time::sleep(SAMPLE_INTERVAL).await;

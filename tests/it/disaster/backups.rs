@@ -1,4 +1,4 @@
-//! A backup is current or says that it is not, and ordinary disks and damage do not stop it.
+//! A backup is current or reports that it is stale. Backups tolerate `lost+found` and a damaged manifest.
 
 use std::fs;
 use std::path::Path;

@@ -309,7 +309,7 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 #[tokio::test]
 async fn deleted_log_stops_a_node_and_its_state_can_be_recovered() {
     let cluster = Cluster::with_register().await;
-    // Before the forms: a node that is still creating its first segment would stop with an error of the disk instead.
+    // Wait for the segments first. A node that is still creating its first segment would stop with a disk error.
     for node in 0..3 {
         cluster.uses_segments(node).await;
     }

@@ -40,7 +40,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
         format!("station,votes.1,votes.1-1,votes.2,votes.2-1,votes.3,psu\n{BANDUNG},20,30,30,80,40,ya\n");
     let rows = file(&cluster, "psu.csv", &rows);
     drop(run(&cluster, &format!("import tallies {rows} --contest pdpr-3201 --corrections"), 0).await);
-    // 50 : 110 : 40 for 7 seats gives 2, 4 and 1; 110 : 75 : 15 for 9 gives 5, 3 and 1.
+    // Votes of 50, 110 and 40 split 7 seats as 2, 4 and 1. Votes of 110, 75 and 15 split 9 seats as 5, 3 and 1.
     assert_eq!(seats(&cluster).await, [7, 7, 2]);
     let disqualify = "contests disqualify pdpr --number 2 --region 0 --reason LADK";
     assert!(run(&cluster, disqualify, 5).await.stderr.contains("level"));
@@ -51,7 +51,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
     cluster.ready(2).await;
     cluster.raise_level_fully().await;
     assert_eq!(run(&cluster, disqualify, 0).await.json()["changed"], 2);
-    // 50 : 40 gives 4 and 3; 110 : 15 gives 8 and 1.
+    // Without party 2, votes of 50 and 40 win 4 and 3 seats. Votes of 110 and 15 win 8 and 1.
     assert_eq!(seats(&cluster).await, [12, 0, 4]);
     assert_eq!(read(&cluster, "seats/pdpr/0").await["votes_needed"], 9);
     let totals = read(&cluster, "results/pdpr/0").await["totals"].take();

@@ -15,7 +15,7 @@ use tests::cluster::Cluster;
 use tests::program::{rakit, write_file};
 use tests::{browser, register, releases};
 
-/// The first has five ballots.
+/// Villages and their station counts. The first village has five ballots.
 const VILLAGES: [(&str, u32); 3] = [("3273021001", 3), ("3277011001", 1), ("3201011001", 2)];
 const BANDUNG: &str = "3273021001001";
 const BOGOR: &str = "3201011001001";
@@ -52,7 +52,8 @@ pub(crate) async fn report(cluster: &Cluster, contest: &str, station: &str, vote
     answer.expect_status(200).json()["results"][0]["status"].clone()
 }
 
-/// Parties 1, 2 and 3 have 230, 155 and 15 votes for the DPR: the last is just below 4 %.
+/// A cluster in which parties 1, 2 and 3 have 230, 155 and 15 votes for the DPR. Party 3 is just below the 4 %
+/// threshold.
 pub(crate) async fn counted() -> Cluster {
     counted_on(Cluster::empty().await).await
 }

@@ -8,7 +8,7 @@ use tokio::process::Command;
 
 use super::{command, counted, counted_on, example, report};
 
-/// Cached pages follow a moment after the write.
+/// Waits until a page contains `text`. Cached pages are updated shortly after a write.
 pub(super) async fn shows(cluster: &Cluster, path: &str, text: &str) {
     wait::until(&format!("{text} in {path}"), async || {
         cluster.public(0, path).await.text.contains(text).then_some(())
@@ -94,7 +94,7 @@ async fn seats_are_estimated_only_while_enabled() {
     cluster.raise_level(3).await;
     estimate().await.expect_status(404);
     import(&[]).await.expect_code(0);
-    // 120 : 80 for 7 seats gives 4 and 3; 110 : 75 for 9 gives 5 and 4.
+    // Votes of 120 and 80 split 7 seats as 4 and 3. Votes of 110 and 75 split 9 seats as 5 and 4.
     assert_eq!(seats().await, [9, 7, 0]);
     shows(&cluster, "/pdpr/0", "/kursi/pdpr/0").await;
     shows(&cluster, "/kursi/pdpr/0", "10,71<small>75 : 7").await;

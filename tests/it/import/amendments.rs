@@ -13,7 +13,7 @@ use super::{HEADER, alone, load, read, row};
 
 const VILLAGES: [(&str, u32); 3] = [("3101011001", 400), ("3101011002", 400), ("3101021001", 201)];
 const WITHDRAWN: &str = "3101021001001";
-/// Its register is wrong at first.
+/// A station whose form is held, because its number of registered voters is wrong at first.
 const HELD: &str = "3101021001002";
 
 /// A command with a reason; the words are split at spaces.

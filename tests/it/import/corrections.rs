@@ -70,7 +70,7 @@ async fn changed_table_corrects_forms_only_on_request() {
     let preview =
         load(&cluster, "tallies", &day(41), &["--corrections", "--dry-run"]).await.expect_code(0).json();
     assert_eq!((&preview["changes"], votes(&cluster).await), (&change, json!(111)));
-    // Back and forth: the receipt of an earlier run must not hide a change.
+    // Change a number and change it back. A replayed receipt of an earlier run must not hide the change.
     for (first, corrected) in [(41, 1), (41, 0), (91, 1), (41, 1)] {
         let ended =
             load(&cluster, "tallies", &day(first), &["--corrections", "--reason", "salah baca"]).await;
@@ -130,7 +130,7 @@ async fn reimport_is_unchanged_only_while_its_forms_are_stored() {
     let again = load(&cluster, "tallies", &first, &[]).await.expect_code(1).json();
     assert_eq!((&again["unchanged"], &again["refused"]), (&json!(1), &json!(2)), "{again}");
     assert!(again["rejects"].to_string().contains("differs from the stored revision 2"), "{again}");
-    // This file never stored its form: it only found it there.
+    // This file's form is already stored, so its import writes nothing. After a correction, the file is refused.
     let second = format!("{HEADER}3101011001001;41;5;1\n");
     assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(0).json()["unchanged"], 1);
     load(&cluster, "tallies", &second.replace(";41;", ";44;"), &["--corrections"]).await.expect_code(0);

@@ -1,4 +1,4 @@
-//! Names are cleaned alike on every way in, and the totals of an earlier election are checked against today's.
+//! Tables, files and the API normalise names alike. An earlier election's totals must name known regions and options.
 
 use serde_json::{Value, json};
 

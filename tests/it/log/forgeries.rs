@@ -187,7 +187,7 @@ async fn verifier_rejects_every_forged_site() {
     assert!(missed.is_empty(), "{missed:#?}");
     site.verify(source, &["--strict"]).await.expect_code(0);
 
-    // A web server lists no folders, and chooses the variant itself.
+    // Verify over HTTP too: there the verifier cannot list folders, and the server chooses the compressed variant.
     let server = FileServer::start(&site.version).await;
     site.verify(&server.url, &["--strict"]).await.expect_code(0);
     for (name, _, forge) in [OF_THE_LIST[0], OF_THE_LIST[7], OF_OTHER_FILES[0]] {

@@ -39,7 +39,8 @@ fn numbers(value: &Value, pointer: &str) -> Vec<String> {
     }
 }
 
-/// Changes one number. Left out are counters that are no results, and a village's register, which has no rows.
+/// Changes one number and returns its pointer. Skips counters that are not results, and a village's registered voters,
+/// which no rows add up to.
 fn change_number(file: &mut Value, random: &mut Random) -> String {
     let is_village = file["region"]["level"] == "village";
     let mut pointers = numbers(file, "");

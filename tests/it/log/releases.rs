@@ -35,7 +35,7 @@ async fn raising_the_level_logs_earlier_forms_in_order() {
     let (admin, stations) = (cluster.admin(0).await, stations());
     let officers: Vec<_> = cluster.nodes().iter().map(|node| admin.at(&node.officer)).collect();
     let mut written = Vec::new();
-    // Not in the order of the codes, and through both releases.
+    // Write in reverse station order, through nodes of both releases.
     for revision in [0, 1] {
         for (station, officer) in stations[..15].iter().rev().zip(officers.iter().cycle()) {
             write(officer, std::slice::from_ref(station), revision).await;

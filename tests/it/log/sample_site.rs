@@ -17,7 +17,7 @@ use crate::elections;
 
 pub(super) const NATION: &str = "api/v1/results/ppwp/0/index.json";
 pub(super) const LIST: &str = "api/v1/contests/index.json";
-/// The first is certified, the second held, the third withdrawn, the fourth moved, and the fifth corrected.
+/// The first station is certified, the second held, the third withdrawn, the fourth moved, and the fifth corrected.
 pub(super) const STATIONS: [&str; 5] =
     ["3273021001001", "3273021001002", "3273021001003", "3277011001001", "3201011001001"];
 

@@ -63,7 +63,7 @@ async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
 
 #[tokio::test]
 async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
-    /// The place of the log index in the file.
+    /// The byte range of the log index in `totals.tree`.
     const INDEX: std::ops::Range<usize> = 37..45;
     let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
     register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
@@ -71,7 +71,7 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     let file = node.dir.join("data/totals.tree");
     write(&cluster.admin(0).await, &stations[..1], 0).await;
     let first = wait::until("the saved totals", async || std::fs::read(&file).ok()).await;
-    // Another village, so that the old tree lacks it whole.
+    // Use another village, so that the saved tree lacks that village entirely.
     write(&cluster.admin(0).await, &stations[200..201], 0).await;
     let signed = totals_of(&cluster, 2).await;
     let index: u64 = signed.lines().find_map(|line| line.strip_prefix("index ")?.parse().ok()).unwrap();
@@ -79,9 +79,10 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     mislabelled[INDEX].copy_from_slice(&index.to_be_bytes());
     let mut cut = first.clone();
     cut.pop();
-    // The lines that the node's log has after each start.
+    // `read` and `rejected` count the matching lines in the node's log, over all starts so far.
     for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
-        // After a kill the state may pass an older checkpoint, for which the mislabelled tree is right.
+        // The mislabelled tree needs a clean stop. After a kill, the replay may pass an older checkpoint that it
+        // matches.
         if rejected == 0 {
             cluster.kill(0).await;
         } else {

@@ -177,7 +177,7 @@ async fn ending_a_rehearsal_replaces_the_published_log() {
     assert_eq!(rehearsed["rehearsal"], true);
 
     command(&cluster, &["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
-    // As many entries as before, so every tile has the path of an old one.
+    // Write as many entries as in the rehearsal, so that every new tile has the path of an old tile.
     write(&cluster.admin(0).await, &stations[10..13], 0).await;
     tests::wait::until("totals of the real count", async || {
         let note = cluster.public(0, "/log/totals").await.text;

@@ -17,7 +17,7 @@ use tokio::process::Command;
 
 use crate::proxies::installed;
 
-/// Both come with Debian's package `prometheus`.
+/// Debian's package `prometheus` has both programs.
 const PROMTOOL: &str = "/usr/bin/promtool";
 const PROMETHEUS: &str = "/usr/bin/prometheus";
 

@@ -74,7 +74,7 @@ async fn backups_are_listed_and_pruned() {
 async fn operators_on_a_network_have_roles() {
     let place = Workplace::init(1).await;
     let url = format!("https://127.0.0.1:{}", place.port + 3);
-    // Every address but loopback needs certificates; the test keeps to loopback all the same.
+    // The node requires certificates on this IPv4-mapped address, as on a network, yet the test stays on loopback.
     let mapped = format!(
         "--set listeners.ops.address=[::ffff:127.0.0.1]:{} --set listeners.ops.url={url}",
         place.port + 3
@@ -133,7 +133,7 @@ async fn every_verb_accepts_the_same_cluster_options() {
     }
     workplace.ok(&format!("accounts list --endpoint https://{officer} {account}")).await;
     workplace.ok(&format!("state-hash --endpoint http://{ops} {account}")).await;
-    // The default context must not stand in for the missing listener.
+    // A missing `--ops` must not fall back to the default context.
     let refused = workplace.rakit(&format!("node list --officer https://{officer}")).await.expect_code(2);
     assert!(refused.stderr.contains("needs --ops URL"), "{refused:?}");
 }

@@ -1,4 +1,4 @@
-//! An unfinished rollout of settings does not skip a node in silence.
+//! An unfinished rollout of settings never skips a node silently.
 
 use std::fs::File;
 use std::time::SystemTime;

@@ -49,7 +49,7 @@ async fn assert_restores(world: &World, store: &Seaweed, photos: &[Value]) {
     }
 }
 
-/// The key of the largest file of a backup. A backup into a directory has that file too, and shows its name.
+/// The key of a backup's largest object. It is found through a second backup into a directory, which has the same file.
 async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> String {
     let address =
         store.address_of(&format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap()));
@@ -78,7 +78,7 @@ async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
 async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
-    // It needs two parts.
+    // Large enough for a multipart upload with two parts.
     let padding = format!("({})", "x".repeat(9_000_000)).into_bytes();
     let large = upload(&officer, "application/pdf", pdf("", &[padding])).await.expect_status(201).json();
     report(&officer, &stations()[1], &large).await;

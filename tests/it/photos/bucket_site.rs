@@ -51,7 +51,7 @@ async fn site_upload_sends_only_changes_and_deletes_only_its_own_files() {
     let manifest = assert_whole(&world, &store).await;
     assert!(store.has(&photo).await && store.put("situs/catatan.html", "text/html", b"asing".to_vec()).await);
 
-    // As a round leaves it that was killed after it had changed one page.
+    // Simulate a publisher that was killed after it had changed one page.
     let mut pending = manifest.clone();
     pending["files"].as_array_mut().unwrap().retain(|line| line["path"] == "/tentang");
     assert!(store.put("situs/.pending", "application/json", pending.to_string().into_bytes()).await);

@@ -25,7 +25,7 @@ async fn uploads_fail_over_from_a_scanner_that_hangs_or_is_dead() {
     let cluster = Cluster::alone(&std::env::temp_dir(), settings).await;
     let officer = cluster.admin(0).await;
     let uploads = async |status| {
-        // Scanners take turns, so two uploads meet both.
+        // Scanners are used in turn, so two uploads reach both.
         for number in 0..2 {
             upload(&officer, "image/jpeg", photo(number, (64, 48))).await.expect_status(status);
         }

@@ -46,7 +46,8 @@ async fn move_to_the_bucket_and_back_survives_kills() {
         photos.push(named_photo(&officer, number).await);
     }
     for (number, to) in [(24, "bucket"), (27, "nodes")] {
-        // Both are acknowledged before the move. A form names one during the move, and the other after it.
+        // Both photos are uploaded before the move. A form refers to the first during the move, and to the second after
+        // it.
         let early = [upload_photo(&officer, number).await, upload_photo(&officer, number + 1).await];
         let victim = interrupt_move(&world, to).await;
         let station = |offset: usize| stations()[usize::try_from(number).unwrap() + offset].clone();

@@ -89,7 +89,7 @@ async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
     }
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // The proxy may get the same range, since the node binds its port later.
+    // The proxy may get this port range too, since the node binds later. So take the last port of the range.
     let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));
@@ -112,7 +112,7 @@ async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
         node_command(&cluster, &["resume", NUMBER]).await;
 
         until_used(true).await;
-        // A leader is not cut off by the loss of its inbound connections.
+        // Transfer leadership first: losing its inbound connections does not isolate a leader.
         node_command(&cluster, &["transfer", "1"]).await;
         link.abort();
         drop(link.await);

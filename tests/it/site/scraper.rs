@@ -16,7 +16,7 @@ use super::{count, form_of, photo, shown};
 /// Width and height of the photo.
 const SIDES: (u32, u32) = (640, 480);
 
-/// One path of codes, `31/3101/310101`; empty for the nation.
+/// Reads the files of one node. A region is given as a path of codes: `31/3101/310101`, or empty for the nation.
 struct Scraper<'c> {
     cluster: &'c Cluster,
 }
@@ -46,7 +46,7 @@ impl Scraper<'_> {
         list.as_array().expect("a list").iter().map(code).collect()
     }
 
-    /// The photos of a station's file, as they arrive.
+    /// Downloads and checks the photos that a station's file links to. Returns their number.
     async fn photos(&self, file: &Value) -> usize {
         let mut fetched = 0;
         for address in file["images"].as_array().expect("three places").iter().filter_map(Value::as_str) {
@@ -76,7 +76,7 @@ fn sum(lines: impl Iterator<Item = [u64; 3]>) -> [u64; 3] {
     lines.fold([0; 3], |sum, own| [sum[0] + own[0], sum[1] + own[1], sum[2] + own[2]])
 }
 
-/// A time of Jakarta as those files write it.
+/// Whether the value is a Jakarta time in the format of KPU's files.
 fn is_time(value: &Value) -> bool {
     let shape = |letter: char| if letter.is_ascii_digit() { '0' } else { letter };
     value.as_str().is_some_and(|text| text.chars().map(shape).collect::<String>() == "0000-00-00 00:00:00")

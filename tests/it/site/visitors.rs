@@ -46,7 +46,7 @@ async fn demo_tour_works_from_its_output_alone() {
     let settings = json!({"officers": officers, "authority": demo.file["ca"], "output": demo.output});
     browser::play_with("tour", &settings, async |_| None).await;
     demo.stop().await;
-    // The sum now has the visitor's form in it, which is no disagreement.
+    // The sums include the visitor's form. The resumed demo must not treat that as a mismatch.
     let resumed = Demo::played(folder.path(), &[]).await;
     assert!(std::fs::read_to_string(&resumed.output).unwrap().contains("forms that are not the demo's: 1\n"));
     resumed.stop().await;

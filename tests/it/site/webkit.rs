@@ -20,7 +20,6 @@ const BROWSER: &str = "/usr/lib/x86_64-linux-gnu/webkit2gtk-4.1/MiniBrowser";
 /// Longest wait for one command.
 const PATIENCE: Duration = Duration::from_mins(1);
 
-/// One window.
 pub(super) struct WebKit {
     http: Client,
     session: String,

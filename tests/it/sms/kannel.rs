@@ -60,7 +60,8 @@ impl Kannel {
         };
         let bearerbox = spawn("/usr/sbin/bearerbox");
         let centre = BufReader::new(connect(&centre).await);
-        // A connection to the port for boxes would count as a box, and be given messages.
+        // Poll the socket table instead of connecting: Kannel would take a connection to this port for an `smsbox`, and
+        // send it messages.
         let listening = format!("0100007F:{:04X} 00000000:0000 0A", first + 1);
         let sockets =
             async || fs::read_to_string("/proc/net/tcp").ok().filter(|all| all.contains(&listening));
@@ -114,7 +115,7 @@ async fn kannel_keeps_a_form_while_the_gateway_restarts_and_takes_ucs2_and_segme
     }
     assert!(kannel.answer().await.starts_with("DITERIMA."));
 
-    // This answer takes `sendsms`.
+    // With `reply=none`, the gateway sends its answer through Kannel's `sendsms` interface.
     let late = [("from", OFFICER), ("text", &typed(&cluster, &stations[3]).await)];
     let post = client::trusting(&[]).post(format!("{}?reply=none", gateway.url)).bearer_auth(TOKEN);
     let body: serde_json::Value = late.into_iter().collect();

@@ -55,7 +55,7 @@ async fn offline_phone_sends_by_sms_and_gets_the_same_receipt_online() {
 #[tokio::test]
 async fn sheets_get_their_sms_codes_when_the_import_runs_again() {
     let cluster = cluster(Vec::new(), Some(7)).await;
-    // More than a page of other accounts lies between the file's names.
+    // These accounts sort between the file's usernames, and fill more than one page of the account list.
     let other = |number| json!({"username": format!("m{number}"), "code_digest": "ab".repeat(32), "role": "officer", "scope": "32"});
     define(&cluster, &(0..1_100).map(other).collect::<Vec<_>>()).await;
     let (station, village) = (&stations()[0], VILLAGES[0].0);

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{SourceFile, no_complaints, project_files};
 
-/// Each crate with a number of imports that it exceeds, so that a scan which finds too few fails.
+/// Each crate with a lower bound for its number of imports, so that a scan which misses imports fails.
 ///
-/// Not listed: in `api/contract`, errors carry shapes and parsers return errors; `api/desk` has only two large modules.
+/// Not listed: `api/contract`, where errors and parsers depend on each other, and `api/desk`, which has only two large
+/// modules.
 const LAYERED: &[(&str, usize)] = &[
     ("store/tally/src/", 20),
     ("store/src/", 20),
@@ -89,7 +90,7 @@ fn imports(files: &[SourceFile], source: &str) -> Imports {
     imports
 }
 
-/// The modules that are in a circle or import from one.
+/// The modules that are part of an import cycle, or import from such a module.
 fn unlayered(mut imports: Imports) -> Imports {
     loop {
         let before = imports.clone();

@@ -1,5 +1,5 @@
-//! Documents and code tell the same story: links lead somewhere, every byte on disk has an address in
-//! `docs/developing/data-format.md`, every file with unsafe code is named in `ARCHITECTURE.md`.
+//! The docs match the code: links resolve, `docs/developing/data-format.md` covers everything stored on disk, and
+//! `ARCHITECTURE.md` names every file with unsafe code.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -52,9 +52,9 @@ fn links_in_documents_resolve() {
     no_complaints("a link is a promise:", &complaints);
 }
 
-/// The first bytes of keys as `store::keys` declares them, in its order: `10`, or `00 01` for those of two bytes.
+/// The key prefixes that `store::keys` declares, in its order: `10`, or `00 01` for a two-byte prefix.
 ///
-/// Constants that only end or begin a range are no keys.
+/// Constants that only bound a range are skipped.
 fn prefixes(source: &str) -> Vec<String> {
     source
         .lines()
@@ -137,7 +137,7 @@ fn every_metric_is_documented() {
 fn unsafe_code_is_named_in_the_architecture() {
     let files = project_files();
     let architecture = text_of(&files, "ARCHITECTURE.md");
-    // Put together here so that this file does not accuse itself.
+    // The patterns are joined at run time, so that this file does not match them.
     let forms = [["unsafe", " {"], ["unsafe", " fn"], ["unsafe", " impl"], ["unsafe", " extern"]]
         .map(|parts| parts.concat());
     let complaints: Vec<String> = files

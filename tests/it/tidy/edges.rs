@@ -1,4 +1,4 @@
-//! Who may name whom: the diagram of ARCHITECTURE.md as two tables.
+//! The allowed dependencies of each crate: the diagram of ARCHITECTURE.md as two tables.
 
 use std::process::Command;
 
@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{no_complaints, root};
 
-/// Crate, and the crates of the workspace it may name.
+/// Each crate, and the workspace crates that it may depend on.
 const MAY_NAME: &[(&str, &[&str])] = &[
     ("tally", &["tlog"]),
     ("texts", &[]),
@@ -40,7 +40,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "transparency",
         ],
     ),
-    // The `node-` crates and `chaos` name no crate with pages or routes, so a change there does not rebuild them.
+    // The `node-` crates and `chaos` depend on no crate with pages or routes, so a change there does not rebuild them.
     ("node-setup", &["api-contract", "api-http", "bucket", "cluster", "store", "tally", "texts"]),
     ("node-client", &["api-contract", "bucket", "node-setup", "table", "tally"]),
     ("node-verify", &["api-contract", "node-client", "node-setup", "tally", "tlog", "transparency"]),
@@ -111,7 +111,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("chaos", &["api-contract", "cluster", "kit", "store", "tally", "tlog", "transparency"]),
 ];
 
-/// Library, and the crates that may name it: one folder, unless a comment gives a reason.
+/// Each library, and the crates that may depend on it. They share one folder, unless a comment gives a reason.
 const FENCES: &[(&str, &[&str])] = &[
     ("rust-rocksdb", &["store"]),
     ("bincode", &["store"]),
@@ -130,8 +130,8 @@ const FENCES: &[(&str, &[&str])] = &[
     ("rcgen", &["node-setup"]),
 ];
 
-/// What the rules may be made with. None brings a clock, chance or hash order: `indexmap` iterates in insertion order,
-/// and `rustc-hash` has no random seed.
+/// The libraries that `tally` may use. None adds a clock, randomness or hash order: `indexmap` iterates in insertion
+/// order, and `rustc-hash` has no random seed.
 const TALLY_LIBRARIES: &[&str] = &["indexmap", "rustc-hash", "sha2", "thiserror", "tlog", "typed-arena"];
 
 fn packages() -> Vec<Value> {

@@ -1,4 +1,4 @@
-//! Rules about the tree: what lies in the root, how folders and files are called, how big assets are.
+//! Rules about the file tree: the contents of the root, the names of folders and files, and the size of assets.
 
 use std::collections::BTreeSet;
 

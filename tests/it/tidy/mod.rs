@@ -1,7 +1,6 @@
-//! House rules that no compiler and no linter knows.
+//! Project rules that neither the compiler nor a linter checks.
 //!
-//! Invariant: every list of exceptions may only shrink; an exception that is no longer needed
-//! fails the test that owns it.
+//! Invariant: lists of exceptions may only shrink. An unused exception fails its test.
 
 mod circles;
 mod documents;
@@ -16,16 +15,14 @@ use std::process::Command;
 
 /// The root of the workspace.
 fn root() -> PathBuf {
-    // As it is now, not as it was when this was built: checkouts may share what is built.
+    // Read at run time, not at build time, because checkouts may share a target directory.
     let own = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo tells where the package lies");
     Path::new(&own).parent().expect("tests/ lies in the workspace").to_path_buf()
 }
 
-/// One file of the project.
 struct SourceFile {
     /// Path from the root, with forward slashes.
     path: String,
-    /// What is in it.
     bytes: Vec<u8>,
 }
 
@@ -35,13 +32,12 @@ impl SourceFile {
         std::str::from_utf8(&self.bytes).ok()
     }
 
-    /// Whether it has that extension.
     fn is(&self, extension: &str) -> bool {
         Path::new(&self.path).extension().is_some_and(|found| found == extension)
     }
 }
 
-/// Everything that is or would be committed, by path.
+/// All files that are committed or would be, sorted by path.
 fn project_files() -> Vec<SourceFile> {
     let root = root();
     let listing = Command::new("git")
@@ -53,7 +49,7 @@ fn project_files() -> Vec<SourceFile> {
     let mut files: Vec<SourceFile> = String::from_utf8(listing.stdout)
         .expect("paths are UTF-8")
         .split_terminator('\0')
-        // A file that was deleted and not yet committed as deleted is still listed.
+        // Git still lists a deleted file until the deletion is committed.
         .filter_map(|path| {
             Some(SourceFile { bytes: std::fs::read(root.join(path)).ok()?, path: path.to_owned() })
         })
@@ -64,7 +60,7 @@ fn project_files() -> Vec<SourceFile> {
     files
 }
 
-/// Fails with every complaint at once, so that one run shows the whole work.
+/// Fails with all complaints at once, so that one run shows everything to fix.
 fn no_complaints(rule: &str, complaints: &[String]) {
     assert!(complaints.is_empty(), "{rule}\n  {}", complaints.join("\n  "));
 }

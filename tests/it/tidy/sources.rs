@@ -4,13 +4,13 @@ use super::{SourceFile, no_complaints, project_files};
 
 const LINES_MAX: usize = 400;
 
-/// Files above the limit and how long they may be. Only ever shorter: split the file, then delete its line.
+/// Files that exceed the line limit, each with its own limit. Never raise one: split the file, then delete its entry.
 const LONGER_FILES: &[(&str, usize)] = &[];
 
-/// Rust files that hold typography for readers and therefore more than ASCII.
+/// Rust files that may contain non-ASCII characters, for typography in text that users read.
 const TYPOGRAPHY: &[&str] = &[];
 
-/// Extensions of what people write by hand.
+/// Extensions of hand-written files.
 const HAND_WRITTEN: &[&str] = &["rs", "html", "css", "js", "sh", "toml"];
 
 fn rust_files() -> Vec<SourceFile> {
@@ -67,7 +67,7 @@ fn rust_is_ascii() {
 
 #[test]
 fn no_file_has_a_marker_of_unfinished_work() {
-    // Put together here so that this file does not accuse itself.
+    // The patterns are joined at run time, so that this file does not match them.
     let words =
         [["FIX", "ME"], ["TO", "DO:"], ["TO", "DO("], ["X", "XX"], ["todo", "!("], ["unimplemented", "!("]]
             .map(|parts| parts.concat());
@@ -101,7 +101,7 @@ struct Reserved {
     word: &'static str,
     /// Path prefixes the ban covers.
     banned_in: &'static [&'static str],
-    /// Files that are the one place for it.
+    /// The files that may use the word.
     home: &'static [&'static str],
     why: &'static str,
 }
@@ -127,7 +127,7 @@ const RESERVED: &[Reserved] = &[
     },
 ];
 
-/// Whether a line is code, as far as a glance can tell.
+/// Whether a line is code. Only `//` comments are recognised.
 fn is_code(line: &str) -> bool {
     !line.trim_start().starts_with("//")
 }

@@ -14,7 +14,7 @@ use crate::process::{Process, tethered};
 use crate::wait::{PATIENCE, poll};
 use crate::write_file;
 
-/// Where Debian puts it.
+/// The path of `clamd` in Debian.
 const PROGRAM: &str = "/usr/sbin/clamd";
 
 /// The EICAR test string, which the first signature matches. It is stored in two halves so that scanners do not flag
@@ -31,7 +31,7 @@ pub struct Clamd {
 }
 
 impl Clamd {
-    /// Starts one that detects [`eicar`], and waits until it answers.
+    /// Starts a `clamd` that detects [`eicar`], and waits until it answers.
     pub async fn start() -> io::Result<Self> {
         Self::start_in(&std::env::temp_dir(), &eicar()).await
     }
@@ -119,12 +119,10 @@ impl Clamd {
         self.process.as_ref().map(Process::id)
     }
 
-    /// Sends it a signal.
     pub fn signal(&self, signal: Signal) -> io::Result<()> {
         self.process.as_ref().ok_or(io::ErrorKind::NotFound)?.signal(signal)
     }
 
-    /// Kills it.
     pub fn kill(&mut self) {
         self.process = None;
     }

@@ -19,9 +19,7 @@ const SKIPPED: i32 = 4;
 pub struct CommandOutput {
     /// Its exit code; -1 for a signal.
     pub code: i32,
-    /// Standard output.
     pub stdout: String,
-    /// Standard error.
     pub stderr: String,
 }
 

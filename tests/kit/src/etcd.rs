@@ -14,7 +14,6 @@ use crate::process::{Process, tethered};
 use crate::wait::{PATIENCE, poll};
 use crate::{command, ports, tls};
 
-/// Number of members.
 pub const MEMBERS: usize = 3;
 /// Deadline for one status request.
 const STATUS_MAX: Duration = Duration::from_secs(1);
@@ -30,9 +29,7 @@ openssl x509 -req -in request.pem -CA ca.pem -CAkey ca-key.pem -CAcreateserial -
 /// Raft timers of the members.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Timers {
-    /// Heartbeat interval.
     pub heartbeat_ms: u32,
-    /// Election timeout.
     pub election_ms: u32,
 }
 
@@ -92,7 +89,6 @@ impl Etcd {
         self.members.iter().flatten().map(Process::id)
     }
 
-    /// Kills a member.
     pub fn kill(&mut self, member: usize) {
         self.members[member] = None;
     }

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use crate::node::Node;
 
-/// Keep-alive connections to each node, and the addresses that they come from.
+/// The number of keep-alive connections to each node, and of their source addresses.
 const CONNECTIONS: u8 = 48;
 const ADDRESSES: u8 = 8;
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -30,16 +30,15 @@ const PAGES: &[&str] = &[
     "/api/v1/contests",
     "/api/v1/changes?limit=1000",
 ];
-/// Requests of the officers' listener that carry a guessed token or password.
+/// Paths on the officer listener. Requests to them carry a guessed password or token.
 const SIGN_IN: &str = "/api/v1/session";
 const ACCOUNT: &str = "/api/v1/me";
 
-/// A listener of a node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Listener {
     Public,
     Officer,
-    /// Without a certificate, every request ends with its handshake.
+    /// The flood has no certificate, so every request to this listener fails in the handshake.
     Peer,
     Ops,
 }
@@ -86,7 +85,7 @@ impl Flood {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, stopped) = oneshot::channel();
         std::thread::Builder::new().name("flood".into()).spawn(move || {
-            // At a higher priority the flood is only harder to withstand.
+            // Ignore a failure: at normal priority the flood only makes the test harder.
             rustix::process::setpriority_process(None, 19).ok();
             for reader in readers {
                 runtime.spawn(reader);

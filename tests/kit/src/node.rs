@@ -170,7 +170,6 @@ server_key = "tls/server-key.pem"
         self
     }
 
-    /// Its settings file.
     pub fn settings(&self) -> PathBuf {
         self.dir.join("rakit.toml")
     }

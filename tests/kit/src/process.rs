@@ -11,7 +11,6 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
-/// A started process.
 #[derive(Debug)]
 pub struct Process(Child);
 
@@ -45,7 +44,6 @@ impl Process {
         matches!(waitid(WaitId::Pid(Pid::from_child(&self.0)), options), Ok(Some(_)))
     }
 
-    /// Sends it a signal.
     pub fn signal(&self, signal: Signal) -> io::Result<()> {
         Ok(kill_process(Pid::from_child(&self.0), signal)?)
     }

@@ -17,12 +17,12 @@ use crate::{ports, tls, write_file};
 
 /// The public part of the access key.
 pub const KEY_ID: &str = "KUNCIUJI7";
-/// Its secret part.
+/// The secret part of the access key.
 pub const SECRET: &str = "rahasia-bucket-uji";
 /// The bucket and the prefix that nodes get.
 pub const URL: &str = "s3://foto/2029";
 
-/// The flags of its ports, in the order of the port numbers.
+/// The port flags of SeaweedFS, in the order of the port numbers.
 const PORTS: [&str; 4] = ["master.port", "volume.port", "filer.port", "s3.port"];
 
 /// A running SeaweedFS. Stops on drop.
@@ -35,7 +35,7 @@ pub struct Seaweed {
 }
 
 impl Seaweed {
-    /// Starts one with its data below `parent`, and waits until it stores objects.
+    /// Starts SeaweedFS with its data below `parent`, and waits until it stores objects.
     pub async fn start(parent: &Path) -> io::Result<Self> {
         let folder = tempfile::Builder::new().prefix("rakit-seaweed-").tempdir_in(parent)?;
         let key = json!({"accessKey": KEY_ID, "secretKey": SECRET});
@@ -111,7 +111,6 @@ impl Seaweed {
         matches!(status, Ok(200))
     }
 
-    /// Removes an object.
     pub async fn delete(&self, key: &str) -> io::Result<()> {
         let response = self.request(Method::DELETE, key).send().await;
         response.and_then(reqwest::Response::error_for_status).map(drop).map_err(io::Error::other)
@@ -122,15 +121,13 @@ impl Seaweed {
         self.process.as_ref().map(Process::id)
     }
 
-    /// Sends it a signal.
     pub fn signal(&self, signal: Signal) -> io::Result<()> {
         self.process.as_ref().ok_or(io::ErrorKind::NotFound)?.signal(signal)
     }
 
-    /// Kills it.
     pub fn kill(&mut self) {
         self.process = None;
-        // It has no flag for the place of these sockets.
+        // SeaweedFS has no flag to move these sockets out of `/tmp`, so remove them here.
         for (flag, port) in PORTS.iter().zip(self.base_port + 4..) {
             let server = flag.trim_end_matches(".port");
             drop(std::fs::remove_file(format!("/tmp/seaweedfs-{server}-grpc-{port}.sock")));

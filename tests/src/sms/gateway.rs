@@ -57,7 +57,7 @@ impl Gateway {
         Self { child, log, url }
     }
 
-    /// Posts a message as JSON, and returns the answer in the response.
+    /// Posts an SMS as JSON. Returns the gateway's reply text, if the response has one.
     pub async fn post(&self, id: &str, from: &str, text: &str) -> Option<String> {
         let request = client::trusting(&[]).post(&self.url).bearer_auth(TOKEN);
         let response = client::send(request.json(&json!({"id": id, "from": from, "text": text}))).await;

@@ -49,7 +49,8 @@ impl<T: Transport> Client<T> {
         Ok(answer)
     }
 
-    /// Asks to join as a new node, with the invitation's secret as token. `None` until the operator has answered.
+    /// Asks to join as a new node, with the invitation's secret as bearer token. Returns `None` until the operator has
+    /// answered.
     pub async fn join(&self, body: &JoinBody, step: JoinStep) -> Result<Option<JoinAnswer>, ClientError> {
         let call = Call::of(OfficerCall::JoinCluster, &[]).with_json(body)?;
         self.call_if_there(&call.with_header(JoinStep::HEADER, step.name())?).await
@@ -278,7 +279,7 @@ impl<T: Transport> Client<T> {
         self.call_without_result(&call).await
     }
 
-    /// Removes a member. With the cluster's name in `forced_by`, does so even if too few voters remain.
+    /// Removes a member. If `forced_by` is the cluster's name, the member is removed even if too few voters remain.
     pub async fn remove_member(&self, id: u64, forced_by: Option<&str>) -> Answer<()> {
         let force = forced_by.map(|name| format!("force={}", encoded(name)));
         self.call_without_result(&Call::of(OpsCall::RemoveMember, &[&id.to_string()]).with_query(force)).await

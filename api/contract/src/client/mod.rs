@@ -22,8 +22,8 @@ use crate::error::ProblemBody;
 use crate::routes::Route;
 use retry::Endpoints;
 
-/// How long a draining node is tried last. It stops within seconds and is back soon after; until it stops, each of its
-/// responses renews this period.
+/// How long the client tries a draining node only after all others, in milliseconds. Such a node stops within seconds
+/// and restarts soon after. Until it stops, each of its responses renews this period.
 const DRAINING_MS: u64 = 5_000;
 
 /// Endpoints, timeouts and backoff of a client.
@@ -96,7 +96,7 @@ pub enum ClientError {
         attempts: u32,
         /// The error of the last attempt.
         last: String,
-        /// The response behind `last`, if a node sent one.
+        /// The problem body that `last` describes, if a node sent one.
         problem: Option<Box<ProblemBody>>,
     },
     /// The response violates the contract, or the request could not be built.
@@ -133,7 +133,7 @@ impl Call {
         Self { method, path: path.into(), headers: HeaderMap::new(), body: Bytes::new(), attempt_ms: None }
     }
 
-    /// A call of an operation, with these values for the parameters of its path.
+    /// A call of `operation`. `values` fill the parameters of its path.
     pub fn of(operation: impl Into<&'static Route>, values: &[&str]) -> Self {
         let route = operation.into();
         Self::new(route.verb.method(), route.path_with(values))
@@ -173,7 +173,7 @@ impl Call {
         Ok(self)
     }
 
-    /// A call under an idempotency key.
+    /// Sets the idempotency key.
     pub fn with_key(self, key: uuid::Uuid) -> Result<Self, ClientError> {
         self.with_header("idempotency-key", &key.hyphenated().to_string())
     }

@@ -11,14 +11,14 @@ pub enum OperatorRole {
     Viewer,
     /// Also takes backups, which hold the hashes of passwords.
     Backup,
-    /// Everything.
+    /// May call every operation.
     Admin,
 }
 
 /// The account of a connection, in the extensions of its requests.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OperatorAccount {
-    /// Its name, for the log.
+    /// The account's name, for the log.
     pub name: String,
     pub role: OperatorRole,
 }
@@ -26,7 +26,7 @@ pub struct OperatorAccount {
 impl OperatorRole {
     pub const ALL: [Self; 3] = [Self::Viewer, Self::Backup, Self::Admin];
 
-    /// Its name in certificates and on the command line.
+    /// The role's name in certificates and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Viewer => "viewer",

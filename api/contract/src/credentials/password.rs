@@ -1,4 +1,4 @@
-//! Password hashes: Argon2id in the PHC string format. An import may bring them ready made.
+//! Password hashes: Argon2id in the PHC string format. An import may supply hashes instead of passwords.
 
 use argon2::password_hash::phc::PasswordHash;
 use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};

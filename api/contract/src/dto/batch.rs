@@ -108,7 +108,7 @@ pub struct BatchResult {
 
 /// The part of an item that can be read without knowing its contest.
 pub struct RawItem<'v> {
-    /// Its key as sent.
+    /// The idempotency key as sent.
     pub key_text: String,
     pub key: RequestKey,
     pub value: &'v Value,

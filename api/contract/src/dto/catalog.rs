@@ -132,7 +132,7 @@ pub fn ballots(catalog: &Catalog, region: RegionCode) -> Vec<Ballot<'_>> {
     let mut singles: Vec<_> = catalog.singles().filter(|contest| contest.held_in(region)).collect();
     singles.sort_by_cached_key(|contest| default_rank(contest.region(), &contest.kind));
     singles.truncate(BALLOTS_MAX - ballots.len());
-    // Two rounds need their own names.
+    // With two presidential rounds, the label "Presiden" would be ambiguous, so each round shows its full name.
     let one_round = singles.iter().filter(|contest| contest.kind == PRESIDENT).count() == 1;
     ballots.extend(singles.into_iter().map(|contest| {
         let label = if one_round && contest.kind == PRESIDENT { "Presiden" } else { &contest.name };

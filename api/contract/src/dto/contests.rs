@@ -199,7 +199,8 @@ pub fn parse_definition(value: &Value, pointer: &str) -> Result<contest::Contest
     description::parse(value, pointer, definition)
 }
 
-/// Whether a definition is a stored contest with its names cleaned. Releases up to 0.3.0 stored names as they came.
+/// Whether `definition` equals `stored` once the stored names are cleaned. Releases up to 0.3.0 store names without
+/// cleaning them.
 pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> bool {
     let cleaned = parse_definition(&serde_json::json!(Contest::of(stored)), "");
     cleaned.is_ok_and(|cleaned| cleaned == *definition)
@@ -213,7 +214,8 @@ pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let mut contest = Contest::read(field)?;
     clean(field, "name", &mut contest.name);
     let (list, mut parties) = (field.get("options").optional(), Vec::<String>::new());
-    // After a wrong option the positions do not match, and the body is refused anyway. A list beyond the limit is too.
+    // Skip the cleaning if an option was invalid, because the positions then differ from those in the body. Also skip
+    // it for a list above the limit. The body is refused in both cases.
     if list.value().and_then(Value::as_array).is_none_or(|all| all.len() != contest.options.len())
         || contest.options.len() > OPTIONS_MAX
     {

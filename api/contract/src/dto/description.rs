@@ -141,7 +141,7 @@ impl<'a> BodyField<'a> {
         }
     }
 
-    /// Passes a result on, and records an error if there is none.
+    /// Returns `result` unchanged. Records `detail` as an error if it is `None`.
     pub(super) fn or_refuse<T>(&self, result: Option<T>, detail: Message) -> Option<T> {
         if result.is_none() {
             self.refuse(detail);
@@ -236,12 +236,12 @@ impl<'a> BodyField<'a> {
         self.parsed(|text| values.into_iter().find(|value| name(*value) == text), detail)
     }
 
-    /// Like [`parsed`](Self::parsed), but a value that is no string gets `detail` too.
+    /// Like [`parsed`](Self::parsed), but `detail` is also the error for a value that is not a string.
     pub(super) fn code<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: Message) -> Option<T> {
         self.or_refuse(self.value.and_then(Value::as_str).and_then(parse), detail)
     }
 
-    /// The items of a list; none if it is absent or no list.
+    /// The items of a list; empty if the value is absent or not a list.
     pub(super) fn items(&self) -> impl ExactSizeIterator<Item = BodyField<'_>> {
         let list = self.value().and_then(|value| self.or_refuse(value.as_array(), texts::not_a_list()));
         list.map(Vec::as_slice).unwrap_or_default().iter().enumerate().map(|(position, value)| BodyField {

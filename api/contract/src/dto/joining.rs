@@ -127,7 +127,7 @@ fn empty_or_bounded(field: &BodyField<'_>) -> Option<String> {
     if field.str()?.is_empty() { Some(String::new()) } else { bounded(field) }
 }
 
-/// Skips items that are no text or too long.
+/// Skips items that are not strings or are too long.
 fn host_names(list: &BodyField<'_>) -> Vec<String> {
     let hosts = list
         .list(|host| host.value()?.as_str().filter(|host| host.len() <= TEXT_BYTES_MAX).map(str::to_owned));

@@ -72,7 +72,8 @@ body! {
     }
 
     fn build(entry) -> Option<StationDefinition> {
-        // Other systems write 0 for "not known", and R16 would hold every form of the station.
+        // Other systems write 0 for "not known". With 0 registered voters, R16 would put every form of the station on
+        // hold.
         let registered = registered.filter(|voters| *voters > 0);
         Some(StationDefinition { code: code?, kind: kind?, name, registered })
     }

@@ -103,7 +103,7 @@ fn turnout_sums(form: &Form) -> String {
     sentence("Pengguna DPT, DPTb, dan DPK tidak menjumlah ke jumlah pengguna hak pilih", &parts)
 }
 
-/// The six rows of the form that have columns.
+/// The form's rows that have columns for men, women and total: at most six.
 fn rows(form: &Form) -> Vec<(&'static str, People)> {
     let mut rows = Vec::new();
     rows.extend(form.registered.map(|people| ("DPT", people)));

@@ -135,7 +135,7 @@ impl PlainForm<'_> {
     }
 }
 
-/// An optional key. Canonical text tells a missing key from a null.
+/// An optional key. Canonical JSON distinguishes a missing key from a null.
 #[derive(Default)]
 enum Member<T> {
     #[default]
@@ -169,7 +169,7 @@ impl<T> Member<T> {
     }
 }
 
-/// A borrowed text had no escapes, so it needs none.
+/// Writes a JSON string without escaping. A string borrowed from the body contains no escapes, so it needs none.
 fn write_text(text: &mut String, value: &&str) {
     text.extend(["\"", value, "\""]);
 }
@@ -212,7 +212,7 @@ pub struct PlainBody<'a> {
 /// The members that only an item of a batch has, as written.
 #[derive(Clone, Copy, Debug)]
 pub struct PlainTarget<'a> {
-    /// Its idempotency key.
+    /// The item's idempotency key.
     pub key: &'a str,
     pub contest: &'a str,
     pub station: &'a str,

@@ -159,7 +159,7 @@ pub struct ResultStationLine {
 }
 
 impl ResultStationLine {
-    /// Its name, with the kind of its last irregular count.
+    /// The station's name, followed by the kind of its last irregular count, if any.
     pub fn label(&self) -> String {
         let marked = |kind| format!("{} ({})", self.name, crate::words::count_kind_label(Some(kind)));
         self.count_kind.as_deref().map_or_else(|| self.name.clone(), marked)
@@ -216,7 +216,7 @@ impl Totals {
 }
 
 impl Progress {
-    /// Compares the forms received with the stations that take part.
+    /// The progress of a region, from its participating stations and the sums of its forms.
     pub fn of(coverage: &Coverage, aggregate: Option<&Aggregate>) -> Self {
         let empty = Aggregate::default();
         let counts = aggregate.unwrap_or(&empty);

@@ -117,7 +117,7 @@ pub struct SeatQuotient {
     pub divisor: u32,
 }
 
-/// The election with this identifier, if it fills councils.
+/// The election with this identifier, if it elects councils.
 fn council<'c>(catalog: &'c Catalog, id: &str) -> Option<&'c Election> {
     catalog.election(&ContestId::parse(id)?).filter(|election| election.kind().council.is_some())
 }

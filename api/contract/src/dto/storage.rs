@@ -1,4 +1,4 @@
-//! Where attachments are stored, and how far a move has come.
+//! Wire types for where attachments are stored, and for the progress of a move.
 
 use serde::{Deserialize, Serialize};
 use tally::storage::Storage;

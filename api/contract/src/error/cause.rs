@@ -1,4 +1,4 @@
-//! A message as it travels in JSON: a code and its values.
+//! The JSON form of a message: a code and its values.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Messages for commands that the master data obstructs.
+//! Messages for commands that are refused because of the master data.
 
 use tally::amendment::{Obstacle, Withdrawal};
 

@@ -9,8 +9,8 @@ use crate::dto::master::AccountEntry;
 use crate::limits::PASSWORD_BYTES_MAX;
 use crate::words;
 
-/// Its columns. The Indonesian names are those of the back office's list of accounts, whose `Kata sandi`
-/// says only whether there is a password.
+/// The columns of a table of accounts. The Indonesian names match the back office's list of accounts. That list's `Kata
+/// sandi` column is not read, because it only shows whether a password is set.
 pub fn shape() -> Shape {
     let columns = vec![
         Column::required(&["username", "akun", "nama_akun"]),
@@ -26,16 +26,16 @@ pub fn shape() -> Shape {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AccountRow {
     pub username: String,
-    /// Its password, spaces included; without one it gets a one-time code.
+    /// The password, spaces included. An account without a password gets a one-time code.
     pub password: Option<String>,
     pub role: Role,
     pub scope: Scope,
-    /// Whether it may sign in; `None` leaves that as it is.
+    /// Whether the account may sign in; `None` keeps the stored setting.
     pub active: Option<bool>,
 }
 
 impl AccountRow {
-    /// Its definition, without a code.
+    /// The account's definition, without a one-time code.
     pub fn entry(&self) -> AccountEntry {
         AccountEntry {
             username: self.username.clone(),
@@ -55,7 +55,7 @@ impl AccountRow {
 pub struct AccountList {
     /// In the order of the file.
     pub rows: Vec<AccountRow>,
-    /// By name: the position in `rows`, and the line.
+    /// For each username, its position in `rows` and its line in the file.
     positions: BTreeMap<Box<str>, (usize, u64)>,
 }
 
@@ -95,7 +95,7 @@ fn parse(row: &Row) -> Result<AccountRow, Fault> {
         .as_ref()
         .is_some_and(|text| text.len() > PASSWORD_BYTES_MAX || text.contains(char::REPLACEMENT_CHARACTER))
     {
-        // The fault does not repeat the cell.
+        // The error must not quote the cell, which holds a password.
         return Err(Fault::of_line(
             row.line(),
             cause!(

@@ -5,18 +5,18 @@ use tally::contest::ContestOption;
 
 use crate::ballot::ballot;
 
-/// The names of one box.
+/// The column names for one box of the form.
 #[derive(Clone, Debug)]
 pub struct BoxColumn {
     /// For programs: the path in a form's JSON, with dots.
     pub name: String,
     /// For people, in Indonesian.
     pub heading: String,
-    /// In the feed of 2024.
+    /// The name in the feed of 2024.
     pub feed_name: String,
 }
 
-/// Boxes before the votes.
+/// The number of boxes before the votes.
 pub const LEADING_BOXES: usize = 22;
 
 /// All boxes in the order of the paper: [`LEADING_BOXES`], the votes, then valid, invalid and total.

@@ -53,14 +53,15 @@ pub struct Comparison {
     stored: BTreeSet<RegionCode>,
     /// Counts of created, changed and unchanged rows.
     pub counts: Defined,
-    /// The first changes.
+    /// The first changes, at most `CHANGES_MAX`.
     pub changes: Vec<Change>,
-    /// By line, the rows below a region that neither the file nor the cluster has. They are left out.
+    /// Rows whose parent region is in neither the file nor the cluster, by line number. They are not loaded.
     pub orphans: BTreeMap<u64, Cause>,
 }
 
 impl Comparison {
-    /// Compares. `fetch` reads `/regions/{code}`, only for stored regions with a child in the file.
+    /// Compares `register` with the cluster's master data. `fetch` reads `/regions/{code}`; it is called only for
+    /// stored regions with a child in the file.
     pub async fn of<E, F: Future<Output = Result<Option<RegionPage>, E>>>(
         register: Register,
         fetch: impl Fn(RegionCode) -> F,
@@ -184,7 +185,7 @@ impl Comparison {
 
 fn entry(code: StationCode, row: &StationRow) -> StationEntry {
     let kind = row.kind.unwrap_or_else(|| usual_kind(code));
-    // Lists and exports show a station without a name by its number.
+    // Lists and exports show a default name for an unnamed station. Do not store that as a custom name.
     let name = row.name.as_deref().filter(|name| **name != numbered_name(kind, code)).map(str::to_owned);
     StationEntry { code: code.to_string(), kind: kind.name().to_owned(), name, registered: row.registered }
 }

@@ -13,7 +13,7 @@ const STATION_NUMBER_MAX: u32 = 999;
 /// Domestic stations from this number on are special locations.
 const SPECIAL_NUMBER_MIN: u16 = 900;
 const REGISTERED_MAX: u32 = 10_000_000;
-/// Bounds memory: twelve times the country.
+/// Limit on stations per file, which bounds memory. It is twelve times the country's number of stations.
 const STATIONS_MAX: usize = 10_000_000;
 /// Columns with the names of the regions above a station.
 const LEVEL_COLUMNS: [(Level, [&str; 2]); 4] = [
@@ -80,7 +80,8 @@ pub(super) const fn usual_kind(code: StationCode) -> StationKind {
     }
 }
 
-/// The station in the first column of a row. The outer error is a code that lost digits.
+/// The station code in the first column of a row. The outer error means that a spreadsheet rounded the code; the inner
+/// error means that the cell is not a station code.
 pub fn station_code(row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
     Ok(StationCode::parse(&row.code(0)?).ok_or_else(|| {
         row.fault(
@@ -185,7 +186,8 @@ fn check_size(stations: usize, row: &Row) -> Result<(), Fault> {
     ))
 }
 
-/// Refuses a table of regions with too many stations, before they take memory. One short row may stand for 999.
+/// Refuses a table of regions with too many stations, before the stations are loaded into memory. One short row can
+/// define 999 stations.
 pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault> {
     let (mut villages, mut stations) = (BTreeSet::new(), 0_usize);
     for row in rows {

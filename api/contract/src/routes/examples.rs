@@ -1,6 +1,6 @@
-//! Example request bodies that are too long for their rows. The contract tests send each of them.
+//! Example request bodies that are too long for the table of routes. The contract tests send each of them.
 
-/// Surrounds a form that breaks no rule with other text.
+/// Concatenates `$before`, the JSON of a form that breaks no rule, and `$after`.
 macro_rules! with_form {
     ($before:literal, $after:literal) => {
         concat!(

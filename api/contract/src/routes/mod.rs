@@ -46,7 +46,7 @@ impl Operation {
     }
 }
 
-/// The access that a listener requires for each method of a path. `path` is a row's own, with its placeholders.
+/// The access that a listener requires for each method of a path. `path` is written as in the table, with placeholders.
 pub fn access_at(listener: Listener, path: &str) -> impl Iterator<Item = (Verb, Access)> {
     let rows = Operation::all().map(Operation::route).filter(move |route| route.path == path);
     rows.filter_map(move |route| Some((route.verb, route.access(listener)?)))

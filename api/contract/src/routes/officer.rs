@@ -1,4 +1,4 @@
-//! The rows of the `officer` listener that `public` does not have. The `ops` listener has five of them too.
+//! The routes of the `officer` listener that `public` does not have. The `ops` listener has five of them too.
 
 use super::examples;
 use super::route::{

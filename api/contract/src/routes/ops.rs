@@ -1,4 +1,4 @@
-//! The rows that only the `ops` listener has.
+//! The routes that only the `ops` listener has.
 
 use serde::Serialize;
 use utoipa::ToSchema;

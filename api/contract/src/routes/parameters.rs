@@ -1,4 +1,4 @@
-//! The parameters that rows of the table name.
+//! The parameters of the operations in the table of routes.
 //!
 //! Invariant: a schema allows exactly what the parser accepts. Values that depend on data, such as contest ids, are
 //! described by their syntax.
@@ -38,7 +38,7 @@ pub struct Parameter {
     pub name: &'static str,
     pub place: Place,
     pub required: bool,
-    /// Whether the example request sends it. It sends all required ones.
+    /// Whether the example request includes this parameter. True for every required parameter.
     pub in_example: bool,
     pub values: Values,
     pub example: &'static str,
@@ -82,7 +82,7 @@ const SEARCH_TEXT: Values = Values::Letters(SEARCH_LETTERS_MAX);
 const UUID: &str = "8e03978e-40d5-43e8-bc93-6894a57f9324";
 const SHA256: &str = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 
-/// The usual meaning of each name in a path.
+/// The default definition of each path parameter.
 #[rustfmt::skip]
 pub(super) const PATH: Parameters = &[
     path("contest", CONTEST_ID, "ppwp", "Id pemilihan."),

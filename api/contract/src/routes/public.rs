@@ -1,4 +1,4 @@
-//! The rows of the `public` listener. The `officer` listener has them too.
+//! The routes of the `public` listener. The `officer` listener has them too.
 //!
 //! Invariant: none of them changes state.
 

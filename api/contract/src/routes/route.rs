@@ -1,4 +1,4 @@
-//! The types of a row of the table, and the macro that writes rows.
+//! The types for a row of the table of routes, and the macro that defines rows.
 
 use http::Method;
 use utoipa::ToSchema;
@@ -16,7 +16,7 @@ pub enum Listener {
 }
 
 impl Listener {
-    /// Its name in metrics, logs and the tags of the OpenAPI document.
+    /// The listener's name in metrics, logs and the tags of the OpenAPI document.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Public => "public",
@@ -83,7 +83,7 @@ pub enum Content {
     Binary(&'static [&'static str]),
 }
 
-/// A request body with an example. A binary body has an empty one.
+/// A request body with an example. The example of a binary body is empty.
 #[derive(Clone, Copy, Debug)]
 pub struct Body {
     pub content: Content,
@@ -141,13 +141,13 @@ pub type Listeners = &'static [(Listener, Access)];
 /// One row of the table.
 #[derive(Debug)]
 pub struct Route {
-    /// The name of its variant. The OpenAPI document begins it in lower case.
+    /// The name of the operation's enum variant. The OpenAPI document lowercases its first letter.
     pub id: &'static str,
     pub verb: Verb,
     /// In the router's syntax: `{name}` takes one segment, `{*name}` all the rest.
     pub path: &'static str,
     pub listeners: Listeners,
-    /// Query parameters, headers, and path parameters whose meaning differs from the usual one of their name.
+    /// Query parameters, headers, and path parameters that override their default definition.
     pub declared: &'static [Parameters],
     pub body: Option<Body>,
     pub replies: &'static [Reply],

@@ -46,7 +46,7 @@ fn manageable_roles(visitor: &Visitor) -> Vec<(&'static str, &'static str)> {
     ROLES.into_iter().filter(|(role, _)| governs(role)).collect()
 }
 
-/// Replaces the codes of scopes, in the third column, by their names. Files keep the codes.
+/// Replaces the scope codes in the third column by place names. Exported files keep the codes.
 async fn with_names(visitor: &Visitor, mut table: Table) -> Block {
     for cell in table.rows.iter_mut().filter_map(|row| row.cells.get_mut(2)) {
         if let Value::Text(scope) = cell {

@@ -1,6 +1,6 @@
 //! The audit log and the check of one transaction.
 //!
-//! Lines are shown newest first, a page at a time. A file has a window of log indexes. Both state any truncation.
+//! A page shows the newest lines first. An export covers a range of log indexes. Both say when they are truncated.
 
 use api_contract::dto::audit::{AuditLine, AuditPage};
 use api_contract::dto::changes::Changes;
@@ -20,9 +20,9 @@ use super::{audit_labels, exports};
 
 /// Lines on one page.
 const SHOWN: usize = 100;
-/// Windows that are read for one page.
+/// Maximum index ranges (windows) that are read for one page.
 const WINDOWS_MAX: usize = 16;
-/// Size of a file's window, in log entries.
+/// Number of log entries that one export covers.
 const WINDOW: u64 = 5_000;
 /// Maximum audit lines read per window.
 const LINES_MAX: usize = 10_000;
@@ -53,9 +53,10 @@ async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLin
     Ok((records, false))
 }
 
-/// Reads matching lines of `(floor, upto]`, newest first, until it has more than `wanted` or runs out of windows.
-/// Also returns the index after which they begin.
-/// The API reads only forwards, so this steps back in growing windows.
+/// Reads the matching lines of `(floor, upto]`, newest first, until it has more than `wanted` or has read `WINDOWS_MAX`
+/// windows. The API reads only forwards, so this steps back in growing windows.
+///
+/// Returns the lines, the index after which they begin, and whether a window was truncated.
 async fn newest_lines(
     visitor: &Visitor,
     floor: u64,
@@ -102,7 +103,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
             .write(&table(records.iter().rev().map(file_row), after, upto), "log-audit", newest, cut)
             .await;
     }
-    // The cursor is an index, and the number of its lines that earlier pages have shown.
+    // The cursor is `INDEX-COUNT`: a log index, and how many lines of that index earlier pages have shown.
     let cursor = visitor.query_value("lanjut").split_once('-');
     let cursor =
         cursor.and_then(|(index, shown)| Some((index.parse::<u64>().ok()?, shown.parse::<usize>().ok()?)));
@@ -153,7 +154,7 @@ fn row(line: &AuditLine, actor: &str, event: &str, detail: fn(&str, &str) -> Str
     Row { cells, ..Row::default() }
 }
 
-/// Files keep the names of the API, which programs read.
+/// A row for export. It keeps the API's untranslated names, because programs read them.
 fn file_row(line: &AuditLine) -> Row {
     row(line, &line.actor, &line.event, |name, value| format!("{name}={value}"))
 }

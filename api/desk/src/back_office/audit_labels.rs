@@ -78,7 +78,7 @@ pub(super) fn actor(name: &str) -> &str {
     if matches!(name, "system" | "public") { translated(&DETAILS, name) } else { name }
 }
 
-/// One detail. Values that people typed stay as they are.
+/// Formats a detail of an audit line as `name: value` in Indonesian. Free text is not translated.
 pub(super) fn detail(name: &str, value: &str) -> String {
     let label = match name {
         "role" => api_contract::words::role_label(value),

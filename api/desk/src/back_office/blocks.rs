@@ -5,7 +5,7 @@
 use api_site::export::{Column, Sheet, Value};
 use qrcode::{Color, EcLevel, QrCode};
 
-/// Headings on pages, and the same in files, where programs rely on them.
+/// Pairs of a column heading on pages and its heading in exports. Programs rely on the second.
 const FILE_HEADINGS: [(&str, &str); 3] =
     [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 
@@ -26,7 +26,6 @@ pub(super) enum Side {
 
 #[derive(Clone, Debug)]
 pub(super) enum Block {
-    /// A paragraph.
     Text(String),
     /// A highlighted paragraph.
     Warning(String),
@@ -60,7 +59,6 @@ pub(super) struct Link {
     pub(super) opens_new_tab: bool,
 }
 
-/// A table, for display or export.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Table {
     pub(super) caption: String,
@@ -138,7 +136,6 @@ pub(super) enum Kind {
     /// Several lines.
     Lines,
     File,
-    /// A checkbox.
     Check,
     /// A selection list of values and labels.
     Choice(Vec<(String, String)>),
@@ -255,7 +252,7 @@ impl Form {
     }
 }
 
-/// Columns by name; a `#` in front marks counts.
+/// Builds columns from their headings. A leading `#` marks a numeric column.
 pub(super) fn columns(names: &[&str]) -> Vec<Column> {
     let column = |name: &&str| Column {
         name: name.trim_start_matches('#').to_owned(),

@@ -15,7 +15,7 @@ use super::visitor::Visitor;
 
 /// Makes a call that issues an activation code, and shows the card.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
-    // A failure after the call would lose the code.
+    // Fetch the phone numbers first: a failure after the call would lose the activation code.
     let numbers = sms_codes::numbers(visitor).await?;
     let CodeIssued { account, code } = visitor.client.call::<CodeIssued>(call).await?.value;
     let note = match code {
@@ -40,7 +40,7 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
 async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
     let (name, is_officer) = (&account.username, account.role == "officer");
     let address = format!("https://{}/{}/", visitor.host, if is_officer { "entri" } else { "meja" });
-    // The entry app signs in from the link. The back office has no script that could read it.
+    // Only an officer's link carries the code. The back office has no script that could read it from the URL.
     let link = if is_officer { format!("{address}#akun={name}&kode={code}") } else { address.clone() };
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [

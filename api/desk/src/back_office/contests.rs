@@ -10,7 +10,7 @@ use super::places::region_of;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
-/// Most constituencies in a menu. A region with more has only its elections there.
+/// Maximum contests listed in the menu. If a region has more, the menu omits its constituencies.
 const MENU_MAX: usize = 30;
 
 pub(super) struct Menu {
@@ -44,7 +44,7 @@ pub(super) async fn ballots(visitor: &Visitor, region: &str) -> Result<Vec<Ballo
     Ok(answer.map(|answer| answer.ballots).unwrap_or_default())
 }
 
-/// The contest of a station: for an election, its constituency there.
+/// The ID of the station's constituency if `id` is an election; otherwise `id` itself.
 pub(super) async fn at(visitor: &Visitor, id: &str, station: &str) -> Result<String, Failure> {
     let ballots = ballots(visitor, region_of(station)).await?;
     let ballot = ballots.into_iter().find(|ballot| ballot.election.as_deref() == Some(id));

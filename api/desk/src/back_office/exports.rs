@@ -60,7 +60,7 @@ pub(super) async fn requested(visitor: &Visitor) -> Result<Option<File>, Failure
 pub(super) trait Page: DeserializeOwned {
     type Entry;
 
-    /// Its entries and the cursor for the next page.
+    /// Returns the page's entries and the cursor for the next page.
     fn into_parts(self) -> (Vec<Self::Entry>, Option<String>);
 }
 
@@ -129,7 +129,7 @@ impl File {
         let source = format!("Sumber: Rakit, indeks log {index}. Hasil sementara, bukan hasil resmi.");
         let mut sheet: Sheet = table.sheet(name, source, cut);
         if self.is_rehearsal {
-            // A CSV file has no title, so each row gets the mark too.
+            // A CSV file has no title, so a column also marks each row as a rehearsal.
             sheet.title.insert_str(0, "LATIHAN: ");
             sheet.columns.extend(columns(&["Jenis penghitungan"]));
             sheet.rows.iter_mut().for_each(|row| row.push("Latihan".into()));

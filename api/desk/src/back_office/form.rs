@@ -77,7 +77,7 @@ pub(super) async fn page(
     Ok(frame::page(frame, &heading, sections))
 }
 
-/// The reading that differs from the current revision, while no third one has settled it.
+/// The reading that disputes the current revision. `None` if there is no dispute, or a third reading has settled it.
 fn dispute(tally: &TallyPage) -> Option<&HistoryEntry> {
     let last = tally.history.iter().rev().find(|event| event.reading.is_some())?;
     let open = matches!(tally.state.as_str(), "disputed" | "held") && last.revision == tally.revision;

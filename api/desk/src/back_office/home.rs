@@ -17,20 +17,20 @@ use super::places::region_of;
 use super::visitor::Visitor;
 use super::{contests, reading};
 
-/// Contests summed up on the page; the others are in the reports.
+/// Maximum contests on the home page. The others are in the recapitulation reports.
 const CONTESTS_MAX: usize = 8;
 
-/// Forms that are counted in a queue whose length the sums do not give.
+/// Maximum forms fetched per queue. A longer queue shows as `100+` unless `Progress` has its length.
 const COUNTED_MAX: usize = 100;
 
-/// A kind of waiting forms.
+/// A work queue: the forms that match one filter.
 struct Queue {
     name: &'static str,
-    /// The filter of the API's list.
+    /// The query parameters for `/api/v1/tallies`.
     filter: &'static str,
-    /// The page that lists them.
+    /// The back office page that lists the queue's forms.
     page: &'static str,
-    /// Its length, where the sums give it.
+    /// Reads the queue's length from the region's progress. `None` if the progress does not count such forms.
     length: fn(&Progress) -> Option<u64>,
 }
 
@@ -77,7 +77,7 @@ const ABSENT: Queue = Queue {
     length: |sums| sums.stations.checked_sub(sums.reported),
 };
 
-/// The queues that are not empty, and the form to begin with.
+/// The non-empty queues, and the URL of the first form to work on.
 #[derive(Default)]
 struct PendingWork {
     rows: Vec<Row>,
@@ -155,7 +155,7 @@ impl PendingWork {
     ) -> Result<(), Failure> {
         let (queues, has_steps): (&[Queue], bool) = match visitor.account.role.as_str() {
             "reviewer" => (&[UNREAD, DISPUTED, HELD], true),
-            // The sums do not say where reviewed forms are, and a whole province takes too long to search.
+            // Above a regency, skip the reviewed forms: `Progress` does not count them, and a scan is too slow.
             "certifier" | "super_admin" if visitor.account.scope.len() < Level::Regency.digits() => {
                 (&[UNAPPROVED, HELD], true)
             }
@@ -174,7 +174,7 @@ impl PendingWork {
                 (false, _, 0) => continue,
                 (false, _, all) => all.to_string(),
                 (true, Some(all), _) => grouped(all),
-                // The list's first page covers only a part of a large region.
+                // The first page has no match, but it covers only a part of the region.
                 (true, None, 0) => "belum terhitung".to_owned(),
                 (true, None, first) => format!("{first}+"),
             };

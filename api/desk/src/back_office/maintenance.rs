@@ -87,7 +87,7 @@ async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
     let path = format!("/api/v1/regions/{}", urls::escaped(&place.code));
     let page = match visitor.client.read::<RegionPage>(path).await {
         Ok(answer) => answer.value,
-        // Nothing is loaded yet, or nothing under that code.
+        // No master data is loaded yet, or no region has this code.
         Err(error) if error.code() == Some("not-found") => {
             blocks.push(Block::Text("Wilayah ini belum dimuat.".to_owned()));
             return Ok(Section::new("Wilayah dan TPS", blocks));

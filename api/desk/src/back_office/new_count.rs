@@ -1,6 +1,6 @@
-//! Enters the form of a repeated or delayed vote, or takes a wrong mark back.
+//! The page that enters the form of a repeated or delayed vote, or removes such a mark that was set by mistake.
 //!
-//! Invariant: such a count has a new paper, so its boxes begin empty. Typed numbers stay until they are stored.
+//! Invariant: such a count has a new paper form, so its boxes begin empty. Typed numbers stay until they are stored.
 
 use api_contract::client::{Call, ClientError};
 use api_contract::words;
@@ -28,7 +28,7 @@ const KINDS: [CountKind; 5] = [
     CountKind::Recount,
     CountKind::DelayedCount,
 ];
-/// The field that confirms broken rules. Its value is the digest of the numbers, then the rules.
+/// The field that confirms broken rules. Its value is the digest of the numbers, followed by the rule IDs.
 const CONFIRMATION: &str = "yakin";
 
 /// The page's state, apart from what was typed.
@@ -131,7 +131,7 @@ pub(super) async fn send(
     let digest = hex(&Sha256::digest(form.to_string()));
     let confirmed = posted.text(CONFIRMATION).strip_prefix(&digest).unwrap_or_default();
     let mut confirm: Vec<String> = confirmed.split_whitespace().map(str::to_owned).collect();
-    // This page takes no photos.
+    // This page has no photo upload, so it declares that the required photos will follow.
     if details.contest.photo_required && !confirm.is_empty() {
         confirm.push(PHOTOS_FOLLOW.to_string());
     }

@@ -162,7 +162,7 @@ pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
     named.collect()
 }
 
-/// Gives each box the message of its pointer, or of the section around it.
+/// Sets each box's error to the first fault that points to the box or to its section.
 pub(super) fn mark(groups: &mut [Group], faults: &[(String, String)]) {
     for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
         let own = |pointer: &str| {

@@ -10,7 +10,7 @@ use super::transport::InProcessTransport;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
-/// Places that a search offers.
+/// Maximum places that a search offers.
 const MATCHES_MAX: usize = 50;
 const NATION: &str = "Seluruh Indonesia";
 
@@ -38,7 +38,8 @@ pub(super) async fn scope_name(client: &Client<InProcessTransport>, scope: &str)
     }
 }
 
-/// The regions and stations that match a text, each named with the regions above it. The account's own come first.
+/// The regions and stations that match a text, each named with the regions above it. Places in the account's scope come
+/// first.
 pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>, Failure> {
     let path = format!("/api/v1/search?limit={MATCHES_MAX}&q={}", escaped(text));
     let mut found = visitor.client.read::<SearchPage>(path).await?.value.results;
@@ -56,7 +57,7 @@ pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>,
 pub(super) struct Place {
     pub(super) code: String,
     pub(super) name: String,
-    /// The regions above it, itself, those below it, and other matches of the search.
+    /// The selectable places: this region with its ancestors and children, and the other search matches.
     choices: Vec<Choice>,
     is_not_found: bool,
 }

@@ -23,12 +23,12 @@ use super::urls::{escaped, parameter};
 use super::visitor::Visitor;
 use super::{paper, sums};
 
-/// Pages of the list that are searched for the next form.
+/// Maximum list pages that are scanned for the next form.
 const LIST_PAGES_MAX: usize = 8;
 /// The field that confirms a reading that does not add up.
 const CONFIRMATION: &str = "yakin";
 
-/// Whether a listed form is new to the account and does not wait for its photos.
+/// Whether the account has not seen a listed form yet, and the form is not waiting for its photos.
 pub(super) fn can_be_read(form: &FormEntry) -> bool {
     !form.seen && !form.rules.contains(&PHOTOS_FOLLOW.to_string())
 }
@@ -180,7 +180,7 @@ pub(super) async fn next(Path((contest, station)): Path<(String, String)>, visit
     Redirect::to(&next_address(&visitor, &escaped(&contest), &station, "").await)
 }
 
-/// The next unread form in the account's region, or else the list of those that are left.
+/// The URL of the next unread form in the account's region. If none is found, the URL of the list of reported forms.
 async fn next_address(visitor: &Visitor, contest: &str, station: &str, message: &str) -> String {
     let region = region_of(&visitor.account.scope);
     let mut after = Some(station.to_owned());
@@ -190,7 +190,7 @@ async fn next_address(visitor: &Visitor, contest: &str, station: &str, message: 
             "/api/v1/tallies/{contest}?region={region}&state=reported&limit=20{}",
             parameter("next", &cursor)
         );
-        // The reading is stored; a list that fails must not look like a failed reading.
+        // The reading is already stored. Ignore a list error, or the reviewer would think that the reading failed.
         let Ok(page) = visitor.client.read::<Forms>(path).await else { break };
         if let Some(form) = page.value.forms.iter().find(|form| can_be_read(form)) {
             return format!("/meja/formulir/{contest}/{}/baca?pesan={message}", form.station);

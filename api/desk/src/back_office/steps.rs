@@ -13,7 +13,7 @@ use super::failure::Failure;
 use super::places::region_of;
 use super::visitor::Visitor;
 
-/// The levels at which the account can certify a form, with their labels, its own first.
+/// The levels at which the account can certify a form, with their labels. The account's own level is first.
 pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'static str, &'static str)> {
     let own = RegionCode::parse(&visitor.account.scope).map_or(Level::District, RegionCode::level);
     let higher = Level::ALL.into_iter().take_while(|level| Some(level.name()) != certified);
@@ -60,7 +60,7 @@ impl Rights {
         if !is_open || !visitor.is(&["reviewer", "certifier", "super_admin"]) {
             return Ok(Some(Self { reads: false, approves: false, lacks_photo }));
         }
-        // The public history names no accounts. The list says what this one has done.
+        // The public history names no accounts. The list of forms shows whether this account read or wrote the form.
         let (contest, village, state) = (&tally.contest, region_of(&tally.station), &tally.state);
         let path = format!("/api/v1/tallies/{contest}?region={village}&state={state}&limit={LIST_MAX}");
         let forms = visitor.client.read::<Forms>(path).await?.value.forms;

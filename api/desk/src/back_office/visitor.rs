@@ -41,7 +41,8 @@ impl Visitor {
             .is_some_and(|(own, other)| own.covers_scope(other))
     }
 
-    /// A gateway's account has no work here. It can only choose its password after its activation code.
+    /// Whether the account may open `path`. An SMS gateway's account is limited to the pages that it needs to set its
+    /// password.
     pub(super) fn may_open(&self, path: &str) -> bool {
         !self.is(&["sms_gateway"]) || ["/meja/", "/meja/profil", "/meja/keluar"].contains(&path)
     }

@@ -49,7 +49,7 @@ pub struct Intake {
 }
 
 impl Intake {
-    /// An intake for `uploads_max` concurrent uploads, or as many as it processes at once if that is more.
+    /// Allows `uploads_max` concurrent uploads, but at least `UPLOADS_PROCESSED_MAX`.
     pub fn new(uploads_max: usize) -> Self {
         Self {
             upload_slots: UploadSlots::new(uploads_max.max(UPLOADS_PROCESSED_MAX)),

@@ -8,9 +8,9 @@ use super::*;
 /// EXIF data with a 90 degree clockwise orientation and a GPS tag.
 fn exif() -> Vec<u8> {
     let mut bytes = b"II*\0\x08\0\0\0\x02\0".to_vec();
-    // Orientation, SHORT, one, 6.
+    // EXIF tag Orientation: type SHORT, count 1, value 6.
     bytes.extend_from_slice(&[0x12, 0x01, 3, 0, 1, 0, 0, 0, 6, 0, 0, 0]);
-    // GPSInfo, LONG, one, the directory behind.
+    // EXIF tag GPSInfo: type LONG, count 1, offset of the next directory.
     bytes.extend_from_slice(&[0x25, 0x88, 4, 0, 1, 0, 0, 0, 38, 0, 0, 0]);
     bytes.extend_from_slice(&[0, 0, 0, 0]);
     // GPSLatitudeRef, ASCII, "S".

@@ -19,7 +19,7 @@ pub struct AttachmentScan {
     pub at: LogTime,
     /// Engine and signatures, at most 100 bytes.
     pub engine: String,
-    /// Whether it found nothing.
+    /// Whether the scan found no malware.
     pub clean: bool,
 }
 
@@ -39,13 +39,13 @@ pub struct AttachmentInfo {
 /// Why an attachment operation failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum AttachmentError {
-    /// No reachable node has it.
+    /// No reachable node has the attachment.
     #[error("no node has the attachment")]
     Unknown,
-    /// It exceeds the size limit or is otherwise unacceptable.
+    /// The attachment exceeds the size limit or is otherwise unacceptable.
     #[error("{0}")]
     Refused(String),
-    /// Too few nodes stored it, or none answered in time. A retry may succeed.
+    /// Too few nodes stored the attachment, or none answered in time. A retry may succeed.
     #[error("{0}")]
     Unavailable(String),
     /// The bucket sent wrong bytes, and there is no other copy.
@@ -115,7 +115,7 @@ pub trait Attachments: Send + Sync + 'static {
         media_type: MediaType,
         scan: AttachmentScan,
     ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>>;
-    /// Where a CDN serves the attachment. `None` without a CDN, or unless the bucket has a copy that may be served.
+    /// The attachment's CDN URL. `None` without a CDN, or if the bucket has no copy that may be served.
     fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>>;
     /// Opens an attachment, fetching it from another node if it is missing here. Use [`super::StateView`] to check that
     /// an accepted form refers to it.
@@ -132,14 +132,14 @@ pub trait Attachments: Send + Sync + 'static {
         after: Option<AttachmentId>,
         limit: usize,
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>>;
-    /// Asks all nodes about the next page of the attachments that accepted forms name.
+    /// Finds lost attachments: asks all nodes about the next page of the attachments that accepted forms refer to.
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
-    /// Replaces the stored scan result on this node, and a different verdict in the bucket.
+    /// Stores a new scan result on this node. Also updates the verdict in the bucket if it differs.
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>>;
-    /// Where attachments are stored, and this node's part of a move.
+    /// Where attachments are stored, and this node's progress in a move.
     fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>>;
-    /// Tries the bucket of this node's settings.
+    /// Checks that this node can use its configured bucket.
     fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>>;
-    /// Begins or ends a move for the whole cluster.
+    /// Begins or ends a move of attachments between the nodes and the bucket, for the whole cluster.
     fn choose(&self, storage: Storage, take_over: bool) -> BoxFuture<'_, Result<(), OperationError>>;
 }

@@ -6,13 +6,13 @@ use tally::epoch::EpochRecord;
 
 use super::errors::OperationError;
 
-/// A backup that a node offers for a while.
+/// A backup that a node offers for download for a limited time.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OfferedBackup {
     pub id: String,
     /// Its manifest, as the store encoded it.
     pub manifest: Bytes,
-    /// How long ago the leader was asked to confirm its state; `None` if none did.
+    /// Milliseconds since the leader was asked to confirm the backup's state; `None` if no leader confirmed it.
     pub confirmed_age_ms: Option<u64>,
 }
 
@@ -21,7 +21,7 @@ pub trait Backups: Send + Sync + 'static {
     /// Offers a backup of the current state. Returns quickly: `None` means that it is still being prepared, so poll
     /// again. Fails if no leader confirms the state, unless `may_be_stale`.
     fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
-    /// The backup of that name, while it is offered.
+    /// The backup with this id; `None` if it is not on offer.
     fn offered(&self, id: &str) -> Option<OfferedBackup>;
     /// Records that a client has stored an offered backup. False if the offer has expired.
     fn note_stored(&self, id: &str) -> bool;

@@ -1,4 +1,4 @@
-//! The process of a node, as operators inspect it.
+//! The port for a node's log settings and CPU profile.
 
 use std::time::Duration;
 

@@ -38,13 +38,13 @@ pub enum SubmitError {
     /// Not stored: an item exceeds the size limit of a log entry.
     #[error("exceeds the size limit of a log entry")]
     TooLarge,
-    /// Not stored: it refers to an attachment that no node has.
+    /// Not stored: the write refers to an attachment that no node has.
     #[error("an attachment is unknown")]
     AttachmentUnknown,
     /// Not stored: an attachment is not currently on a majority.
     #[error("an attachment is not on a majority")]
     AttachmentNotHeld,
-    /// It may or may not be stored. Retry with the same key to find out.
+    /// The write may or may not be stored. Retry with the same key to find out.
     #[error("outcome unknown")]
     Unknown,
 }

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Freshness {
     pub node: NodeId,
-    /// Log index it has applied.
+    /// The log index that the node has applied.
     pub index: u64,
     /// Upper bound on staleness in milliseconds: the time since a leader last confirmed a quorum, with all its earlier
     /// writes applied here. `-1` if that never happened.
@@ -23,8 +23,8 @@ pub struct Freshness {
 }
 
 impl Freshness {
-    /// The age of a view's data: the current age if the view is at the current index, otherwise the age from the
-    /// confirmation that it was pinned with.
+    /// The age of a view's data in milliseconds. A view at the current index has the node's current age. For any other
+    /// view, it is the time since `confirmed`.
     pub fn age_of(&self, index: u64, confirmed: ConfirmationTime) -> i64 {
         if index == self.index { self.leader_age_ms } else { confirmed.age_ms() }
     }
@@ -35,7 +35,7 @@ impl Freshness {
 pub struct ConfirmationTime(Option<Instant>);
 
 impl ConfirmationTime {
-    /// Builds it from an age in milliseconds; `-1` means never.
+    /// Converts an age in milliseconds to an instant; `-1` means never.
     pub fn by(leader_age_ms: impl FnOnce() -> i64) -> Self {
         // Read the clock before the age, so that a pause between the two overestimates the age.
         let now = Instant::now();
@@ -43,7 +43,7 @@ impl ConfirmationTime {
         Self(age.ok().and_then(|age| now.checked_sub(age)))
     }
 
-    /// Milliseconds since then; `-1` for never.
+    /// Milliseconds since the confirmation; `-1` if there was none.
     pub fn age_ms(self) -> i64 {
         self.0.map_or(-1, |at| i64::try_from(at.elapsed().as_micros().div_ceil(1_000)).unwrap_or(i64::MAX))
     }

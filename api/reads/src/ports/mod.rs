@@ -66,7 +66,8 @@ pub enum DirtyPages {
     All,
 }
 
-/// Files in the node's data directory that only shorten a start. Their reader must check them. Both methods block.
+/// Files in the node's data directory that only speed up startup. The caller must validate their content. Both methods
+/// block.
 pub trait DerivedFiles: Send + Sync + 'static {
     /// `None` if there is no such file.
     fn read(&self, name: &str) -> std::io::Result<Option<bytes::Bytes>>;
@@ -82,7 +83,7 @@ pub trait Queries: Send + Sync + 'static {
     fn local(&self) -> Result<Arc<dyn StateView>, ReadError>;
     /// Whether this node must not serve any of its state, not even cached pages.
     fn withheld(&self) -> bool;
-    /// Index and age now, from atomics.
+    /// The current applied index and data age, read from atomics.
     fn freshness(&self) -> Freshness;
     /// Changes whenever the applied index does.
     fn applied(&self) -> tokio::sync::watch::Receiver<u64>;
@@ -158,9 +159,7 @@ pub trait Operations: Send + Sync + 'static {
 /// Everything that the HTTP layer needs from its node.
 #[derive(Clone)]
 pub struct Ports {
-    /// Reading the state.
     pub queries: Arc<dyn Queries>,
-    /// Changing the state.
     pub commands: Arc<dyn Commands>,
     pub operations: Arc<dyn Operations>,
     /// The log and the profiler.

@@ -1,4 +1,4 @@
-//! A node's cache of the shares that had to be added up from forms.
+//! A node's cache of turnout and invalid-vote shares, for regions where they must be computed from the forms.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,11 @@ use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tally::shares::Shares;
 
-/// Five ballots in each of 91,560 regions fit, in about 60 MB. Further villages and districts are added up on each
-/// change of their regency.
+/// Limit on cache entries: enough for five ballots in each of 91,560 regions, in about 60 MB. Above the limit, further
+/// villages and districts are not cached; they are recomputed whenever their regency changes.
 const CACHED_MAX: usize = 600_000;
 
-/// The log index and version of a region's sums. Each change of a form below it changes them.
+/// The log index and version of a region's sums. The stamp changes whenever a form in the region does.
 type Stamp = (u64, u64);
 
 #[derive(Default)]

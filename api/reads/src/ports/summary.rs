@@ -9,7 +9,7 @@ use tally::ids::{LogTime, NodeId};
 pub struct Leadership {
     pub term: u64,
     pub leader: NodeId,
-    /// When the node first heard of it, by its own clock.
+    /// When the node first heard of this leader's term, by its own clock.
     pub at: LogTime,
 }
 
@@ -40,7 +40,7 @@ pub struct NodeSummary {
     pub clock_deviation_ms: Option<i64>,
     /// Attachments that accepted forms refer to and that this node still lacks.
     pub attachments_missing: u64,
-    /// Those among them that no node has.
+    /// The missing attachments that no node has.
     pub attachments_lost: u64,
     /// The virus scanner's error, if its last scan failed recently.
     pub scanner_failure: Option<String>,
@@ -51,8 +51,8 @@ pub struct NodeSummary {
 /// One line of a health check.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct HealthCheck {
-    /// Its name: `recovered`, `leader`, `disk`, `apply`, `state`.
+    /// The check's name: `recovered`, `leader`, `disk`, `apply`, `state`.
     pub name: &'static str,
-    /// Why it fails, or `None`.
+    /// Why the check fails; `None` if it passes.
     pub failure: Option<texts::Message>,
 }

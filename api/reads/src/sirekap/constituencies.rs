@@ -16,7 +16,8 @@ use super::fields::{percent, row, sums_file};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// The number of a code such as `3201`, or `3201-psu` for a contest that replaced that one. It has no leading zero.
+/// The number in a constituency code: 3201 for `3201`, and for its replacement `3201-psu`. `None` if the number has a
+/// leading zero.
 pub(super) fn code_number(code: &str) -> Option<u64> {
     let digits = code.split('-').next()?;
     digits.parse().ok().filter(|number: &u64| number.to_string() == digits)
@@ -28,7 +29,8 @@ pub(super) fn code_of(contest: &Contest) -> Option<(&str, u64)> {
     Some((code, code_number(code)?))
 }
 
-/// The number of the constituency and the position on its ballot. Without a code, the option's identifier.
+/// A candidate's key: the constituency's number, then the candidate's position in four digits. If the contest has no
+/// code, the key is the option's identifier.
 pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     match code_of(contest) {
         Some((_, number)) => format!("{number}{position:04}"),
@@ -36,7 +38,8 @@ pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     }
 }
 
-/// An election without parties, such as the DPD, shows the candidates in a region that has one constituency.
+/// For an election without parties, such as the DPD, returns the region's only constituency with Sirekap's candidate
+/// keys. A contest that has options is returned unchanged.
 pub(super) fn with_candidates<'c>(
     view: &dyn StateView,
     contest: &'c Contest,
@@ -70,7 +73,7 @@ pub(super) fn party_lists<'e>(
 /// The votes of one party in a constituency or at a station.
 pub(super) struct PartyVotes {
     total: u64,
-    /// The votes that name no candidate.
+    /// Votes for the party itself, not for one of its candidates.
     own: u64,
     pub(super) candidates: Map<String, Value>,
 }
@@ -104,7 +107,7 @@ pub(super) fn by_party(
     lists.collect()
 }
 
-/// The votes of an election's parties, without those that are on no ballot in the region.
+/// The votes by party, omitting parties that are on no ballot in the region.
 pub(super) fn party_votes(election: &Election, region: RegionCode, totals: &Totals) -> Map<String, Value> {
     let parts = election.constituencies_in(region);
     let standing = totals
@@ -120,7 +123,7 @@ fn chart(parties: &[(String, PartyVotes)]) -> Map<String, Value> {
     parties.iter().map(|(party, votes)| (party.clone(), Value::from(votes.total))).collect()
 }
 
-/// A council, with a line for each constituency.
+/// The file of a council, with a line for each constituency.
 pub(super) fn council(
     view: &dyn StateView,
     id: ContestId,
@@ -139,7 +142,7 @@ pub(super) fn council(
     Ok(Some(Value::Object(sums_file(&page, election.summary(), chart, table))))
 }
 
-/// A constituency, with a line for each party.
+/// The file of a constituency, with a line for each party.
 pub(super) fn sums(
     view: &dyn StateView,
     id: ContestId,

@@ -1,6 +1,6 @@
-//! The files of Sirekap's site for regional heads (Pilkada), whose numbers lie below `tungsura`.
+//! The files of Sirekap's site for regional heads (Pilkada). Their numbers are under the JSON key `tungsura`.
 //!
-//! Invariant: a line has votes only if its region lies within one contest. The others have only progress.
+//! Invariant: a line has votes only if its region lies within one contest. Other lines have only progress.
 
 use api_contract::dto::results::ResultChild;
 use api_contract::dto::text::parse_time;

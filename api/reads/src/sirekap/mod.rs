@@ -46,7 +46,7 @@ pub enum SirekapFile {
     HeadOptions(ContestId),
     /// `/pilkada/hhcw/{election}/...`: sums of a region, in the format of the regional elections.
     HeadResults(ContestId, RegionCode),
-    /// The form of a station, in that format.
+    /// The form of a station, in the format of the regional elections.
     HeadStation(ContestId, StationCode),
 }
 
@@ -122,7 +122,8 @@ impl SirekapFile {
     /// The file's content; `None` if it does not exist.
     pub fn read(self, view: &dyn StateView) -> Result<Option<Value>, ReadError> {
         let mut content = self.content(view)?;
-        // Only files with votes have a time. In the others, programs read every key as an option or a region.
+        // Add the demo notice only to files with votes, which are the files with `ts`. In other files, clients read
+        // every key as an option or a region.
         if let Some(file) =
             content.as_mut().and_then(Value::as_object_mut).filter(|file| file.contains_key("ts"))
         {

@@ -29,7 +29,7 @@ pub(super) fn form(
     let tally = view.tally(&contest.id, code)?;
     let events = view.events(&contest.id, code)?;
     let reported = events.iter().rev().find(|event| event.form.is_some());
-    // Scrapers of the president's files expect exactly three. Other forms have more pages.
+    // Scrapers of presidential files expect exactly three images. Other forms have more pages.
     let pages = Kind::of(&contest.kind).map_or(0, |_| photos(&events).len());
     let mut images = vec![Value::Null; pages.max(3)];
     for (image, attachment) in images.iter_mut().zip(photos(&events)) {
@@ -66,7 +66,7 @@ pub(super) fn form(
     Ok(Some(file))
 }
 
-/// The votes of a form with party lists. Such a file has no `mode`: strict scrapers refuse it.
+/// The votes of a form with party lists. The file has no `mode` key, because strict scrapers refuse that key here.
 fn party_lists(election: &Election, constituency: &Constituency, form: Option<&Form>) -> Value {
     let contest = &constituency.contest;
     let parties = form.map(|form| by_party(election, constituency, &Totals::of_form(form, contest)));

@@ -21,7 +21,6 @@ pub enum Shape {
     Csv,
     /// Office Open XML.
     Xlsx,
-    /// PDF, for printing.
     Pdf,
 }
 

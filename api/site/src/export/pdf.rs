@@ -20,7 +20,7 @@ const LINE: f32 = 13.0;
 const SIZE: f32 = 8.5;
 const TITLE_SIZE: f32 = 14.0;
 const ROWS_PER_PAGE: usize = 33;
-/// Between one column and the next.
+/// The gap between columns, in points.
 const GAP: f32 = 8.0;
 /// Maximum column width.
 const COLUMN_MAX: f32 = 210.0;
@@ -43,7 +43,7 @@ const ELLIPSIS: char = '\u{2026}';
 const PLAIN: Name<'static> = Name(b"P");
 const BOLD: Name<'static> = Name(b"B");
 
-/// One page: some rows of a sheet, and whether they are its last.
+/// One page: some rows of a sheet, and whether they are the sheet's last rows.
 struct Page<'a> {
     sheet: &'a Sheet,
     layout: Rc<ColumnLayout>,

@@ -15,7 +15,6 @@ pub enum Value {
     Unknown,
 }
 
-/// A table with its metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Sheet {
     pub title: String,

@@ -97,7 +97,7 @@ pub struct Page {
     identity: Variant,
     digest: String,
     brotli_quality: u32,
-    /// `None` inside for an encoding that the page does not have.
+    /// Built on first use. Holds `None` if the page has no variant in this encoding.
     gzip: OnceLock<Option<Variant>>,
     brotli: OnceLock<Option<Variant>>,
 }
@@ -140,7 +140,7 @@ impl Page {
         self.brotli.get_or_init(pack).as_ref()
     }
 
-    /// The Brotli variant, unless it is not made yet and takes long to make.
+    /// The Brotli variant. At the highest quality, which is slow, it is returned only if it is already built.
     fn brotli_without_waiting(&self) -> Option<&Variant> {
         if self.brotli_quality == BROTLI_QUALITY_MAX { self.brotli.get()?.as_ref() } else { self.brotli() }
     }
@@ -150,7 +150,7 @@ impl Page {
         Some(variant(self.kind, &self.digest, encoding, ReadyBody::shared(bytes.into())))
     }
 
-    /// Makes all encodings now, so that no thread that serves connections has to.
+    /// Builds all encodings now, so that the threads that serve connections do not have to.
     pub fn compress(&self) {
         self.gzip();
         self.brotli();
@@ -185,7 +185,6 @@ impl Page {
         }
     }
 
-    /// The uncompressed body.
     pub fn body(&self) -> &Bytes {
         self.identity.body.bytes()
     }

@@ -43,7 +43,7 @@ impl Marks {
                     let election = catalog.election_of(&contest).map(|election| election.summary().id);
                     [Some(contest), election].into_iter().flatten().map(move |subject| (region, subject))
                 });
-                // Collecting sorts once, which costs less than inserting each.
+                // Collecting sorts once, which is cheaper than inserting each region.
                 self.regions.append(&mut places.collect());
             }
         }
@@ -51,7 +51,7 @@ impl Marks {
 
     pub(super) fn cover(&self, subject: Subject) -> bool {
         match subject {
-            // Only `all` affects these.
+            // Only the `all` mark invalidates these pages.
             Subject::Nothing | Subject::MasterData => false,
             Subject::Region(contest, region) => self.regions.contains(&(region, contest)),
             Subject::Form(_, station) => {

@@ -53,7 +53,7 @@ impl Publisher {
                 Ok(Err(error)) => Some(error.to_string()),
                 Err(error) => Some(error.to_string()),
             };
-            // Readiness reports a withheld state.
+            // Do not warn while the state is withheld: the readiness check already reports that.
             if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }

@@ -12,7 +12,7 @@ pub(super) fn of(level: Level, words: &[String]) -> Vec<String> {
     if !matches!(level, Level::Province | Level::Regency) {
         return Vec::new();
     }
-    // Registers write "KOTA ADM. JAKARTA SELATAN", or spell that word out.
+    // Ignore "ADM." and "ADMINISTRASI", as in the register's "KOTA ADM. JAKARTA SELATAN".
     let words: Vec<&str> =
         words.iter().map(String::as_str).filter(|word| !["adm", "administrasi"].contains(word)).collect();
     let name = words.join(" ");

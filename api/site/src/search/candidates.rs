@@ -21,7 +21,7 @@ const LETTERS_MIN: usize = 3;
 #[derive(Default)]
 pub(super) struct Candidates {
     pub(super) version: u64,
-    /// For each contest one line an option, with a space around each word.
+    /// Each contest with its search text: one line per option, with a space around each word.
     ballots: Vec<(Arc<Contest>, Box<str>)>,
 }
 
@@ -48,7 +48,7 @@ impl Candidates {
         Self { version: catalog.version(), ballots: ballots.collect() }
     }
 
-    /// Names that have all the words come first, then names with words that begin with them.
+    /// Finds options by name. Names that contain all query words come first, then names that match them as prefixes.
     pub(super) fn find(&self, text: &str, limit: usize) -> Vec<OptionResult> {
         let mut query = words(text);
         query.truncate(WORDS_MAX);
@@ -70,7 +70,7 @@ impl Candidates {
         for (contest, before, line) in hits.filter(|(_, _, line)| has_all(line, &prefixes)) {
             let list = if has_all(line, &whole) { &mut exact } else { &mut partial };
             if list.len() < limit {
-                // A name that has the word twice is hit twice.
+                // A name that contains the word twice matches twice, so skip the duplicate.
                 let found =
                     result(contest, before.lines().count()).filter(|found| list.last() != Some(found));
                 list.extend(found);

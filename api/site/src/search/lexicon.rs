@@ -57,7 +57,6 @@ impl Lexicon {
         lexicon
     }
 
-    /// The word at this index.
     pub(super) fn word(&self, word: u32) -> &str {
         self.words.get(word as usize).map_or("", |word| word)
     }

@@ -19,11 +19,11 @@ use transparency::encoding::{put_varint, take, take_varint};
 
 use super::series::Series;
 
-/// Longer ballots have no series.
+/// Contests with more options have no series.
 const OPTIONS_MAX: usize = 64;
-/// A general election needs about 3,000.
+/// Maximum number of series. A general election needs about 3,000.
 const SERIES_MAX: usize = 8_192;
-/// Events read under one hold of the lock.
+/// Maximum events read while the lock is held.
 const BATCH_EVENTS: usize = 2_000;
 const FILE_HEADER: &[u8] = b"rakit/trends@v1\n";
 
@@ -65,7 +65,8 @@ fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'
     view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
 }
 
-/// The contest whose series a contest's forms count towards: its election, if that sums by party.
+/// The contest whose series include this contest's forms: its election if that sums by party, or else the contest
+/// itself.
 pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
     party_election(view, &contest.id).map_or(contest, Election::summary)
 }
@@ -77,7 +78,7 @@ pub(crate) fn has_series(subject: &Contest, region: RegionCode) -> bool {
         && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
 }
 
-/// The contest of that name, if it has a series in the region.
+/// The contest with this ID, if it has a series in the region.
 pub fn find(
     view: &dyn StateView,
     (id, region): (ContestId, RegionCode),
@@ -86,12 +87,12 @@ pub fn find(
     Ok(contest.filter(|contest| subject(view, contest).id == id && has_series(contest, region)))
 }
 
-/// The form that counted before an event.
+/// The station's form that was in the sums before this event, if any.
 fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
     if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
         return Ok(None);
     }
-    // A scan would read a block of every sorted run. A lookup skips most of them.
+    // Use point lookups: a scan would read a block of every sorted run, while a lookup skips most runs.
     let mut is_newest = true;
     for sequence in (1..entry.sequence).rev() {
         let change = Change { contest: entry.contest, station: entry.station, event: sequence };
@@ -122,15 +123,16 @@ pub(super) struct History {
     pub(super) series: BTreeMap<(ContestId, RegionCode), Series>,
     /// Whether the series came from a file and were not compared with the state yet.
     pub(super) is_unconfirmed: bool,
-    /// Whether the file lacks an event that was read.
+    /// Whether events were read since the last save.
     pub(super) is_unsaved: bool,
 }
 
 impl History {
-    /// Reads one batch, whole or not at all. It reads nothing while the state is older than the file.
+    /// Reads one batch of the feed atomically. Reads nothing while the state is still catching up with the saved
+    /// series.
     pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
         let is_ahead = self.is_unconfirmed && self.index > view.index();
-        // After a crash the state has caught up once a leader has confirmed it.
+        // After a crash, the state may be behind the saved series until a leader has confirmed it.
         if is_ahead && view.confirmed().age_ms() < 0 {
             return Ok(());
         }
@@ -183,10 +185,10 @@ impl History {
         }
     }
 
-    /// Whether a contest has another top region than its series. The basis shows that too, but not for retired ones.
+    /// Whether the top region of a retired contest differs from that of its series. `basis` covers the other contests.
     fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut last = None;
-        // A subject's first series is its top one, unless the limit left that out.
+        // A subject's first key has its top region. At `SERIES_MAX` that series may be missing, so skip the check.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
                 && view
@@ -199,9 +201,9 @@ impl History {
         Ok(false)
     }
 
-    /// Whether each series ends at the sums of its region.
+    /// Whether the newest point of each series equals the stored sums of its region.
     pub(super) fn has_sums_of(&self, view: &dyn StateView) -> Result<bool, ReadError> {
-        // The stored sums include the votes of a disqualified option.
+        // The stored sums include the votes of disqualified options, so compare votes only if there are none.
         let counts_all = contests(view).all(|contest| contest.status.disqualified.is_empty());
         let nonzero = |votes: &[u64]| -> Vec<_> {
             votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0).collect()

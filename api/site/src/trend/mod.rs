@@ -28,11 +28,11 @@ pub(crate) use self::history::{has_series, subject};
 pub(crate) use self::series::Point;
 use self::series::Series;
 
-/// How long a request waits for the feed to be read. The reading goes on afterwards.
+/// How long a request waits for the feed to be read. Reading continues after the timeout.
 const WAIT: Duration = Duration::from_secs(3);
-/// The pause between two readings without a request. Events of that age are still in memory.
+/// The pause between background reads of the feed. It is short enough that new events are still in memory.
 const READ_INTERVAL: Duration = Duration::from_secs(4);
-/// The least time between two saves. A start reads the events of that time again.
+/// Minimum time between two saves. After a restart, the events since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 /// The file of the saved series, in the data directory.
 const FILE: &str = "trends";
@@ -51,7 +51,8 @@ impl Default for Trends {
 }
 
 impl Trends {
-    /// Starts from the saved series, follows the feed and saves them again. Call it once, before the first request.
+    /// Loads the saved series, then follows the feed and saves them periodically. Call it once, before the first
+    /// request.
     pub fn keep(
         self: Arc<Self>,
         queries: Arc<dyn Queries>,
@@ -71,14 +72,14 @@ impl Trends {
         let mut saved_at: Option<Instant> = None;
         loop {
             let reading = self.reader.acquire().await;
-            // Series from a wrong state must not outlive its repair.
+            // A withheld state may be wrong, so discard the series that were computed from it.
             if queries.withheld() && *self.index.borrow() > 0 {
                 *self.history.lock() = History::default();
                 self.index.send_replace(0);
             }
             let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
             let is_due = saved_at.is_none_or(|at| at.elapsed() >= SAVE_INTERVAL);
-            // Under the permit no batch holds the lock.
+            // While this task has the permit, no batch holds the lock, so this does not block.
             let bytes = (is_read && is_due).then(|| self.take_unsaved()).flatten();
             drop(reading);
             if let Some(bytes) = bytes {
@@ -115,7 +116,7 @@ impl Trends {
         let reading = async {
             let permit = Arc::clone(&self.reader).acquire_owned().await;
             let (trends, queries) = (Arc::clone(self), Arc::clone(queries));
-            // A task of its own, so that it outlasts the request.
+            // Spawn a task, so that reading continues if the request times out.
             let task = tokio::spawn(async move {
                 let _permit = permit;
                 trends.read_until(queries, index).await

@@ -4,7 +4,7 @@ use tally::ids::LogTime;
 use tally::units::to_u64;
 use transparency::encoding::{put_varint, take_varint};
 
-/// A series that reaches this many points drops every second one.
+/// A series that reaches this many points drops every second point.
 const POINTS_MAX: usize = 64;
 
 /// The sums of a region at one moment.
@@ -13,7 +13,7 @@ pub(crate) struct Point {
     pub(crate) at: LogTime,
     /// Stations whose forms are in the sums.
     pub(crate) stations: u64,
-    /// In the order of the options.
+    /// Votes per option, in the order of the options.
     pub(crate) votes: Vec<u64>,
 }
 
@@ -33,14 +33,15 @@ impl Point {
     }
 }
 
-/// One point after every `step` changes: dense while forms arrive, whatever the length of the count.
+/// A time series with one point per `2^halvings` changes. Points follow form arrivals, not the clock, and their number
+/// is bounded however long the count takes.
 #[derive(Debug, Default, Eq, PartialEq)]
 pub(super) struct Series {
-    /// Encoded, which takes a third of the memory.
+    /// The points in encoded form, which takes a third of the memory.
     points: Vec<Box<[u8]>>,
     pub(super) newest: Point,
     changes: u64,
-    /// The step is two to this power.
+    /// How often the points were thinned out. Each time doubles the changes per point.
     halvings: u32,
 }
 
@@ -67,7 +68,7 @@ impl Series {
         }
     }
 
-    /// Oldest first.
+    /// The points, oldest first.
     pub(super) fn points(&self) -> Vec<Point> {
         let mut points: Vec<_> =
             self.points.iter().filter_map(|bytes| Point::decode(&mut &**bytes)).collect();

@@ -10,7 +10,7 @@ use tally::model::Model;
 
 use super::*;
 
-/// The file of one node.
+/// A fake disk that holds one node's saved series.
 struct Disk(watch::Sender<Option<Bytes>>);
 
 impl DerivedFiles for Disk {
@@ -74,7 +74,7 @@ async fn start_reuses_saved_series_only_if_sums_match() {
     damaged[70] ^= 1;
     let from_feed = [100, 210, 330];
     let cases = [
-        // The same sums in another order show that the first events were not read again.
+        // This file has the right sums from forms in another order. Its first point shows that the file was used.
         (file_of(&country(&[110, 100])), [110, 210, 330]),
         (damaged, from_feed),
         (file_of(&country(&[110, 101])), from_feed),
@@ -135,7 +135,7 @@ fn restarts_in_generated_histories_give_the_series_of_the_whole_feed() {
             }
             let (view, mut whole) = (ModelView::new(model.rows().clone(), index, 0, ""), History::default());
             whole.advance(&view).unwrap();
-            // A rehearsal's forms are removed in several steps, and the sums follow them.
+            // Skip the check while a rehearsal's forms are being removed, which takes several entries.
             if model.ledger().master_data.clearing() {
                 continue;
             }

@@ -84,7 +84,7 @@ pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region:
     texts
 }
 
-/// The number and name of each, its reason, and whether its party gets its votes.
+/// For each disqualified option: its number and name, the reason, and whether its party gets its votes.
 fn disqualified_options(contest: &Contest) -> Vec<(String, &str, bool)> {
     if !contest.has_disqualified() {
         return Vec::new();

@@ -104,7 +104,7 @@ pub(super) static CONSOLE_STYLE: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/konsol.css", "text/css; charset=utf-8", include_bytes!("../../assets/konsol.css"))
 });
 
-/// The script that renews the console.
+/// The script that refreshes the console.
 pub(super) static CONSOLE_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/konsol.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/konsol.js"))
 });

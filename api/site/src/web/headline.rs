@@ -8,7 +8,7 @@ use api_contract::dto::text::grouped;
 use super::number::{Share, percent, points_between};
 use super::options::{List, leaders};
 
-/// The code of the votes abroad, which are no province.
+/// The region code of the votes abroad. They do not count as a province.
 pub(super) const ABROAD: &str = "99";
 /// A long ballot's scale is a multiple of this many percent.
 const SCALE_STEP: u64 = 5;
@@ -88,8 +88,8 @@ pub(super) fn axis(lists: &[List<'_>], page: &ResultsPage, goal: Option<Goal>, f
     Axis { scale, line: line.map(|line| line.on_scale(scale).length()), notes }
 }
 
-/// The rule of UUD 1945, article 6A(3), and how it stands. Between two pairs only the majority counts (Constitutional
-/// Court, 50/PUU-XII/2014).
+/// Notes on the rule for a first-round win (UUD 1945, article 6A(3)), and on whether the leader meets it. With two
+/// pairs only the majority counts (Constitutional Court, 50/PUU-XII/2014).
 fn first_round(lists: &[List<'_>], page: &ResultsPage) -> Vec<String> {
     if lists.len() < 3 {
         return vec!["Untuk menang perlu lebih dari 50% suara (garis tegak).".to_owned()];

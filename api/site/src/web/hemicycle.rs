@@ -2,7 +2,7 @@
 //!
 //! A dot is a radius and an angle, which SVG turns into a place. So integers are enough.
 
-/// Radius of the picture, and the part of it that the rows take, in SVG units.
+/// The outer radius, and the radial depth of all rows together, in SVG units.
 const RADIUS: u64 = 1_000;
 const DEPTH: u64 = 560;
 /// A larger council gets no picture.
@@ -22,12 +22,12 @@ pub(super) struct Block {
     pub(super) dots: Vec<(u64, String)>,
 }
 
-/// `parties` has the name, colour and seats of each, from left to right.
+/// `parties` has each party's name, colour and seats, from left to right.
 pub(super) fn hemicycle(parties: Vec<(String, Option<String>, u64)>) -> Option<Hemicycle> {
     let seats = Some(parties.iter().map(|(.., seats)| seats).sum::<u64>())
         .filter(|all| (1..=SEATS_MAX).contains(all))?;
     let radii = |rows: u64| (0..rows).map(move |row| RADIUS - DEPTH * (2 * row + 1) / (2 * rows));
-    // A row holds its length divided by the distance between rows.
+    // Find the fewest rows that hold all seats. A row's capacity is its length divided by the row spacing.
     let rows = (2..DEPTH)
         .find(|rows| radii(*rows).map(|radius| radius * 314 * rows / (100 * DEPTH)).sum::<u64>() >= seats)?;
     let (length, mut length_before, mut places) = (radii(rows).sum::<u64>(), 0, Vec::new());

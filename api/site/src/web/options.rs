@@ -8,7 +8,7 @@ use tally::contest::{Contest, ContestOption};
 use super::number::{Share, percent};
 use api_contract::labels::{OptionLabel, labels};
 
-/// Most options that get a column of their own in the table; beyond it the page would not fit a screen.
+/// Maximum options that get their own table column. With more, the page would not fit a screen.
 pub(super) const COLUMNS_MAX: usize = 6;
 
 pub(super) struct OptionLine {
@@ -16,7 +16,7 @@ pub(super) struct OptionLine {
     pub(super) name: String,
     pub(super) short_name: String,
     pub(super) party: Option<String>,
-    /// Says that votes on the forms do not count.
+    /// A note, if a disqualification removes some or all of the option's votes.
     pub(super) disqualified: Option<String>,
     pub(super) count: u64,
     pub(super) votes: String,
@@ -54,7 +54,7 @@ impl List<'_> {
     }
 }
 
-/// The votes of an option that count; none reported yet is zero.
+/// An option's votes after disqualifications; zero if none are reported yet.
 pub(super) fn votes_at(totals: &Totals, position: usize) -> u64 {
     totals.counted().at(position)
 }
@@ -133,7 +133,7 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals, scale: u32) -> Vec<Opti
     lists.iter().zip(all.iter().copied()).map(line).collect()
 }
 
-/// The note on a line that has fewer votes than the forms give it.
+/// The disqualification note for a line that counts fewer votes than its forms show.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> Option<String> {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     (counted < on_forms).then(|| format!("{word}; di formulir {} suara", grouped(on_forms)))

@@ -152,7 +152,7 @@ async fn receipt_page(
     code: Result<Path<String>, PathRejection>,
     request: Request,
 ) -> Response {
-    // A contest may be named "b".
+    // `/b/...` is also the path of a region's page if a contest has the ID "b".
     if Target::parse(request.uri().path()).is_some() {
         return state_page(State(pages), request).await;
     }

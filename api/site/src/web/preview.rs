@@ -3,7 +3,7 @@
 use super::frame::Preview;
 use super::options::{self, OptionLine};
 
-/// Most options in a preview and in its picture.
+/// Maximum options in a preview and in its picture.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 const PREVIEW_NAME_CHARS_MAX: usize = 36;
 

@@ -47,12 +47,12 @@ struct Proof {
     form: Paper,
     /// The options' identifiers in ballot order, separated by spaces.
     options: String,
-    /// Their positions among a form's votes.
+    /// Each option's position among a form's votes, in the same order.
     positions: String,
     revision: u32,
     digest: String,
     photos: Vec<String>,
-    /// The entry's position, from 1.
+    /// The entry's position in the transparency log, from 1.
     line: String,
     event: &'static str,
     state: &'static str,

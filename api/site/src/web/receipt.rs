@@ -17,7 +17,7 @@ use super::form::{self, Paper};
 use super::frame::{Conditions, Frame};
 use super::{amendments, labels, navigation};
 
-/// Most characters of the input that are read and shown. A whole answer by SMS fits.
+/// Maximum characters of the input that are read and shown. A whole SMS reply fits.
 const TEXT_CHARACTERS_MAX: usize = sms::MESSAGE_CHARACTERS_MAX;
 const STATION_DIGITS: usize = 13;
 

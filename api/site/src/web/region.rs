@@ -31,7 +31,7 @@ use super::{labels, preview, seats};
 use api_contract::labels::labels;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 
-/// Most constituencies listed: the DPR has 84. Where there are more, readers choose a smaller region first.
+/// Maximum constituencies listed; the DPR has 84. Where there are more, readers choose a smaller region first.
 const CONSTITUENCIES_MAX: usize = 100;
 
 #[derive(Template)]
@@ -58,7 +58,7 @@ pub(super) struct RegionPage {
     pub(super) headline: Option<Headline>,
     pub(super) axis: Axis,
     has_candidates: bool,
-    /// Names and URLs.
+    /// Name and URL of each constituency.
     constituencies: Vec<(String, String)>,
     /// URL of the seat estimate.
     seats: Option<String>,
@@ -72,7 +72,7 @@ pub(super) struct RegionPage {
     /// URL of the list of flagged forms.
     anomalies: String,
     files: Vec<FileLink>,
-    /// Names and URLs.
+    /// Name and URL of each withdrawn station.
     withdrawn: Vec<(String, String)>,
     amendments: Vec<Entry>,
 }
@@ -99,7 +99,7 @@ struct SumLine {
     name: &'static str,
     count: String,
     share: Option<String>,
-    /// The forms that the share is taken over, unless these are all counted ones.
+    /// The forms that the share is computed from. `None` if it covers all counted forms.
     forms: Option<String>,
 }
 

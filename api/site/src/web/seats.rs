@@ -70,7 +70,7 @@ impl EstimatePage {
         hemicycle(parties.chain([("Belum terbagi".to_owned(), None, self.undecided)]).collect())
     }
 
-    /// With two decimals, rounded down.
+    /// Formats a quotient with two decimals, rounded down.
     fn value(&self, quotient: &SeatQuotient) -> String {
         let hundredths = (quotient.votes * 100).checked_div(u64::from(quotient.divisor)).unwrap_or(0);
         format!("{},{:02}", grouped(hundredths / 100), hundredths % 100)

@@ -7,7 +7,7 @@ use super::frame::Frame;
 use super::options;
 use super::region::RegionPage;
 
-/// Most options on a television screen.
+/// Maximum options on a television screen.
 const SCREEN_OPTIONS_MAX: usize = 8;
 
 /// The page that other sites put into a frame.

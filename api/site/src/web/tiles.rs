@@ -16,12 +16,12 @@ use super::options::{List, leaders};
 /// Side of a square and of its visible part, in SVG units.
 const SIDE: u32 = 48;
 const INNER: u64 = 46;
-/// The columns and the number of rows of the west and the east. A phone shows one below the other, so names stay legible.
+/// The column range and row count of the western and the eastern half. Phones stack the halves, so names stay legible.
 const HALVES: [(Range<u32>, u32); 2] = [(0..7, 7), (7..13, 6)];
-/// A line of a name with more letters is squeezed into its square.
+/// A line of a province's name with more letters than this is squeezed to fit the square.
 const LETTERS_MAX: usize = 7;
 
-/// Province code, name in the press, column and row.
+/// Province code, short name as used in the press, column and row.
 const PLACES: [(&str, &str, u32, u32); 39] = [
     ("11", "Aceh", 0, 0),
     ("12", "Sumut", 1, 1),
@@ -147,7 +147,7 @@ fn legend_line(list: &List<'_>, sole_leaders: &[(&str, usize)]) -> Option<Legend
     Some(LegendLine { number: list.head.number(), name, color, places })
 }
 
-/// A tile without its place.
+/// Builds a province's tile. The caller sets its position.
 fn tile(line: &ResultRegionLine, name: &'static str, lists: &[List<'_>]) -> Tile {
     let (reported, stations) = (line.progress.reported, line.progress.stations);
     let part_of = |whole: u64| (whole * reported).checked_div(stations).unwrap_or(0).min(whole);

@@ -14,10 +14,10 @@ use super::options;
 use super::region::{self, RegionPage};
 use crate::trend::{Point, Trends};
 
-/// Most lines of one chart: those with the most votes now.
+/// Maximum lines in a chart. The contenders with the most votes are drawn.
 const LINES_MAX: usize = 6;
 const TABLE_ROWS_MAX: usize = 12;
-/// Side of the square that lines are drawn in, and 100 % in hundredths of a percent.
+/// The side of the chart's square coordinate space. It equals 100 % in hundredths of a percent.
 const WHOLE: i64 = 10_000;
 /// Steps between the grid's lines, in hundredths of a percent.
 const GRID_STEPS: [i64; 7] = [50, 100, 200, 500, 1_000, 2_500, 5_000];
@@ -50,7 +50,7 @@ struct Chart {
 
 struct Line {
     points: String,
-    /// Distance of its end from the top.
+    /// Distance of the line's end from the top.
     end: String,
     label: String,
     /// `None` for the lead and progress lines.

@@ -58,7 +58,7 @@ fn credentials_match_golden_values_only_for_active_officers() {
     ] {
         assert!(!is_code_of(&other, &digits) && of_app(&other, Day(19_800), 8).is_none());
     }
-    // The sheet alone gives no secret of the app.
+    // The entry app's secret cannot be derived from the printed sheet alone.
     let signed_in = |session: u8| {
         let mut account = officer.clone();
         let used =
@@ -162,7 +162,7 @@ fn every_rejection_fits_one_message() {
         Rejection::Rules((7..=14).filter_map(RuleId::new).collect()),
         Rejection::Locked,
     ] {
-        // The fallback for a text that does not fit is shorter.
+        // The minimum length rules out the short fallback that replaces a text too long for one SMS.
         assert!(is_one_message(&rejection.text()) && rejection.text().len() > 60, "{rejection:?}");
     }
     assert!(is_one_message(&parts_missing(&[1, 2, 3], 4)));

@@ -26,7 +26,7 @@ use crate::auth::Caller;
 use crate::routes::accounts::may_list;
 use crate::routes::{HandlerState, json, precheck};
 
-/// Most gateways whose reports a node keeps. A further one displaces the oldest report.
+/// Maximum number of gateways whose reports a node keeps. A further gateway evicts the oldest report.
 const GATEWAYS_MAX: usize = 64;
 
 /// The last report of each gateway with its time, by the name of its account.

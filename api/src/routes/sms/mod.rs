@@ -1,7 +1,7 @@
-//! Forms by SMS: the entry app's secret, and the messages that a gateway passes on.
+//! Forms by SMS: the entry app's secret, and the messages that a gateway forwards.
 //!
-//! Invariant: a gateway proves nothing about a form. Only the officer's MAC or code does, and the form is written as
-//! that officer.
+//! Invariant: a gateway's credentials never authenticate a form. Only the officer's MAC or code does, and the form is
+//! written as that officer.
 
 pub(super) mod gateways;
 mod reading;
@@ -34,9 +34,10 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// A node's state for SMS.
 pub(super) struct SmsState {
     numbers: Vec<String>,
-    /// Right and wrong messages, by account.
+    /// Counts of authenticated messages and of wrong codes, by account.
     rates: Mutex<Windows>,
-    /// Wrong messages, by account and sender. A table of its own, because forged senders would evict other counts.
+    /// Counts of wrong codes, by account and sender. The table is separate, so that forged senders cannot evict other
+    /// counts.
     senders: Mutex<Windows>,
     pub(super) reports: gateways::Reports,
 }
@@ -115,7 +116,8 @@ pub(super) async fn own(
         set_key(&state, &caller).await?;
         view = state.linearizable().await?;
     }
-    // Both from one view, so that a session which a reset has just ended cannot get the new secret.
+    // Read the account and the session from one view, so that a session that a reset has just ended cannot get the new
+    // secret.
     let current = view.account(caller.account.id)?.zip(view.session(caller.session)?);
     let current = current.filter(|(account, session)| session.opened_at > account.sessions_after);
     let (account, session) = current.ok_or_else(|| Problem::new(Code::Unauthenticated))?;
@@ -136,7 +138,7 @@ pub(super) async fn submit(
     only_gateways(&caller)?;
     let (head, body) = request.into_parts();
     let (parts, sent_at) = SmsBody::parse(&precheck::body(&head.headers, body, JSON_BYTES_MAX).await?)?;
-    // A rejection is final, so it must not rest on an old view.
+    // A rejection is final, so it must not be based on a stale view.
     let view = state.linearizable().await?;
     if state.api.0.sms.numbers(view.as_ref())?.is_empty() {
         let detail = texts::sms_not_enabled();

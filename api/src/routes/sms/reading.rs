@@ -30,11 +30,13 @@ use crate::throttle::Windows;
 
 /// The window of the limits below, in milliseconds.
 const WINDOW_MS: u64 = 10 * 60 * 1_000;
-/// Wrong secrets for one account from one sender. At this rate a guess of its eight digits takes 95 years on average.
+/// Limit on wrong codes per window for one account from one sender. At this rate, guessing the eight secret digits
+/// takes 95 years on average.
 const SENDER_WRONG_CODES_MAX: u32 = 10;
-/// The same from all senders, because a sender's number can be forged: a year on average.
+/// Limit on wrong codes per window for one account from all senders, because a sender's number can be forged. At this
+/// rate, guessing takes a year on average.
 const WRONG_CODES_MAX: u32 = 1_000;
-/// Messages with a right code or MAC, from a station's account and from a region's.
+/// Limits on authenticated messages per window, for a station's account and for a regional account.
 const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
 /// The reason of a typed form. The public history shows it.
@@ -45,10 +47,11 @@ pub(super) struct SmsWrite {
     pub(super) account: Account,
     pub(super) contest: Arc<Contest>,
     pub(super) station: StationCode,
-    /// The revision that it replaces; 0 for a first form.
+    /// The revision that this write replaces; 0 for a first form.
     pub(super) revision: u32,
     pub(super) submission: Submission,
-    /// `None` for a typed form. Its revision alone makes it take effect once, and a refusal is then not remembered.
+    /// The idempotency key and fingerprint. `None` for a typed form: the revision check alone makes it take effect
+    /// once, and its refusal is not stored.
     pub(super) request: Option<RequestIdentity>,
 }
 
@@ -62,7 +65,7 @@ pub(super) struct Reader<'a> {
     pub(super) sender: &'a str,
 }
 
-/// The identity of the same write over HTTP.
+/// The idempotency key and fingerprint that the same write would have over HTTP.
 fn identity(write: &PackedWrite, contest: &Contest) -> Result<RequestIdentity, Problem> {
     let Submission { form, confirm, reason, observed_at, count_kind, .. } = &write.submission;
     let rules = (1..=u8::MAX).filter_map(RuleId::new).filter(|rule| confirm.contains(*rule));
@@ -144,8 +147,8 @@ impl Reader<'_> {
         )
     }
 
-    /// The account, if the code is its own. The rate limit also blocks correct codes; otherwise it would not stop
-    /// guessing.
+    /// The account, if `code` is its printed code. The rate limit also blocks correct codes; otherwise it would not
+    /// stop guessing.
     fn account_with(&self, id: AccountId, code: &str) -> Result<Account, MessageError> {
         let account = self.view.account(id)?.filter(|account| sms::secret::is_code_of(account, code));
         let (of_sender, of_all) = ((&self.sms.senders, self.sender), (&self.sms.rates, "wrong"));
@@ -177,7 +180,7 @@ impl Reader<'_> {
         Ok(SmsWrite { account, contest, station, revision, submission, request })
     }
 
-    /// The contest that a typed message means. Of two rounds it takes the latest whose polling day has come.
+    /// The contest that a typed message refers to. With two rounds, it is the latest whose polling day has come.
     fn typed_contest(&self, station: StationCode, kind: Option<&str>) -> Result<Arc<Contest>, Rejection> {
         let mut contests = self.view.catalog().contests_in(station.village());
         contests.retain(|contest| ballot_word(&contest.kind).is_some() && !contest.status.retired);
@@ -195,7 +198,7 @@ impl Reader<'_> {
         }
         match contests.as_slice() {
             [contest] => Ok(Arc::clone(contest)),
-            // No word can choose between two of one kind.
+            // No ballot word selects a single contest of this kind, so offer none.
             _ if ballot_word(kind).is_some_and(|word| words.contains(&word)) => {
                 Err(Rejection::Ballot(Vec::new()))
             }

@@ -1,7 +1,7 @@
 //! Stores an officer's write that came by SMS, and builds the reply.
 //!
-//! Invariant: a message replaces only the revision that it names. If the next revision has its numbers, the message has
-//! taken effect already and gets that receipt, however late it is.
+//! Invariant: a message replaces only the revision that it names. If the following revision has the message's numbers,
+//! the message has already taken effect. It then gets that revision's receipt, however late it arrives.
 
 use std::sync::Arc;
 
@@ -61,7 +61,8 @@ impl SmsWrite {
         }
     }
 
-    /// The result if the view decides it: the write is stored already, or cannot be. `None` if it is to be proposed.
+    /// Decides the write from `view` if possible. Returns the result if the write is already stored, an error if it
+    /// cannot be stored, and `None` if it must be proposed.
     fn settled(&self, view: &dyn StateView) -> Result<Option<SmsResult>, MessageError> {
         let (contest, rejected) = (self.contest.id, MessageError::at(self.station));
         if self.submission.count_kind == CountKind::Rehearsal
@@ -101,7 +102,7 @@ impl SmsWrite {
     }
 }
 
-/// The answer to a refusal; `None` if a retry decides.
+/// The rejection for a refusal; `None` if the gateway should retry.
 fn rejection(refusal: &Refusal) -> Option<Rejection> {
     if let Refusal::ConfirmationRequired { flags, .. } = refusal {
         let broken = flags.iter().filter(|flag| flag.severity == Severity::Confirm);
@@ -128,7 +129,7 @@ fn rejection(refusal: &Refusal) -> Option<Rejection> {
     }
 }
 
-/// Stores the write unless the linearizable `view` settles it.
+/// Proposes the write, unless the linearizable `view` shows that it is already stored or cannot be stored.
 pub(super) async fn write(
     state: &HandlerState,
     view: Arc<dyn StateView>,
@@ -151,7 +152,7 @@ pub(super) async fn write(
         return Ok(write.accepted(receipt, *state, receipt.revision, answer.replay, &site_url));
     }
     let Outcome::Refused(refusal) = &answer.outcome else { return Err(unexpected(&answer.outcome).into()) };
-    // Another gateway may have been quicker with a copy.
+    // Another gateway may have stored a copy of this message first.
     if let Some(result) = write.settled(state.linearizable().await?.as_ref())? {
         return Ok(result);
     }

@@ -99,7 +99,6 @@ impl<'w> Browser<'w> {
         self.post(action, &all.collect::<Vec<_>>()).await
     }
 
-    /// Signs in.
     pub(super) async fn sign_in(&mut self, username: &str, password: &str) -> Reply {
         self.fill("/meja/masuk", ("/meja/masuk", "sandi"), &[("akun", username), ("sandi", password)]).await
     }

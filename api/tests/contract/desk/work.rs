@@ -149,7 +149,7 @@ async fn typed_reading_survives_end_of_session() {
     let fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     let over = reader.answer(&open, (&path, "revisi"), &fields).await;
     assert!(over.status == 401 && over.text.contains("target=\"_blank\""), "{over:?}");
-    // Signed in again in another tab, with a token that this page does not know.
+    // The user signs in again in another tab. The open page does not have the new token.
     assert_eq!(reader.sign_in("pembaca", crate::world::PASSWORD).await.status, 303);
     let asked = reader.answer(&over, (&path, "revisi"), &[]).await;
     assert!(asked.status == 403 && asked.text.contains("sebelum pembaca masuk"), "{asked:?}");

@@ -27,7 +27,7 @@ impl SignedCheckpoint {
     /// Parses a signed note.
     ///
     /// # Errors
-    /// It is no checkpoint.
+    /// When the bytes are not a signed checkpoint.
     pub fn parse(bytes: &[u8]) -> Result<Self, Violation> {
         let text = String::from_utf8_lossy(bytes);
         let note = Note::parse(&text).map_err(|error| format!("{error}: {text:?}"))?;
@@ -35,7 +35,7 @@ impl SignedCheckpoint {
         Ok(Self { statement, note })
     }
 
-    /// Checks that it names this key list, and that a quorum of the list has signed it.
+    /// Checks that the checkpoint names this key list, and that a quorum of the listed keys has signed it.
     pub fn check(&self, keys: &KeyList) -> Option<Violation> {
         let other = || (self.statement.keys != keys.hash()).then(|| "it names other keys".to_owned());
         let reason = keys.verify(&self.note).err().map(|error| error.to_string()).or_else(other)?;
@@ -47,7 +47,7 @@ impl SignedCheckpoint {
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Source {
     pub node: u64,
-    /// Its process. A restarted node may serve an older checkpoint until it has caught up.
+    /// The node's PID. A restarted node may serve an older checkpoint until it has caught up.
     pub process: u32,
     pub path: &'static str,
 }
@@ -62,7 +62,8 @@ pub struct Checkpoints {
 }
 
 impl Checkpoints {
-    /// Records a checkpoint. It must count, agree with all of its size, and not be older than the source's last one.
+    /// Records and checks a checkpoint. It needs a quorum of signatures, and the same root as every earlier checkpoint
+    /// of its origin and size. Its index and size must not be below those that `source` served last.
     pub fn saw(&mut self, source: Source, signed: &SignedCheckpoint, keys: &KeyList) -> Option<Violation> {
         let Source { node, path, .. } = source;
         let Statement { origin, head: TreeHead { size, root }, index, .. } = &signed.statement;
@@ -97,8 +98,8 @@ impl Checkpoints {
         self.roots.get(origin).and_then(BTreeMap::last_key_value).map_or(0, |(size, _)| *size)
     }
 
-    /// Checks the first checkpoint after a restore or recovery: its origin is new, and it names a recorded log and the
-    /// `kept` entries that it took from it.
+    /// Checks the first checkpoint after a restore or recovery. Its origin must be new. It must name a recorded log as
+    /// its predecessor, with the tree head of the `kept` entries.
     pub fn check_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Violation> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {

@@ -31,7 +31,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// All of them, the lowest first.
+    /// All levels, lowest first.
     pub const UPWARDS: [Self; 4] = [Self::District, Self::Regency, Self::Province, Self::Nation];
 
     /// Its name on the wire.
@@ -48,7 +48,7 @@ impl Level {
 /// An action on a form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FormAction {
-    /// Reports or corrects it, with a reason or without one.
+    /// Reports or corrects the form, with or without a reason.
     Write {
         /// The form's number.
         value: u64,
@@ -59,13 +59,13 @@ pub enum FormAction {
         /// The number of the form as read.
         value: u64,
     },
-    /// Excludes it from the totals.
+    /// Excludes the form from the totals.
     Hold,
-    /// Includes it in the totals again.
+    /// Includes the form in the totals again.
     Release,
     /// Approves a large change.
     Approve,
-    /// Certifies it at this level.
+    /// Certifies the form at this level.
     Certify(Level),
 }
 
@@ -87,7 +87,7 @@ pub enum Refusal {
     SamePerson,
     /// The form has another revision.
     Stale,
-    /// The state does not allow it.
+    /// The form's state does not allow the step.
     State,
     /// A reason is required.
     ReasonMissing,
@@ -151,7 +151,7 @@ impl Form {
             readings,
             certified: None,
             held: before.is_some_and(|before| before.held),
-            // A form that two people read alike needs no third.
+            // A correction that two readings confirm needs no approval.
             pending: readings == Readings::One && before.is_some_and(follows_up),
         }
     }
@@ -291,7 +291,8 @@ mod tests {
         assert_eq!(through(&[report(), reads(2, 1, 11)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 12)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 10)]), Ok("reviewed"));
-        // The second reader is the author now, and has read it.
+        // The third reading confirms the second. The second reader thus becomes the author, and may not review the
+        // form.
         let decided = [report(), reads(2, 1, 11), reads(3, 1, 11)];
         assert_eq!(through(&decided), Ok("reviewed"));
         assert_eq!(through(&[&decided[..], &[reads(2, 2, 11)]].concat()), Err(Refusal::SamePerson));

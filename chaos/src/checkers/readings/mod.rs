@@ -19,7 +19,7 @@ pub enum StepOutcome {
         revision: u32,
         index: u64,
     },
-    /// It was refused with this error code.
+    /// The step was refused with this error code.
     Refused(String),
     Unknown,
 }
@@ -37,9 +37,9 @@ pub struct Step {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Entry {
     pub kind: String,
-    /// The form's revision after it.
+    /// The form's revision after the event.
     pub revision: u32,
-    /// The form's number after it.
+    /// The form's number after the event.
     pub value: u64,
     /// The number of the form as read, if the event stores it.
     pub reading: Option<u64>,
@@ -129,7 +129,7 @@ impl MatchedHistory {
         (shown != should).then(|| format!("the form is shown as {shown:?}, its steps make {should:?}"))
     }
 
-    /// A step that ended before another was called comes before it.
+    /// Checks that a step that ended before another was requested comes first in the history.
     fn order(&self, steps: &[Step]) -> Option<Violation> {
         let mut latest: Option<&Step> = None;
         for step in self.taken.iter().filter_map(|at| steps.get(*at)) {

@@ -7,7 +7,7 @@ const fn never(_: u64, _: u64) -> bool {
     false
 }
 
-/// A step that runs from `10 * number` to 5 later.
+/// A step that starts at `10 * number` microseconds and takes 5.
 fn step(number: u64, by: Person, seen: u32, action: FormAction, outcome: StepOutcome) -> Step {
     let role = match by {
         1 => Role::Officer,
@@ -120,7 +120,7 @@ fn unanswered_step_appears_at_most_once() {
     steps.truncate(3);
     let without = held("reviewed", 1, 10, &shown.history[..2]);
     assert_eq!(check(&steps, &without, never), None);
-    // Even later than its call, but never twice.
+    // An unanswered step may take effect long after its request, but never twice.
     let mut late = shown.clone();
     late.history[2].index = 90;
     assert_eq!(check(&steps, &late, never), None);

@@ -1,8 +1,8 @@
 //! P12: one form by SMS counts once.
 //!
-//! Invariant: the checker knows what each gateway received, not what the gateway made of it. A form must be stored if
-//! an intact copy of each part reached one gateway. It may be stored if damaged copies did, because a typed message
-//! survives some damage. It always has the numbers that its officer sent.
+//! Invariant: the checker knows what each gateway received, not how the gateway parsed it. A form must be stored if an
+//! intact copy of each part reached one gateway. It may be stored if only damaged copies arrived, because a typed
+//! message survives some damage. A stored form always has the numbers that its officer sent.
 
 #[cfg(test)]
 mod tests;
@@ -18,7 +18,6 @@ const RECEIPT_DIGITS: usize = 12;
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct RevisionId {
     pub contest: String,
-    /// The station's code.
     pub station: String,
     /// The revision, from 1.
     pub revision: u32,
@@ -27,13 +26,13 @@ pub struct RevisionId {
 /// A form that left a phone.
 #[derive(Clone, Debug)]
 pub struct SentForm {
-    /// The revision that it would become.
+    /// The revision that the form becomes if it is stored.
     pub id: RevisionId,
     /// The digest of its numbers, hexadecimal.
     pub digest: String,
-    /// The number of its messages.
+    /// The number of messages that the form is split into.
     pub parts: usize,
-    /// The phone.
+    /// The sending phone.
     pub sender: u64,
     /// Whether its MAC or code is wrong.
     pub forged: bool,
@@ -43,9 +42,9 @@ pub struct SentForm {
 #[derive(Clone, Copy, Debug)]
 pub struct Delivery {
     pub gateway: usize,
-    /// The phone.
+    /// The sending phone.
     pub sender: u64,
-    /// The position of its form, and which part it is. `None` for a text that is no form.
+    /// The position of the form in `SmsHistory::forms`, and the part number. `None` if the text is not a form.
     pub part: Option<(usize, usize)>,
     /// Whether the network changed it.
     pub damaged: bool,
@@ -57,7 +56,7 @@ pub struct Delivery {
 #[derive(Clone, Debug)]
 pub struct SmsAnswer {
     pub gateway: usize,
-    /// The phone.
+    /// The receiving phone.
     pub recipient: u64,
     pub text: String,
 }
@@ -124,7 +123,7 @@ pub fn receipt_code(id: &RevisionId, digest: &str) -> String {
     format!("{}-{}-{}", id.station, id.revision, digits.to_uppercase())
 }
 
-/// The violations of each kind: their number, and the first.
+/// For each kind of violation: how often it occurred, and the first case.
 #[derive(Default)]
 struct Findings(BTreeMap<&'static str, (u64, String)>);
 
@@ -138,7 +137,7 @@ impl Findings {
 type Revisions<'h> = BTreeMap<&'h RevisionId, &'h StoredForm>;
 
 impl SmsHistory {
-    /// The forms and gateways for which every part is among the chosen deliveries.
+    /// The pairs (form, gateway) for which the gateway received every part of the form in a `chosen` delivery.
     fn complete(&self, chosen: impl Fn(&Delivery, &SentForm) -> bool) -> BTreeSet<(usize, usize)> {
         let mut parts: BTreeMap<(usize, usize), BTreeSet<usize>> = BTreeMap::new();
         for delivery in &self.deliveries {
@@ -152,8 +151,8 @@ impl SmsHistory {
         parts.into_keys().collect()
     }
 
-    /// The forms that a gateway must pass on and confirm. A correction may overtake its first form, so it is due only
-    /// when it is sent again.
+    /// The pairs (form, gateway) for which the gateway must pass the form on and confirm it. A correction may overtake
+    /// its first form, so a correction is included only after it was sent again.
     fn due(&self, stored: &Revisions<'_>) -> BTreeSet<(usize, usize)> {
         self.complete(|delivery, form| {
             let before = || RevisionId { revision: form.id.revision - 1, ..form.id.clone() };
@@ -263,7 +262,7 @@ impl SmsHistory {
     }
 
     fn check_totals(&self, stored: &Revisions<'_>, findings: &mut Findings) {
-        // Revisions are in ascending order, so the newest stays.
+        // Revisions are in ascending order, so the map keeps the newest.
         let newest: BTreeMap<(&str, &str), &StoredForm> =
             stored.iter().map(|(id, form)| ((id.contest.as_str(), id.station.as_str()), *form)).collect();
         for totals in &self.totals {

@@ -7,11 +7,11 @@ pub struct Report {
     /// Writes acknowledged in all.
     pub acknowledged: u64,
     pub(super) backup_index: u64,
-    /// Nodes that still had a state hash for the backup's index; it matched the backup's.
+    /// Number of nodes that still had a state hash for the backup's index. Each hash matched the backup's.
     pub(super) hashes: u32,
     /// Writes up to the backup's index. The restored cluster has exactly these.
     pub(super) restored: u64,
-    /// The index announced by the recovery plan, and the writes up to it and after it.
+    /// The last index that the recovery plan keeps. `kept` and `lost` count the writes up to and after this index.
     pub(super) kept_through: u64,
     pub(super) kept: u64,
     pub(super) lost: u64,

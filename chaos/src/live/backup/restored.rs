@@ -57,7 +57,7 @@ pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCop
     Ok(BackupCopy { dir, index, content_hash: text(&verified, "content_hash")? })
 }
 
-/// Restores it as a new cluster, which must have exactly the acknowledged writes up to the backup's index.
+/// Restores the backup as a new cluster, which must have exactly the acknowledged writes up to the backup's index.
 pub(super) async fn restore(
     fleet: &Fleet,
     backup: &BackupCopy,
@@ -74,7 +74,7 @@ pub(super) async fn restore(
         return Err(violation(format!("the restored data differs from the backup: {printed}")));
     }
     let restored = fleet.start_restored(&target, &printed.to_string()).await?;
-    // Before any sign-in, which would change the account's state.
+    // Take this backup before any sign-in, which would change the account's state.
     let (_, again) = backed_up(&restored, "backups").await?;
     if text(&again, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored cluster differs from the backup: {again}")));

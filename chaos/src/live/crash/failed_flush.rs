@@ -1,7 +1,7 @@
-//! A disk error that passes: a flush fails, the node restarts on the same mount, and later on a new one.
+//! A transient disk error: a flush fails, the node restarts on the same mount, and later on a new one.
 //!
 //! Invariant: the failed flush covers several pages, and the node's answer is needed for a majority. So a node that
-//! takes its page cache for its disk acknowledges forms that only the leader's disk holds.
+//! treats its page cache as durable acknowledges forms that only the leader's disk holds.
 
 use std::fs::DirEntry;
 
@@ -27,7 +27,7 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let batch = batches::write_all(officers, record, first_own(0)..first_own(OFFICERS));
     let ((), end) = try_join(batch, restart(fleet, target, *say)).await?;
 
-    // Only the target's disk can now pass the batch on.
+    // The next two nodes start without the leader, so the batch survives only if it is on the target's disk.
     fleet.kill(leader);
     fleet.kill(target);
     fleet.disk(target)?.restore().map_err(harness)?;
@@ -36,7 +36,7 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     require_exit_code(&end).map(|()| target)
 }
 
-/// After a raise of the level, the nodes take a moment to move their logs.
+/// Waits until every node has moved its log to segments, if the feature level has them.
 async fn wait_for_segments(fleet: &Fleet) -> Result<(), RunError> {
     if fleet.operator(0)?.cluster().await.map_err(harness)?.value.level < store::SEGMENTS_LEVEL {
         return Ok(());

@@ -40,7 +40,8 @@ const ENTRIES_KEPT: u64 = 2_000;
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub rounds: u32,
-    /// Rounds with the log in its database. The feature level is then raised, and the log moves to segments.
+    /// Rounds in which the Raft log is stored in the database. The feature level is then raised, and the log moves to
+    /// segments.
     pub database_rounds: u32,
     pub seed: u64,
     /// Faults, in equal shares.

@@ -13,14 +13,14 @@ pub(super) struct Round {
     pub(super) fault: Fault,
     /// Nodes hit.
     pub(super) targets: Vec<usize>,
-    /// Whether the leader was among them.
+    /// Whether the leader was a target.
     pub(super) led: bool,
     /// Whether the disk failed before the process.
     pub(super) disk_first: bool,
     /// Writes acknowledged before the fault, and from it to the end of the round.
     pub(super) before: u64,
     pub(super) after: u64,
-    /// From the start of the nodes to all of them being ready.
+    /// Time from starting the nodes until all were ready.
     pub(super) ready: Duration,
     /// Time from the fault to a new leader, if the old leader's process survived.
     pub(super) takeover: Option<Duration>,

@@ -29,7 +29,7 @@ fn field<'v, T>(value: &'v Value, pointer: &str, read: fn(&'v Value) -> Option<T
     value.pointer(pointer).and_then(read).ok_or_else(|| harness(format!("no {pointer} in {value}")))
 }
 
-/// What is printed for an officer.
+/// The credentials that are printed for an officer.
 pub(super) struct Sheet {
     username: String,
     code: String,
@@ -66,7 +66,7 @@ impl Sheet {
     }
 }
 
-/// What the entry app keeps.
+/// The credentials that the entry app stores.
 pub(super) struct Phone {
     token: String,
     key: AppKey,

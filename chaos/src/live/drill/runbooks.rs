@@ -1,7 +1,7 @@
 //! The commands of the runbooks in `docs/operating`, without ssh and systemd.
 //!
-//! Invariant: a runbook that loses forms says through which index it keeps them. The record then forgets exactly the
-//! later ones.
+//! Invariant: a runbook that loses forms reports the last log index that it keeps. The record then drops exactly the
+//! forms after that index.
 
 use kit::node::Guest;
 use kit::wait::{PATIENCE, poll};
@@ -38,7 +38,7 @@ impl Runbook {
         }
     }
 
-    /// Follows it until the cluster takes forms again.
+    /// Follows the runbook until the cluster accepts forms again.
     pub(super) async fn follow(
         self,
         stage: &mut Stage<'_>,
@@ -90,7 +90,7 @@ async fn until_done(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
     poll(PATIENCE, attempt).await.ok_or_else(|| violation(format!("rakit {}: {reason}", args.join(" "))))
 }
 
-/// lost-node.md.
+/// Follows `docs/operating/lost-node.md`: destroys the leader and replaces it by a new node.
 async fn replace_leader(fleet: &mut Fleet) -> Result<(), RunError> {
     let lost = fleet.require_leader().await?;
     fleet.destroy(lost)?;
@@ -98,7 +98,7 @@ async fn replace_leader(fleet: &mut Fleet) -> Result<(), RunError> {
     until_done(fleet, &["node", "replace", &fleet.id(lost).to_string(), &new.to_string()]).await
 }
 
-/// lost-majority.md. The survivor has a form but not yet its photo.
+/// Follows `docs/operating/lost-majority.md`. The survivor has a form but not yet its photo.
 async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), RunError> {
     let script = async |stage: &mut Stage<'_>| disaster::inject(&mut stage.fleet, stage.record, writes).await;
     let survivor = stage.under_load(Load::Abandoned, 0, script).await?;
@@ -107,7 +107,7 @@ async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Resul
     begin_epoch(stage, users, kept, &plan).await
 }
 
-/// backup.md and restore.md. The backup has no photos.
+/// Follows `backup.md` and `restore.md` in `docs/operating`. The backup has no photos.
 async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
     let backups = stage.fleet.folder().join("backups").display().to_string();
     let script = async |stage: &mut Stage<'_>| {
@@ -124,7 +124,7 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
     begin_epoch(stage, users, kept, &restored).await
 }
 
-/// Checks that the loss is the announced one, and goes on with what is left.
+/// Checks that the loss is the announced one, and continues with the writes up to index `kept`.
 async fn begin_epoch(
     stage: &mut Stage<'_>,
     users: &mut Users,
@@ -134,7 +134,7 @@ async fn begin_epoch(
     checks::exact_writes(&stage.fleet, stage.record, 0, kept).await?;
     log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
     stage.record.keep_through(kept);
-    // The load must go on even if sessions have ended. The phones of `users` report that.
+    // Sign in again, so that the load continues even if sessions were lost. The phones of `users` detect such a loss.
     let operator = stage.fleet.officers(0);
     sign_in(&operator).await?;
     stage.officers.set_token(operator.token());
@@ -142,7 +142,7 @@ async fn begin_epoch(
     Ok(())
 }
 
-/// Adds voters and the edge until all are back, under load.
+/// Adds voters and an edge node under load, until the cluster has its planned size again.
 pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
     loaded(stage, plan.writes, async |stage| {
         let fleet = &mut stage.fleet;

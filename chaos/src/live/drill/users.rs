@@ -39,11 +39,11 @@ pub(super) struct Users {
     stations: Range<u64>,
     /// Stations at which a form of these users was accepted.
     reported: Vec<String>,
-    /// A station, and when its practice form was typed. The phone network delivers it again after each runbook.
+    /// The station and send time of the practice SMS. The phone network delivers that SMS again after each runbook.
     practice: (String, u64),
     photos: Vec<String>,
     lost_photos: BTreeSet<String>,
-    /// After a recovery or restore: the number of lost photos that it announced, if any.
+    /// For a recovery or restore: the number of lost photos that the command announced, if any.
     announced: Vec<Option<u64>>,
     edge: Option<usize>,
     /// A station that had a repeated vote. An option is then disqualified too.
@@ -298,12 +298,13 @@ impl Users {
     }
 }
 
-/// Publishes the current keys. With them the witness must cosign what the edge serves, and the verifier accept it.
+/// Publishes the current keys. With these keys, the witness must cosign the log that the edge serves, and the verifier
+/// must accept that log.
 async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunError> {
     let (http, keys) = (http(fleet)?, fleet.folder().join("keys"));
     let voter = fleet.spec(fleet.require_leader().await?)?;
     let mut last = Ok(());
-    // The key list changes a moment after the voters.
+    // Retry, because the key list changes shortly after the voters do.
     let attempt = async || {
         let published =
             http.get(format!("{}/log/keys", voter.public)).send().await.ok()?.text().await.ok()?;

@@ -114,7 +114,7 @@ impl Fleet {
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
         fleet.wait_founded().await?;
-        // A program without `rakit init --level` founds at level 1.
+        // A program without `rakit init --level` creates the cluster at level 1.
         fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))

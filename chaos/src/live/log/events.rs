@@ -45,7 +45,7 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
     let report = history.current.cosigns(fleet).await?;
     require(kinds(&report, "notices").contains(&"keys-changed"), "a witness missed the new key", &report)?;
 
-    // With a second key, the stolen one would have been a majority.
+    // The fork has two of three signatures. That would be a majority if the stolen key were still valid.
     let mirror = super::lies::serve(fleet, log.forked().signed(&keys)?).await?;
     let after = history.current.refuses(fleet, &mirror.url, "signature").await?;
     Ok([before, vec![format!("after the replacement, {after}")]].concat())
@@ -72,7 +72,7 @@ pub(super) async fn restored_backup(stage: &Stage<'_>, history: &History) -> Ver
     Ok(vec![refused, "page: names the old log".to_owned()])
 }
 
-/// The log time up to which a witness agrees, according to the first node.
+/// The log time of the checkpoint that a witness cosigned last, according to the first node.
 async fn cosigned_ms(fleet: &Fleet, name: &str) -> Option<u64> {
     let list: Value =
         serde_json::from_slice(&file(&first(fleet).ok()?, "/log/witnesses").await.ok()?).ok()?;
@@ -87,12 +87,12 @@ async fn page(fleet: &Fleet) -> Option<String> {
     String::from_utf8(file(&first(fleet).ok()?, "/periksa").await.ok()?.into()).ok()
 }
 
-/// The minute up to which a witness agrees, as the page shows it.
+/// The minute up to which a witness has cosigned, as the page shows it.
 async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
     Some(page(fleet).await?.split_once(&format!("{name}: sampai "))?.1.split_once('<')?.0.to_owned())
 }
 
-/// Sets all clocks ahead, and waits for the log time, which follows in steps of one entry each.
+/// Sets all clocks ahead, and waits for the log time to catch up. Each entry advances it by a limited step.
 async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), RunError> {
     let node = fleet.public(0)?;
     let before = node.status().await.map_err(violation)?.value.index;

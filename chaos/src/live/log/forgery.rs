@@ -47,7 +47,7 @@ impl LogCopy {
         Self { statement: Statement { totals: Some([7; 32]), ..self.statement.clone() }, ..self.clone() }
     }
 
-    /// Its entry bundles and hash tiles.
+    /// The entry bundles and hash tiles of this log.
     pub(super) fn tiles(&self) -> Result<Files, RunError> {
         let (size, width, mut files) = (self.statement.head.size, usize::from(FULL_WIDTH), Files::new());
         for (tile, entries) in tiles(TileKind::Entries, size).zip(self.entries.chunks(width)) {
@@ -66,7 +66,7 @@ impl LogCopy {
         Ok(files)
     }
 
-    /// Its tiles, and both checkpoint files signed with these keys.
+    /// The tiles of this log, and both checkpoint files signed with these keys.
     pub(super) fn signed(&self, keys: &[SigningKey]) -> Result<Files, RunError> {
         let (mut files, mut statement) = (self.tiles()?, self.statement.clone());
         for path in [TOTALS, CHECKPOINT] {

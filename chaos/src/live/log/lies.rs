@@ -78,7 +78,7 @@ pub(super) async fn old_checkpoint(fleet: &Fleet, history: &History) -> Verdicts
 pub(super) async fn split_view(fleet: &Fleet, history: &History) -> Verdicts {
     let files = history.late.forked().signed(&majority(fleet, &history.late)?)?;
     let mirror = serve(fleet, files.clone()).await?;
-    // The second tree extends all that the first witness has verified. Only a comparison with others exposes it.
+    // The fork extends everything that `behind` has verified. Only a comparison with other witnesses exposes the fork.
     let compared = history.behind.refuses(fleet, &mirror.url, "split-view").await?;
     let mirror = serve(fleet, without_witnesses(files)).await?;
     let alone = history.behind.refuses(fleet, &mirror.url, "split-view").await?;

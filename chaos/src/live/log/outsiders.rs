@@ -17,11 +17,11 @@ const FAULT: i32 = 3;
 pub(super) struct Witness {
     pub(super) name: &'static str,
     state: PathBuf,
-    /// Variables for its process.
+    /// Environment variables for the witness process.
     pub(super) environment: Vec<(String, String)>,
 }
 
-/// The kinds in one list of a report.
+/// The `kind` of each item in the report's array `list`.
 pub(super) fn kinds<'r>(report: &'r Value, list: &str) -> Vec<&'r str> {
     let items = report.get(list).and_then(Value::as_array).into_iter().flatten();
     items.filter_map(|item| item.get("kind")?.as_str()).collect()
@@ -56,7 +56,7 @@ pub(super) async fn rejected(fleet: &Fleet, url: &str, kind: &str) -> Result<Str
 }
 
 impl Witness {
-    /// Creates its key and registers it with the cluster.
+    /// Creates a witness key and registers it with the cluster.
     pub(super) async fn register(fleet: &Fleet, name: &'static str) -> Result<Self, RunError> {
         let witness =
             Self { name, state: fleet.folder().join(format!("{name}.json")), environment: Vec::new() };
@@ -66,7 +66,7 @@ impl Witness {
         Ok(witness)
     }
 
-    /// The same witness with a copy of its state, so that one fault leaves no trace for the next.
+    /// The same witness with a copy of its state file, so that one detected fault does not affect later checks.
     pub(super) fn copy(&self, folder: &Path) -> Result<Self, RunError> {
         let folder = tempfile::tempdir_in(folder).map_err(harness)?.keep();
         let state = folder.join("witness.json");
@@ -80,26 +80,26 @@ impl Witness {
         command
     }
 
-    /// One round on a site, without a cosignature.
+    /// The command for one round that checks `url` and submits no cosignature.
     pub(super) fn check(&self, fleet: &Fleet, url: &str) -> Command {
         let mut command = self.command(fleet);
         command.args(["--json", "--once", "--patience", "3", "--url", url]);
         command
     }
 
-    /// One round on a site, with a cosignature for the fleet's first node.
+    /// The command for one round that checks `url` and submits its cosignature to the fleet's first node.
     pub(super) fn round(&self, fleet: &Fleet, url: &str) -> Result<Command, RunError> {
         let mut command = self.check(fleet, url);
         command.args(["--officer", &fleet.spec(0)?.officer, "--ca"]).arg(fleet.authority());
         Ok(command)
     }
 
-    /// It must cosign the log of the fleet's first node. Returns its report.
+    /// Runs a round that must cosign the log of the fleet's first node. Returns the witness's report.
     pub(super) async fn cosigns(&self, fleet: &Fleet) -> Result<Value, RunError> {
         operator::json(&mut self.round(fleet, &fleet.spec(0)?.public)?, "a witness of an honest log").await
     }
 
-    /// A copy of it must report a fault of this kind, and so not cosign.
+    /// Runs a copy of this witness against `url`. The copy must report a fault of this kind instead of cosigning.
     pub(super) async fn refuses(&self, fleet: &Fleet, url: &str, kind: &str) -> Result<String, RunError> {
         fault(&mut self.copy(fleet.folder())?.round(fleet, url)?, "witness", kind).await
     }

@@ -48,7 +48,8 @@ pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), RunErr
     Ok(())
 }
 
-/// Kills the leader during changes. The first round is undisturbed and times a change; a short run assumes that time.
+/// Kills the leader during membership changes. The first round has no kill and measures how long a change takes. A
+/// short run skips that round and assumes `USUAL`.
 pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), RunError> {
     let mut took = [USUAL; 2];
     for number in u32::from(plan.short)..=plan.interruptions {

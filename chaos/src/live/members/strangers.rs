@@ -64,7 +64,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
     let foreign = stage.fleet.foreign("foreign").await?;
     let roster = stage.roster().await?;
 
-    // One with another cluster's CA, and one with an invalid secret.
+    // Forge two invitations: one with another cluster's CA, and one with an invalid secret.
     let text = fs::read_to_string(&file).map_err(harness)?;
     let authority = fs::read_to_string(foreign.join("made/ca/ca.pem")).map_err(harness)?;
     let mut doctored: Value = serde_json::from_str(&text).map_err(harness)?;
@@ -73,7 +73,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
     set(&mut forged, "secret", "never-invited-never-invited-never-invited-")?;
     let mut forgeries = vec![("a forged invitation", forged, "unauthenticated")];
     if !short {
-        // The new node itself rejects this one, after its deadline.
+        // The new node itself rejects this invitation, after its deadline.
         forgeries.push(("an invitation of another cluster", doctored, "is not of the authority"));
     }
     for (name, invitation, why) in forgeries {

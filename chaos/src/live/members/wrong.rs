@@ -42,7 +42,7 @@ pub(super) async fn with_five(stage: &mut MembersRun<'_>, short: bool) -> Result
 async fn never_started(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> Result<(), RunError> {
     let place = stage.fleet.add_empty(&Guest::default())?;
     let id = stage.fleet.admit(place, &Guest::default(), false).await?.to_string();
-    // It is not running, so do not query it.
+    // The node is not running, so do not query it.
     stage.fleet.set_member(place, false);
     stage.refuses(&["node", "transfer", &id], "not a voter").await?;
     if !short {
@@ -64,7 +64,7 @@ pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError
     stage.fleet.kill(*first);
     stage.fleet.kill(*second);
     let [dead, living] = [first, living].map(|place| stage.fleet.id(*place).to_string());
-    // Until the leader notices, it may accept the command, since the rest are a majority.
+    // Until the leader notices the dead nodes, it may accept the command, since the remaining nodes are a majority.
     unreachable(stage, [*first, *second]).await?;
     stage.refuses(&["node", "remove", &living], "majority").await?;
     let leads = stage.fleet.id(leader).to_string();

@@ -103,7 +103,8 @@ impl Fault {
     }
 }
 
-/// A service manager restarts a node that a signal ended, and leaves one alone that exited with 5.
+/// Checks that a node with a failed disk exited with code 5. A service manager leaves such a node down, but restarts
+/// one that a signal ended.
 pub(super) fn require_exit_code(end: &str) -> Result<(), RunError> {
     if end == "exit status: 5" {
         return Ok(());

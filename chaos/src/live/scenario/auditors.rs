@@ -27,7 +27,7 @@ const LIMIT: (u64, u64) = (1, 80);
 const LIMIT_MAX: u64 = 1_000;
 /// Failed sign-ins sent to each node after all faults. The log must count every one.
 const WRONG: u64 = 2;
-/// Deadline for them to appear in the log.
+/// Deadline for those failed sign-ins to appear in the log.
 const COUNTED_MAX: Duration = Duration::from_secs(10);
 /// A user name without an account.
 const STRANGER: &str = "orang-asing";
@@ -116,7 +116,7 @@ pub(super) async fn finish(context: AuditorContext<'_>, read: &AuditProgress, mu
         inject_bug(context.injected, place, &names, &mut lines);
         let ours: Vec<Line> = lines.iter().filter(|line| is_ours(line, &names)).cloned().collect();
         let sightings = record.refusals().into_iter().map(|(name, (least, most))| {
-            // A killed node loses the sightings of its last seconds.
+            // A killed node loses the failed sign-ins of its last seconds.
             let least = if name == STRANGER { least } else { 0 };
             let seen: Vec<Line> =
                 lines.iter().filter(|line| line.content.event == SIGHTING).cloned().collect();

@@ -166,7 +166,7 @@ impl CodesContext<'_> {
             && let Ok(second) =
                 self.attempt(state, issued_code, (other.0, key), rng.index(self.nodes.len())).await
         {
-            // A violation; this session replaces the first.
+            // The second sign-in is a violation. Its session replaces the first.
             state.checkers.borrow_mut().1.closing(session.0);
             return Some(second);
         }

@@ -38,7 +38,7 @@ pub(super) struct Conductor<'r> {
 }
 
 impl Conductor<'_> {
-    /// Injects faults until the time is over and the scenario has had as many as it wants.
+    /// Injects faults until the planned time is over and the scenario's minimum number of faults is reached.
     pub(super) async fn conduct(
         &self,
         fleet: &mut Fleet,

@@ -23,7 +23,7 @@ const READERS: usize = 48;
 /// Longest wait for the flood's first answer.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Attempts at a backup that dying nodes interrupt. By the last one every node is back.
+/// Maximum attempts at a backup, which a dying node can interrupt. By the last attempt every node is back.
 const BACKUP_ATTEMPTS: u32 = 6;
 const BACKUP_PAUSE: Duration = Duration::from_secs(2);
 /// Exit code of `rakit` when the cluster is unavailable.
@@ -83,7 +83,7 @@ impl Flood {
         Ok(flood)
     }
 
-    /// Waits for a first answer and returns whether one came. A short fault may end before it.
+    /// Waits for the flood's first answer and returns whether one came. A short fault may end before that answer.
     pub(super) async fn is_answered(&self) -> bool {
         let answered = async {
             while self.answered.load(Ordering::Relaxed) == 0 {

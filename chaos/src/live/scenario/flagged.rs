@@ -1,7 +1,7 @@
 //! Forms that a rule flags and that no client changes later. Every listing of flagged forms must contain them.
 //!
-//! Invariant: they are reported first, at stations with no other writer. All stay flagged from their highest log index
-//! on.
+//! Invariant: these forms are reported first, at stations with no other writer. Once the last one is written, all of
+//! them stay flagged.
 
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ pub(super) async fn report(
     let stations: Vec<String> = stations.collect();
     let reported = stations.iter().map(|station| async {
         let mut body = country::body(record.next_form())?;
-        // One ballot is missing, as written on the paper (R13).
+        // Make the ballot counts differ by one, and confirm that the paper says so (R13).
         if let Some(ballots) = &mut body.form.ballots {
             ballots.unused = ballots.unused.saturating_sub(1);
         }

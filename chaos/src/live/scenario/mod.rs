@@ -137,7 +137,7 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         bug: needs(Needs::Library).then_some(InjectedBug::Machine),
         ports: if needs(Needs::Ports) { Ports::Held } else { Ports::Closed },
         founders,
-        // Another release may know no other level.
+        // The other release may support only level 1.
         level: plan.level.unwrap_or(if has_releases { 1 } else { tally::LEVEL_NEWEST }),
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
         ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
@@ -159,7 +159,7 @@ async fn play(plan: &Plan, report: &mut RunReport, say: &mut dyn FnMut(&str)) ->
     };
     let (mut kinds, blueprint) = prepare(plan, scanner.as_ref().ok())?;
     runner::run(&blueprint, say, async |stage| {
-        // In the format of the nodes' logs.
+        // Record the start time in the format of the nodes' logs.
         report.numbers.push(("began".to_owned(), jiff::Timestamp::now().to_string()));
         if let Some(why) = &stage.skipped {
             kinds.retain(|kind| kind.needs() != Needs::Disks);

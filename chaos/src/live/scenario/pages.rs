@@ -128,7 +128,7 @@ fn read(html: &str) -> Option<(u64, PageNumbers)> {
     let (version, index) = if as_of.contains("Belum ada formulir") {
         (0, 0)
     } else {
-        // Releases before 0.3.0 have both in the heading.
+        // Releases before 0.3.0 show version and index in the heading.
         let details = part(html, "id=\"asal\"", "</p>").unwrap_or(as_of);
         (number(part(details, "versi ", "<")?)?, number(part(details, "indeks ", "<")?)?)
     };
@@ -141,7 +141,7 @@ fn read(html: &str) -> Option<(u64, PageNumbers)> {
     let row = |row: &str| {
         numbers(row, "<td class=\"count", |cell| {
             let cell = part(cell, ">", "</td>")?;
-            // A cell with a share has the votes below it.
+            // A cell that shows a percentage has the votes in `<small>`.
             number(part(cell, "<small>", "</small>").unwrap_or(cell))
         })
     };

@@ -20,7 +20,6 @@ const STAFF: [(&str, &str, Role); 5] = [
     ("pengesah", "certifier", Role::Certifier),
     ("ketua", "super_admin", Role::Chief),
 ];
-/// Length of `STAFF`.
 pub(super) const STAFF_COUNT: u64 = 5;
 
 /// A signed-in user.

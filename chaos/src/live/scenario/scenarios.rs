@@ -206,10 +206,10 @@ impl Scenario {
         if self.rolls_through_nodes() { nodes as u64 } else { 1 }
     }
 
-    /// The faults that a run of `seconds` still wants after `elapsed_seconds`, counted from its start.
+    /// The minimum number of faults for a run of `seconds`, when `elapsed_seconds` have passed since its start.
     ///
-    /// Timers set the length of a rollout, and one with a hung node takes three times as long. A seed that draws such
-    /// faults gets extra time to reach a verdict. That time is limited, so slow rollouts still leave the verdict open.
+    /// Timers set the length of a rollout, and a rollout with a hung node takes three times as long. A seed that draws
+    /// such faults gets up to 50 % more time to reach a verdict. Slower rollouts still leave the verdict open.
     pub(super) fn faults_wanted(
         self,
         kinds: usize,

@@ -40,7 +40,8 @@ impl Spool {
         ["--gammu".into(), self.0.clone().into()]
     }
 
-    /// Writes a message as the daemon does: in place, under the first free serial number. So a name can recur.
+    /// Writes a message as `gammu-smsd` does: in place, under the first free serial number. A file name can therefore
+    /// recur.
     pub(super) fn receive(&self, arrival: &Arrival, sent_at: Timestamp) -> Result<(), RunError> {
         let time = sent_at.to_zoned(TimeZone::system()).strftime("%Y%m%d_%H%M%S").to_string();
         let sender = phone_number(arrival.delivery.sender);
@@ -115,7 +116,8 @@ impl Provider {
         ]
     }
 
-    /// Returns the answer, if the response has one. `id` is the provider's number of the message.
+    /// Posts a message until the gateway accepts it. Returns the gateway's SMS answer, if the response has one. `id` is
+    /// the provider's message ID.
     pub(super) async fn post(
         &self,
         id: usize,

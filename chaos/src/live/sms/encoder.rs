@@ -23,7 +23,7 @@ const DAMM: [&str; 10] = [
     "2581436790",
 ];
 
-/// What the entry app receives at sign-in.
+/// The SMS key that the entry app receives at sign-in.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::live) struct AppKey {
     pub(in crate::live) account: u64,
@@ -48,7 +48,7 @@ pub(in crate::live) struct AppWrite<'a> {
     pub(in crate::live) reason: Option<&'a str>,
 }
 
-/// Bits, as the characters `0` and `1`.
+/// Formats `number` as `width` binary digits.
 fn bits(number: impl Into<u64>, width: usize) -> String {
     if width == 0 { String::new() } else { format!("{:0width$b}", number.into()) }
 }
@@ -62,7 +62,7 @@ fn golomb(number: impl Into<u64>, order: usize) -> String {
     format!("{}{binary}", "0".repeat(binary.len() - (order + 1)))
 }
 
-/// The characters of bits, padded with zeros.
+/// Encodes each six bits as one character. The last group is padded with zeros.
 fn characters(bits: &str) -> impl Iterator<Item = char> {
     bits.as_bytes().chunks(6).filter_map(|six| {
         let value = (0..6).fold(0, |value, place| value << 1 | usize::from(six.get(place) == Some(&b'1')));
@@ -99,7 +99,7 @@ impl AppWrite<'_> {
         let largest = self.boxes.iter().max().copied().unwrap_or(0);
         let width = format!("{largest:b}").trim_start_matches('0').len();
         let votes = |order| self.votes.iter().map(|(_, votes)| golomb(*votes, order)).collect::<String>();
-        // An order above the width of the largest box only adds bits.
+        // A Golomb order above the bit width of the largest box only makes the message longer.
         let order = (0..=width).min_by_key(|order| votes(*order).len()).unwrap_or(0);
         let fields = [
             golomb(key.account, 20),
@@ -128,7 +128,7 @@ impl AppWrite<'_> {
         characters(&fields.concat()).collect()
     }
 
-    /// Its one to four messages.
+    /// Encodes the write as one to four messages.
     pub(in crate::live) fn messages(mut self, key: &AppKey) -> Result<Vec<String>, RunError> {
         self.votes.sort_unstable();
         let fields = self.fields(key);

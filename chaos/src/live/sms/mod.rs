@@ -120,7 +120,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
     Ok(())
 }
 
-/// Officers repeat the corrections that have no receipt. Then some phones find a data network.
+/// Officers resend the corrections that have no receipt. Then some phones send their forms online too.
 async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError> {
     let corrections = courier.traffic.second_round(&courier.history.borrow());
     courier.round(corrections).await?;
@@ -134,9 +134,10 @@ async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError
     Ok(())
 }
 
-/// Runs until it fails.
+/// Runs the modem. Returns only on an error.
 async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), RunError> {
-    // Many, because a phone may get one answer for each message, and another bug loses answers.
+    // The injected bug repeats about 500 answers. A few could go unnoticed: a phone may get one answer for each
+    // message, and another bug loses answers.
     let mut kept = 0_usize;
     loop {
         kept += courier.run_modem(keep_files)?;

@@ -13,7 +13,7 @@ use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// Events for each kill of a gateway, on average.
+/// Average number of traffic events between two gateway kills.
 const EVENTS_PER_KILL: usize = 2_000;
 const KILLS_MIN: usize = 6;
 const PROGRESS_POLL: Duration = Duration::from_millis(2);
@@ -28,7 +28,7 @@ enum Fault {
     StartNode,
 }
 
-/// The faults of a run, each with its progress.
+/// The faults of a run, each with the number of traffic events after which it is injected.
 pub(super) struct Nemesis(Vec<(usize, Fault)>);
 
 impl Nemesis {
@@ -88,7 +88,8 @@ impl Nemesis {
     }
 }
 
-/// An idle gateway has nothing to lose. So the nodes pause until the gateway has taken more messages from its inbox.
+/// Wipes a gateway while it holds messages, since an idle gateway has nothing to lose. The nodes are paused until the
+/// gateway has taken more messages from its inbox.
 async fn wipe_with_waiting_messages(
     fleet: &mut Fleet,
     gateway: &mut Gateway,

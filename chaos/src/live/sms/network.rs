@@ -15,14 +15,14 @@ const LOST_PERCENT: u64 = 5;
 /// The chance of each further copy.
 const COPY_PERCENT: u64 = 20;
 const COPIES_MAX: usize = 3;
-/// Copies that reach the other gateway.
+/// Percentage of duplicates that reach the other gateway.
 const STRAY_PERCENT: u64 = 30;
 const DELAYED_PERCENT: u64 = 20;
 const DAMAGED_PERCENT: u64 = 5;
-/// What a damaged character may become.
+/// The characters that can replace a damaged character.
 const NOISE: &[u8] = b"0123456789012345678901234567890123456789AEIKLORXZaeiloxz-*?@ ,.\n";
 
-/// A message at a gateway's entrance.
+/// A message as it arrives at a gateway.
 #[derive(Clone, Debug)]
 pub(super) struct Arrival {
     pub(super) delivery: Delivery,
@@ -40,7 +40,7 @@ pub(super) struct NetworkFaults {
     pub(super) damaged: usize,
 }
 
-/// Returns true with a chance of `percent`, and counts that.
+/// Returns true with a chance of `percent`, and then increments `count`.
 fn happens(count: &mut usize, percent: u64, rng: &mut Rng) -> bool {
     let happens = rng.percent(percent);
     *count += usize::from(happens);
@@ -54,7 +54,8 @@ fn damaged(message: &Message, rng: &mut Rng) -> String {
             *byte = *noise;
         }
         let text = String::from_utf8_lossy(&bytes).into_owned();
-        // One damaged part in 262,144 keeps its checksum. Only the MAC finds it, and its group must be sent again.
+        // Skip damage that keeps the checksum valid (one part in 262,144). Only the MAC would detect it, and all parts
+        // of the form would have to be sent again.
         if text != message.text && !message.unchecked.contains(&place) && !has_checksum(&text) {
             return text;
         }

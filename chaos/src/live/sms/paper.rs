@@ -83,7 +83,7 @@ impl Paper {
         Self { ballot, votes, invalid: u32::try_from(rng.below(12)).unwrap_or(0) }
     }
 
-    /// The same with a few more votes for one option.
+    /// A copy of this paper with a few more votes for one option.
     pub(super) fn recounted(&self, rng: &mut Rng) -> Self {
         let mut paper = self.clone();
         if let Some(count) = paper.votes.get_mut(rng.index(self.votes.len())) {
@@ -143,7 +143,7 @@ impl Paper {
     }
 }
 
-/// The digest of `docs/reference/log.md`.
+/// The form's digest, as `docs/reference/log.md` defines it.
 pub(super) fn digest(form: &Form) -> Result<String, RunError> {
     let mut canonical = serde_json::to_value(form).map_err(harness)?;
     canonical.sort_all_objects();

@@ -25,19 +25,19 @@ use crate::live::{Officers, RunError, harness};
 /// The accounts of the two gateways.
 pub(super) const GATEWAYS: [&str; 2] = ["gerbang-gammu", "gerbang-http"];
 const STATIONS_PER_VILLAGE: usize = 20;
-/// One station in this number has an account of its own.
+/// Every nth station has its own account.
 const OWN_ACCOUNT_EVERY: usize = 4;
 /// Rows in one request.
 const ROWS_MAX: usize = 1_000;
 const SIGN_INS_MAX: usize = 8;
-/// The one-time code of every officer. Its digest differs by name.
+/// The one-time code of every officer. Its digest includes the user name, so the digests differ.
 const ONE_TIME_CODE: &str = "ABCDEFGHJKMNPQRS";
 
 /// The officer of a village.
 pub(super) struct VillageOfficer {
     pub(super) key: AppKey,
     pub(super) printed_code: String,
-    /// Signed in.
+    /// A signed-in client.
     pub(super) client: Officers,
 }
 

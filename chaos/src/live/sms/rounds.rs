@@ -29,10 +29,10 @@ const BACKLOG_MAX: usize = 2_000;
 /// Longest wait for the gateways' queues after a round.
 const DRAIN_MAX: Duration = Duration::from_mins(10);
 const REPORT_POLL: Duration = Duration::from_millis(100);
-/// A gateway's third report after some moment is certainly made after it.
+/// Distinct gateway reports to observe. The third is certain to have been made after the wait began.
 const REPORTS_FRESH: usize = 3;
 
-/// The phones' side of a run.
+/// Delivers the phones' messages and online writes, and records the answers.
 pub(super) struct Courier<'r> {
     pub(super) register: &'r Register,
     pub(super) traffic: &'r Traffic,
@@ -42,9 +42,9 @@ pub(super) struct Courier<'r> {
     pub(super) history: RefCell<SmsHistory>,
     /// Events begun in all rounds.
     pub(super) progress: Cell<usize>,
-    /// No event begins beyond this progress, so that each kill meets traffic.
+    /// No event starts once `progress` reaches this limit, so that each kill happens during traffic.
     pub(super) progress_max: Cell<usize>,
-    /// Files in the inbox, at most.
+    /// Upper bound for the number of files in the inbox.
     pub(super) backlog: Cell<usize>,
     /// Posts whose response had no answer, with their ids.
     pub(super) unanswered: RefCell<Vec<(usize, Arrival)>>,
@@ -55,7 +55,7 @@ impl Courier<'_> {
         self.history.borrow_mut().answers.push(SmsAnswer { gateway, recipient, text });
     }
 
-    /// One turn of the modem. Returns the number of answers that it sent.
+    /// Sends the modem's outbox once. Returns the number of answers sent.
     pub(super) fn run_modem(&self, keep_files: bool) -> Result<usize, RunError> {
         self.backlog.set(self.spool.backlog()?);
         let answers = self.spool.send(keep_files)?;
@@ -66,7 +66,7 @@ impl Courier<'_> {
         Ok(count)
     }
 
-    /// Posts a message. Returns it if the response has no answer.
+    /// Posts a message. Returns the message for a later retry if the response has no answer.
     async fn post(&self, (id, arrival): (usize, Arrival)) -> Result<Option<(usize, Arrival)>, RunError> {
         let sent_at = self.traffic.timestamp(arrival.sent_s)?;
         let Some(text) = self.provider.post(id, &arrival, sent_at).await? else {
@@ -76,7 +76,8 @@ impl Courier<'_> {
         Ok(None)
     }
 
-    /// Sends a form of the app online: as its phone would, or with `new_key` on top of the revision that it became.
+    /// Sends an app form online. Without `new_key`, the request has the key of the form's SMS. With `new_key`, it is a
+    /// correction of the revision that the form created.
     pub(super) async fn write_online(
         &self,
         position: usize,
@@ -132,7 +133,8 @@ impl Courier<'_> {
             times.insert(entry.reported_at);
             entry.report.rejections.clear();
             let report = last.insert(entry.report);
-            // The counter falls short if the gateway takes a copy with a recurring file name for the same message.
+            // `received` can stay below `delivered`: the gateway may treat a duplicate with a reused file name as the
+            // same message.
             let is_fresh = usize::try_from(report.received) == Ok(delivered) || times.len() >= REPORTS_FRESH;
             let is_answered = gateway == PROVIDER || report.answers_waiting == 0;
             (is_fresh && report.waiting == 0 && is_answered).then_some(())
@@ -155,7 +157,7 @@ impl Courier<'_> {
         let drains = GATEWAYS.into_iter().enumerate().map(|(gateway, name)| self.drain(gateway, name));
         futures_util::future::try_join_all(drains).await?;
         self.run_modem(false)?;
-        // An answer that was not ready in time is in the response to the same post.
+        // Repeat the posts that got no answer in time. The response to a repeated post carries the answer.
         let posts = stream::iter(self.unanswered.take()).map(|post| self.post(post));
         posts.buffer_unordered(CONCURRENT_MAX).map_ok(drop).try_collect().await
     }

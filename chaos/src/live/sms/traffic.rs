@@ -41,7 +41,7 @@ pub(super) enum Event {
     Online(usize),
 }
 
-/// What a phone knows of its form.
+/// A form and its messages, as the phone holds them.
 pub(super) struct PhoneForm {
     paper: Paper,
     source: Source,
@@ -58,7 +58,7 @@ pub(super) struct PhoneForm {
 pub(super) struct Traffic {
     /// The time at which the count began, in seconds since 1970.
     began_s: u64,
-    /// The same forms twice: for the checker, and for their phones.
+    /// The forms as the checker sees them. `forms` has the same forms, in the same order, as the phones hold them.
     pub(super) sent: Vec<SentForm>,
     pub(super) forms: Vec<PhoneForm>,
     /// The first round, by time of arrival.
@@ -112,7 +112,7 @@ impl Traffic {
         Ok(traffic)
     }
 
-    /// The network's time stamp for a time of the count.
+    /// Converts seconds since the count began into a time stamp.
     pub(super) fn timestamp(&self, at_s: u64) -> Result<Timestamp, RunError> {
         Timestamp::from_second((self.began_s + at_s).try_into().map_err(harness)?).map_err(harness)
     }
@@ -301,7 +301,7 @@ impl Traffic {
         events
     }
 
-    /// The request that the messages of an app's form stand for.
+    /// The HTTP request body that is equivalent to the messages of an app form.
     pub(super) fn body(&self, form: &PhoneForm) -> Result<TallyBody, RunError> {
         Ok(TallyBody {
             form: form.paper.whole_form(),

@@ -30,7 +30,7 @@ fn spelled(count: u32, rng: &mut Rng) -> String {
         (0, 0..5) => one_of(&["nol", "NIHIL", "O", "xxx"], rng).to_owned(),
         (_, 0) => format!("{count:03}"),
         (_, 1) => format!("{count:X>3}"),
-        // A number needs one real digit.
+        // The gateway reads O and l as digits only in a word that has a real digit.
         (_, 2) if count.to_string().contains(|digit| digit > '1') => {
             count.to_string().replace('0', "O").replace('1', "l")
         }
@@ -38,7 +38,7 @@ fn spelled(count: u32, rng: &mut Rng) -> String {
     }
 }
 
-/// The words that name a station; none for its own account, unless the officer adds them.
+/// The words that name a station. An officer who uses the station's own account usually omits them.
 fn station_words(station: &str, is_own: bool, rng: &mut Rng) -> String {
     let number = station.get(10..).unwrap_or_default();
     match rng.below(5) {

@@ -34,7 +34,7 @@ pub struct Report {
     /// Leader kills, and observed leader changes.
     pub(super) leader_kills: u64,
     pub(super) leader_changes: u64,
-    /// From the start of the empty node to the last byte, and to its being ready.
+    /// Time from the start of the empty node until the last byte arrived. `ready_in` runs until the node was ready.
     pub(super) transferred_in: Duration,
     pub(super) ready_in: Duration,
     /// Bytes counted by the proxy, reported as sent by the nodes, and already present when the snapshot was last

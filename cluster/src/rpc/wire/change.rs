@@ -63,7 +63,8 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Change, WireError> {
 /// From this feature level on, every member reads a refusal that has a code.
 pub(crate) const CODED_LEVEL: u32 = 9;
 
-/// Encodes the leader after the change, as far as known, or the error. With `coded`, its code and values follow its text.
+/// Encodes the leader after the change, as far as known, or the error. With `coded`, the error's text is followed by
+/// its code and values.
 pub(crate) fn encode_response(result: &Result<NodeId, OperateError>, coded: bool) -> Bytes {
     encode(Kind::ChangeResponse, 64, |writer| {
         let (kind, message) = match result {

@@ -55,18 +55,18 @@ pub(crate) enum Kind {
     SumsResponse = 23,
     /// Several frames of [`Self::ForwardRequest`].
     ForwardRequests = 24,
-    /// Their responses, in order.
+    /// The responses to the frames of `ForwardRequests`, in order.
     ForwardResponses = 25,
     /// Attachments that the receiver must store.
     AttachmentHoldRequest = 30,
-    /// Which of them it stores durably.
+    /// Which of the requested attachments the receiver stores durably.
     AttachmentHoldResponse = 31,
-    /// A part of an attachment is asked for.
+    /// A request for a part of an attachment.
     AttachmentReadRequest = 32,
     AttachmentReadResponse = 33,
     /// Attachments to check for.
     AttachmentCheckRequest = 34,
-    /// Which of them it stores.
+    /// Which of the requested attachments the receiver stores.
     AttachmentCheckResponse = 35,
     /// A leader reports which entry the peer lost. The response holds the peer's last index.
     Fenced = 40,

@@ -47,7 +47,7 @@ macro_rules! record {
 }
 pub(super) use record;
 
-/// Implements [`Field`] with the methods of that name of [`Writer`] and [`Reader`].
+/// Implements [`Field`] for each type by calling the named method of [`Writer`] and of [`Reader`].
 macro_rules! scalars {
     ($($kind:ty => $method:ident),*) => {$(
         impl Field for $kind {

@@ -43,8 +43,9 @@ impl VoteFrame {
         VoteRequest::new(self.vote, self.last_log_id)
     }
 
-    /// The request for a receiver whose vote is `own`. A successor stands in the term after that of the leader that
-    /// chose it, and a term has one leader. So a delayed transfer cannot override the lease of another leader.
+    /// The request for a receiver whose vote is `own`. It counts as a leadership transfer only if its term directly
+    /// follows that of the receiver's leader. A term has one leader, so a delayed transfer cannot override another
+    /// leader's lease.
     pub(crate) fn request_at(self, own: RaftVote) -> VoteRequest<TypeConfig> {
         let follows = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
         let authorised = self.transfer && own.committed && follows;

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use super::Amender;
 
-/// Gives the new code to each account whose scope lies within `from` and has moved. Returns the changes.
+/// Updates the scope of each account whose station or region lies within `from` and has moved. Returns the changes.
 pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Failure> {
     let (mut changes, mut next) = (Vec::new(), String::new());
     loop {
@@ -35,7 +35,8 @@ pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Fa
     }
 }
 
-/// The officers of a merged station stay where they are: the other station has its own.
+/// The new code of a moved scope. `None` for a merged station: its officers keep their scope, because the target
+/// station has its own officers.
 async fn successor(amender: &Amender<'_>, scope: &str) -> Result<Option<String>, Failure> {
     let closure = if StationCode::parse(scope).is_some() {
         let page = amender.find::<StationPage>(&format!("stations/{scope}")).await?;

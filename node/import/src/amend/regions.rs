@@ -32,7 +32,7 @@ struct Step {
     from: RegionCode,
     to: RegionCode,
     name: String,
-    /// Whether the target is defined, and whether it is dissolved.
+    /// `None` if the target region does not exist; otherwise whether it is dissolved.
     target: Option<bool>,
     stations: Vec<(StationCode, StationCode)>,
 }
@@ -146,7 +146,7 @@ impl Plan {
     }
 }
 
-/// A new region that exists with the same name is the work of an interrupted run.
+/// The name of the target region. A new region may already exist with the same name, left by an interrupted run.
 fn target_name(
     source: &RegionPage,
     to: RegionCode,

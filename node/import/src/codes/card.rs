@@ -12,18 +12,18 @@ use super::sms_codes::SmsCodes;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Card {
     pub(super) username: String,
-    /// Its role, in words.
+    /// The account's role, in words.
     pub(super) role: &'static str,
-    /// Its scope, in words.
+    /// The account's scope, in words.
     pub(super) place: String,
-    /// Its village or region, and the region above; empty if they are not known.
+    /// The names of the account's village or region and of its parent region; empty if unknown.
     pub(super) names: [String; 2],
     /// The code as it is typed.
     pub(super) code: String,
     /// The URL in the QR code.
     pub(super) address: String,
     pub(super) app: String,
-    /// For an officer, while SMS is on.
+    /// Set for an officer while SMS is enabled.
     pub(super) sms: Option<SmsSection>,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct SmsSection {
     pub(super) code: String,
     /// The gateways' numbers. The first differs between officers, to spread the load.
     pub(super) numbers: Vec<String>,
-    /// A message. It lacks the code, so that a copy of it stores nothing.
+    /// An example message. It has a placeholder for the code, so sending it unchanged stores no form.
     pub(super) example: String,
 }
 

@@ -26,7 +26,7 @@ pub async fn gateway_numbers(client: &Client) -> Result<Vec<String>, Failure> {
     Ok(client.find::<OwnSms>("/api/v1/me/sms").await?.map(|own| own.value.numbers).unwrap_or_default())
 }
 
-/// The SMS code that belongs to a one-time code. `None` if the account cannot send with one.
+/// Derives the SMS code from a one-time code. `None` if the account may not send forms by SMS.
 pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
     let may_send = account.role == Role::Officer.name() && account.code != "none" && !account.second_factor;
     let digest = code::digest(&account.username, one_time_code).filter(|_| may_send)?;
@@ -34,7 +34,8 @@ pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
 }
 
 impl SmsCodes {
-    /// Reads the officers' account numbers, 1,000 with each request. It skips the accounts between the file's names.
+    /// Derives the officers' SMS codes. Reads their account numbers in pages of 1,000, and skips pages without a name
+    /// from the file.
     pub async fn read(client: &Client, rows: &[AccountRow], issued: &CodeStore) -> Result<Self, Failure> {
         let (numbers, mut codes) = (gateway_numbers(client).await?, BTreeMap::new());
         let officers = rows.iter().filter(|row| row.role == Role::Officer && !numbers.is_empty());
@@ -42,7 +43,7 @@ impl SmsCodes {
         names.sort_unstable();
         let mut after = String::new();
         while let Some(name) = names.get(names.partition_point(|name| *name <= after.as_str())) {
-            // A page begins after its cursor, and a name sorts after its prefixes.
+            // A page begins after its cursor, so use a prefix of the name: it sorts just before the name.
             let prefix = name.get(..name.len() - 1).unwrap_or_default();
             let cursor = prefix.max(after.as_str());
             let next = if cursor.is_empty() { String::new() } else { format!("&next={cursor}") };

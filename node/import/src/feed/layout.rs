@@ -16,7 +16,7 @@ use super::super::mapping::{JOINT, Mapping};
 use super::marks;
 use super::numbering::{self, Numbering};
 
-/// The parts of a form with several boxes. A part is known only as a whole.
+/// The box ranges of the form's parts. A part is either completely known or unknown.
 const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOXES];
 
 /// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
@@ -24,7 +24,7 @@ const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOX
 pub struct Layout {
     pub shape: Shape,
     boxes: Vec<BoxColumn>,
-    /// For each box, the columns that are added. Empty in a feed with a row for each box.
+    /// For each box, the columns whose values are summed. Empty in a feed with one row per box.
     sources: Vec<Vec<usize>>,
     keyed: Option<KeyColumns>,
     village: Vec<usize>,
@@ -32,7 +32,7 @@ pub struct Layout {
     only: Vec<(usize, String)>,
     unknown: Vec<String>,
     pub(super) computes_sums: bool,
-    /// The options, if the file's columns `suara_pN` are read without a choice of the operator.
+    /// The options against which `suara_pN` columns are checked. Empty if the operator chose a numbering.
     options_to_check: Vec<ContestOption>,
 }
 
@@ -40,7 +40,7 @@ pub struct Layout {
 struct KeyColumns {
     key: Vec<usize>,
     count: usize,
-    /// By key: its box, or `None` if it is ignored.
+    /// The box for each key; `None` for an ignored key.
     boxes: BTreeMap<String, Option<usize>>,
     absent_is_zero: bool,
 }
@@ -75,7 +75,7 @@ impl Layout {
         if numbering.is_some() {
             layout.options_to_check.clear();
         } else if !numbering::is_in_ballot_order(&contest.options) {
-            // A later header must not bring these names in.
+            // Remove the `suara_pN` names, so that a later header in the file cannot use them.
             layout
                 .shape
                 .columns
@@ -173,7 +173,8 @@ impl Layout {
         LEADING_BOXES..self.boxes.len() - 3
     }
 
-    /// The first box that is needed and not there: a vote, or a box of a part whose other boxes are there.
+    /// The first required box that is missing. All votes are required, and so are all boxes of a part that has any box
+    /// present.
     fn missing_box(&self, present: impl Fn(usize) -> bool) -> Option<&str> {
         let parts = PARTS.into_iter().filter(|part| part.clone().any(&present));
         let missing = parts.chain([self.votes()]).flatten().find(|position| !present(*position))?;
@@ -216,7 +217,7 @@ impl Layout {
         self.spelling(header, LEADING_BOXES).is_some_and(numbering::is_numbered)
     }
 
-    /// Whether each vote of a row is a text, as in a header with unknown names.
+    /// Whether no vote cell of a row holds a number. Such a row may be the header of another table.
     pub(super) fn has_text_for_votes(&self, row: &Row) -> bool {
         let sources = self.sources.get(self.votes()).unwrap_or_default();
         sources.iter().all(|columns| columns.first().is_some_and(|column| self.count(row, *column).is_err()))
@@ -232,7 +233,7 @@ impl Layout {
             && self.village.iter().chain(&[0]).all(|column| row.cell(*column) == next.cell(*column))
     }
 
-    /// The station of a row. The outer error is a code that lost digits.
+    /// The station of a row. The outer error means that a code has lost digits.
     pub(super) fn station(&self, row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
         let Some(first) = self.village.first() else { return station_code(row) };
         let key = join_cells(row, &self.village, JOINT);

@@ -24,7 +24,7 @@ pub(super) fn columns() -> [Column; 3] {
     [Column::optional(&[STATE, "status"]), kind_column(), Column::optional(&[CONTEST, "kode_pemilihan"])]
 }
 
-/// Refuses a form that is not counted at its source, because it could be counted here.
+/// Refuses a form that is held at its source, because importing it could make it count here.
 pub(super) fn check_state(row: &Row) -> Result<(), Fault> {
     if !["held", "ditahan"].contains(&normalised(row.cell(STATE)).as_str()) {
         return Ok(());
@@ -38,7 +38,7 @@ pub(super) fn check_state(row: &Row) -> Result<(), Fault> {
     ))
 }
 
-/// Whether the row is of an export that counts its form.
+/// Whether the row's state column says that the exporting cluster counts the form.
 pub(crate) fn counted_at_source(row: &Row) -> bool {
     let state = normalised(row.cell(STATE));
     let counted =
@@ -46,7 +46,8 @@ pub(crate) fn counted_at_source(row: &Row) -> bool {
     counted.into_iter().any(|name| normalised(name) == state)
 }
 
-/// The contest that the row was exported from. Other files have no state, and may use the column for anything.
+/// The contest that the row was exported from. `None` without a state: such a file is not an export, and may use the
+/// column for anything.
 pub(crate) fn exported_contest(row: &Row) -> Option<&str> {
     Some(row.cell(CONTEST)).filter(|contest| !contest.is_empty() && !row.cell(STATE).is_empty())
 }
@@ -73,7 +74,7 @@ pub(crate) fn count_kind(row: &Row) -> Result<CountKind, Fault> {
     })
 }
 
-/// Whether the row calls its count regular. An empty cell leaves that open.
+/// Whether the row explicitly marks its count as regular. False for an empty cell.
 pub(crate) fn says_regular(row: &Row) -> bool {
     !table::cell::is_unknown(row.cell(KIND)) && count_kind(row).is_ok_and(|kind| kind == CountKind::Regular)
 }

@@ -22,7 +22,7 @@ use tally::region::StationCode;
 pub use layout::Layout;
 pub use numbering::Numbering;
 
-/// A form has a row for each box at most. More rows with one station begin another form.
+/// Limit for the rows of one form, which has at most one row per box. Further rows of the station begin another form.
 const FORM_ROWS_MAX: usize = 4_096;
 
 /// The result of parsing one station's rows.
@@ -35,9 +35,9 @@ pub enum Content {
     Repeated(StationCode),
     /// No station can have this code.
     WrongStation(Fault),
-    /// A cell is no count, or a vote is missing.
+    /// A cell is not a valid count, or a vote is missing.
     WrongCount(Fault),
-    /// The export that it comes from does not count it.
+    /// The form is held in the cluster that exported it.
     Held(Fault),
     /// The file is at fault: a row is cut or shifted, or a station has two forms.
     Malformed(Fault),

@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use table::{Cause, cause, normalised};
 use tally::contest::ContestOption;
 
-/// Options that a message lists.
+/// Limit for the options listed in a message.
 const LISTED_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -25,14 +25,14 @@ pub(super) fn is_in_ballot_order(options: &[ContestOption]) -> bool {
     ballot(options).is_sorted_by_key(|choice| choice.position)
 }
 
-/// Each option's column by its ballot number. `None` if two have one number, as on party lists.
+/// Each option's column name, by ballot number. `None` if two options share a number, as on party lists.
 pub(super) fn by_number(options: &[ContestOption]) -> Option<Vec<String>> {
     let numbers: std::collections::BTreeSet<u32> = options.iter().map(|option| option.order).collect();
     let names = options.iter().map(|option| format!("suara_p{}", option.order));
     (numbers.len() == options.len()).then(|| names.collect())
 }
 
-/// Why the numbered columns among `names` cannot be read by position without asking, and how to settle it.
+/// Explains why the `suara_pN` columns among `names` are ambiguous, and how to resolve that. `None` if they are not.
 pub(super) fn ambiguity<'n>(
     options: &[ContestOption],
     names: impl Iterator<Item = &'n str>,

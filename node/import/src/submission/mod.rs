@@ -43,14 +43,14 @@ pub(super) struct Submission {
     rows: Vec<Row>,
     item: BatchItem,
     digest: String,
-    /// Its key is random, so the cluster remembers no answer to it.
+    /// Whether the idempotency key is random, so that the cluster has no stored response for it.
     fresh: bool,
     changes: Vec<Change>,
 }
 
 pub(super) struct Outcome {
     pub(super) ending: RowStatus,
-    /// Its station, unless the form was refused.
+    /// The form's station; `None` if the form was refused.
     pub(super) stored: Option<StationCode>,
     pub(super) code: Option<String>,
     pub(super) rules: Vec<String>,
@@ -88,7 +88,8 @@ fn report_full_disks(patience: Duration) {
 }
 
 impl Submission {
-    /// The digest that shows this form to be stored. No digest covers the kind of count.
+    /// The digest to compare with the stored form's. Empty for an irregular count, because digests do not cover the
+    /// kind of count.
     fn comparable_digest(&self) -> &str {
         if self.irregular_kind().is_some() { "" } else { &self.digest }
     }
@@ -168,8 +169,8 @@ impl Sender<'_> {
         self.with_key(Submission { rows, item, digest, fresh: false, changes: Vec::new() })
     }
 
-    /// Derives the key from the form, so that every run sends the same request. An import with corrections uses random
-    /// keys: the receipt of an earlier run would hide that the station has another form by now.
+    /// Derives the idempotency key from the form, so that every run sends the same request. An import with corrections
+    /// uses random keys, because a receipt from an earlier run would hide that the station's form has since changed.
     fn with_key(&self, mut submission: Submission) -> Submission {
         if self.plan.correction_reason.is_some() {
             return submission.with_fresh_key();
@@ -267,7 +268,7 @@ impl Sender<'_> {
     ) -> Result<Step, Failure> {
         let (code, rules) = match verdict {
             RowDecision::Unknown => return Ok(Step::Again(submission)),
-            // The answer to an earlier run says nothing about the stored form. A new request does.
+            // A response replayed from an earlier run does not describe the stored form, so resend with a new key.
             _ if result.superseded && !submission.fresh => {
                 return Ok(Step::Again(submission.with_fresh_key()));
             }
@@ -280,7 +281,8 @@ impl Sender<'_> {
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
                 return self.compare(submission, "linearizable").await;
             }
-            // The cluster may remember a refusal from before regions, stations or accounts were corrected.
+            // The refusal may be replayed from before regions, stations or accounts were corrected, so resend with a
+            // new key.
             RowDecision::Ended { code: Some(_), .. } if !submission.fresh => {
                 return Ok(Step::Again(submission.with_fresh_key()));
             }

@@ -15,7 +15,7 @@ use super::super::feed::marks;
 use super::super::summary::RowStatus;
 use super::{Sender, Step, Submission, pointer};
 
-/// Differences that a message lists.
+/// Limit for the differences listed in a message.
 const DIFFERENCES_MAX: usize = 12;
 
 fn complete(form: &mut Form, stored: &Form) {
@@ -31,7 +31,8 @@ fn kind_of(entry: &HistoryEntry) -> CountKind {
     entry.count_kind.as_deref().and_then(CountKind::parse).unwrap_or_default()
 }
 
-/// Whether an irregular count has replaced these votes. An old file must not bring them back, but a new kind of count may.
+/// Whether an irregular count has replaced these votes, so that an old file must not restore them. False if `kind` is a
+/// kind of count that the station has not had yet.
 fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
     if kind.is_some_and(|kind| page.history.iter().all(|entry| kind_of(entry) != kind)) {
         return false;
@@ -42,7 +43,8 @@ fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
 }
 
 impl Sender<'_> {
-    /// Compares with the stored form. A form that differs becomes a correction, once, if the plan has a reason.
+    /// Compares a form with the stored one. If the plan has a correction reason, a differing form is resent once as a
+    /// correction.
     pub(super) async fn compare(&self, mut submission: Submission, freshness: &str) -> Result<Step, Failure> {
         let BatchItem { station, contest, .. } = &submission.item;
         let path = format!("/api/v1/stations/{station}/{contest}?consistency={freshness}");
@@ -68,7 +70,7 @@ impl Sender<'_> {
         }
         let mut completed = submission.item.form.clone();
         complete(&mut completed, stored);
-        // With other votes and fewer parts, the row may be of a second count of the same kind.
+        // A row with other votes and fewer parts may belong to a second count of the same kind.
         let is_same_count =
             kind.is_none() || (kind == stored_kind && (same_votes || completed == submission.item.form));
         if is_same_count {
@@ -76,7 +78,7 @@ impl Sender<'_> {
         }
         submission.changes = self.differences(&submission, stored);
         if is_same_count && kind.is_some() {
-            // It corrects that count, whose photos stay.
+            // Send a plain correction of the stored count, which keeps that count's photos.
             submission.item.count_kind = None;
         } else if let Some(kind) = kind {
             let names = [stored_kind.unwrap_or_default().name(), kind.name()];

@@ -107,7 +107,7 @@ impl Authority {
         read(&X509Certificate::from_der(&certificate).ok()?.1)
     }
 
-    /// The names it may sign; `None` for an authority without constraints.
+    /// The names that this authority may sign; `None` if it has no constraints.
     pub(super) fn permitted(&self) -> Option<Vec<GeneralSubtree>> {
         self.inspect(|certificate| {
             let subtrees = certificate.name_constraints().ok()??.value.permitted_subtrees.as_ref()?;

@@ -33,7 +33,7 @@ pub const AUTHORITY_KEY: &str = "ca-key.pem";
 /// File name of a node's peer certificate.
 pub const PEER_CERTIFICATE: &str = "peer.pem";
 pub const PEER_KEY: &str = "peer-key.pem";
-/// A node's certificate for officers and operators.
+/// File name of a node's certificate for officers and operators.
 pub const SERVER_CERTIFICATE: &str = "server.pem";
 pub const SERVER_KEY: &str = "server-key.pem";
 
@@ -46,9 +46,7 @@ const CERTIFICATE_DAYS: i32 = 820;
 
 /// A certificate authority with its signing key.
 pub struct Authority {
-    /// Identifier of the cluster.
     pub cluster: [u8; 16],
-    /// Name of the cluster.
     pub name: String,
     certificate_pem: String,
     issuer: Issuer<'static, KeyPair>,
@@ -198,7 +196,7 @@ fn authority_parameters(
     parameters.subject_alt_names = vec![SanType::URI(uri)];
     parameters.name_constraints = permitted
         .map(|permitted_subtrees| NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
-    // The default comes from the key, and browsers refuse two certificates with one number.
+    // The default serial number is derived from the key, and browsers refuse two certificates with the same one.
     let serial = getrandom::u64().map_err(|error| Failure::failed(error.to_string()))?;
     parameters.serial_number = Some(serial.into());
     parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));

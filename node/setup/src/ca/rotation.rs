@@ -80,7 +80,7 @@ impl Authority {
         read(directory, OLD_CERTIFICATE)
     }
 
-    /// Its own certificate (PEM), without that of a predecessor.
+    /// This authority's certificate (PEM), without the predecessor's.
     pub fn own_certificate_pem(&self) -> String {
         format!("{}\n", first_certificate(&self.certificate_pem))
     }
@@ -170,7 +170,7 @@ fn previous_issuer(directory: &Path) -> Result<Option<Issuer<'static, KeyPair>>,
         .map_err(|error| certificate_error(&error))
 }
 
-/// A file of the directory; `None` when it is not there.
+/// Reads a file in the directory; `None` if it does not exist.
 fn read(directory: &Path, name: &str) -> Result<Option<Vec<u8>>, Failure> {
     let path = directory.join(name);
     match std::fs::read(&path) {

@@ -24,17 +24,17 @@ pub struct Bucket {
     pub region: String,
     /// Whether the bucket is part of the host name instead of the path.
     pub virtual_hosted: bool,
-    /// The authority of the store's certificate; without it, those of the system.
+    /// The CA that signed the store's certificate. Default: the system's trust roots.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
-    /// The file with the access key; without it, the environment.
+    /// The file with the access key. If unset, the key comes from the environment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_file: Option<PathBuf>,
     /// Whether a node without a key asks the cloud's metadata address for one.
     pub instance_credentials: bool,
     /// Where a CDN serves the prefix to browsers; empty for none.
     pub cdn_url: String,
-    /// How long an upload that no form names stays before it goes to the trash, and then stays there.
+    /// Seconds until an upload that no form references moves to the trash. It stays in the trash for the same time.
     pub keep_unnamed_s: u64,
 }
 
@@ -72,7 +72,7 @@ impl Bucket {
         origin(&self.cdn_url)
     }
 
-    /// Values are not repeated in the error, because an address may have a password in it.
+    /// Validates the section. Errors omit the values, because a URL may contain a password.
     pub(super) fn check(&self, name: &str) -> Result<(), Failure> {
         let is_numeric = |host: &str| host.starts_with('[') || host.parse::<std::net::IpAddr>().is_ok();
         let host = self.endpoint.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(is_numeric));

@@ -85,7 +85,8 @@ pub fn misspelt_variables() -> Vec<String> {
     std::env::vars_os().filter_map(|(name, _)| misspelt(name.to_str()?)).collect()
 }
 
-/// Scripts have variables of their own, so only a name near a known one or in a section of the settings counts.
+/// A warning if `name` is an unknown `RAKIT_` variable that resembles a known one or starts with a settings section.
+/// Other names get no warning, because scripts define their own `RAKIT_` variables.
 fn misspelt(name: &str) -> Option<String> {
     let capitals = name.to_uppercase();
     let rest = capitals.strip_prefix("RAKIT_")?;

@@ -228,7 +228,7 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
             ("limits.sign_in_failures_per_address", of_address.failures.into(), 1_000_000),
             ("limits.sign_in_failures_per_account", of_address.failures_per_account.into(), 100),
             ("limits.complaints_per_address", of_address.complaints.into(), 600),
-            // Every row at least once a day.
+            // The scrub must check every row at least once a day.
             ("scrub.interval_s", settings.scrub.interval_s, 86_400),
             ("scrub.rows_per_second", settings.scrub.rows_per_second, 100_000_000),
         ],

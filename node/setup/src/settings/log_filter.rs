@@ -17,8 +17,8 @@ pub fn check_filter(filter: &str) -> Result<(), Failure> {
     })
 }
 
-/// openraft warns of each failed heartbeat, in its own debug text. So its events appear only when a directive asks for
-/// more than its warnings.
+/// Parses the filter. openraft's events are turned off unless a directive sets it to a level more verbose than `warn`,
+/// because it logs a warning in debug format for each failed heartbeat.
 pub fn parse(filter: &str) -> Result<EnvFilter, String> {
     EnvFilter::try_new(filter).map_err(|error| error.to_string())?;
     let is_library = |directive: &&str| directive.trim().starts_with(RAFT_LIBRARY);

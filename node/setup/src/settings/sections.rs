@@ -27,13 +27,13 @@ pub struct Settings {
     pub attachments: Attachments,
     #[serde(default)]
     pub scanner: Scanner,
-    /// Left out while unset, because earlier releases refuse it.
+    /// Not written while unset, because earlier releases refuse this section.
     #[serde(default, skip_serializing_if = "Sms::is_unset")]
     pub sms: Sms,
-    /// Left out while unchanged, for the same reason.
+    /// Not written while it has its defaults, because earlier releases refuse this section.
     #[serde(default, skip_serializing_if = "Site::is_default")]
     pub site: Site,
-    /// Left out while unchanged, too.
+    /// Not written while it has its defaults, because earlier releases refuse this section.
     #[serde(default, skip_serializing_if = "Bucket::is_default")]
     pub bucket: Bucket,
     #[serde(default)]
@@ -136,7 +136,7 @@ pub struct Tls {
     /// The officers' URL that all nodes share.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_url: Option<String>,
-    /// A certificate for its name, with its chain, from an authority that phones trust.
+    /// A certificate with its chain for the host of `common_url`, from an authority that phones trust.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_certificate: Option<PathBuf>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -144,7 +144,7 @@ pub struct Tls {
 }
 
 impl Tls {
-    /// All its files.
+    /// The paths of all configured files.
     pub fn paths(&self) -> impl Iterator<Item = &PathBuf> {
         let always =
             [&self.ca, &self.peer_certificate, &self.peer_key, &self.server_certificate, &self.server_key];
@@ -189,10 +189,10 @@ pub struct Limits {
     /// earlier releases can read them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sign_in_failures_per_address: Option<u32>,
-    /// The same for one account.
+    /// Limit for failed sign-ins to one account in ten minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sign_in_failures_per_account: Option<u32>,
-    /// Complaints from one address in ten minutes.
+    /// Limit for complaints from one address in ten minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub complaints_per_address: Option<u32>,
 }
@@ -253,7 +253,7 @@ pub struct Scrub {
 
 impl Default for Scrub {
     fn default() -> Self {
-        // A country's rows take less than a minute; each is seen twice a day.
+        // A pass over a whole country's rows takes less than a minute, and runs twice a day.
         Self { interval_s: 43_200, rows_per_second: 200_000 }
     }
 }
@@ -318,7 +318,7 @@ impl Sms {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Site {
-    /// Whether the nation's map shows who leads in each province.
+    /// Whether the national map shows the leading option of each province.
     pub leader_map: bool,
 }
 

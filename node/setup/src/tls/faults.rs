@@ -11,11 +11,11 @@ use crate::text;
 /// What is wrong with a certificate of either side.
 #[derive(Clone, Debug, Eq, PartialEq)]
 enum Fault {
-    /// The other side's certificate is of an unknown authority.
+    /// The other side's certificate comes from an unknown authority.
     Untrusted,
-    /// It is not valid by this machine's clock.
+    /// The other side's certificate is expired or not yet valid by this machine's clock.
     Time,
-    /// It is issued for other names.
+    /// The other side's certificate is for other host names.
     Names {
         wanted: String,
         present: String,
@@ -23,7 +23,7 @@ enum Fault {
     Revoked,
     /// The other side refuses our certificate as expired or not yet valid.
     OwnTime,
-    /// It refuses ours for another reason, or wants one.
+    /// The other side refuses our certificate for another reason, or requires one that we did not send.
     OwnRefused,
 }
 
@@ -47,7 +47,7 @@ fn fault(error: &(dyn Error + 'static)) -> Option<Fault> {
         rustls::Error::InvalidCertificate(error) => match error {
             Certificate::ExpiredContext { .. } | Certificate::NotValidYetContext { .. } => Fault::Time,
             Certificate::NotValidForNameContext { expected, presented } => {
-                // The library writes each as `DnsName("x")` or `IpAddress(x)`.
+                // rustls formats each name as `DnsName("x")` or `IpAddress(x)`.
                 let names = presented.iter().filter_map(|name| name.split(['(', ')']).nth(1));
                 let present = names.map(|name| name.trim_matches('"')).collect::<Vec<_>>().join(", ");
                 Fault::Names { wanted: expected.to_str().into_owned(), present }

@@ -15,11 +15,9 @@ const SCHEME: &str = "rakit://";
 /// The node a peer certificate was issued to.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct NodeName {
-    /// Identifier of its cluster.
     pub cluster: [u8; 16],
-    /// Its number.
     pub node: NodeId,
-    /// Whether it may only read.
+    /// Whether the node is an edge (read-only) node.
     pub edge: bool,
 }
 

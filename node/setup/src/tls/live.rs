@@ -58,7 +58,7 @@ impl LiveTls {
             *checked_hash = found;
         }
         let fresh = NodeTls::load(&self.files)?;
-        // The chain of trust may change while the own certificate stays expired.
+        // Check the dates only if they changed, so that a node with an expired certificate can still load a new CA.
         let same_peer = fresh.peer_validity == self.now().peer_validity;
         if let Some(fault) =
             fresh.peer_validity.early().or(fresh.peer_validity.expired()).filter(|_| !same_peer)
@@ -77,7 +77,7 @@ impl LiveTls {
     }
 }
 
-/// Hash of all files; one that is not there counts as empty. It also changes when the peer certificate becomes valid.
+/// Hash of all files; a missing file counts as empty. The hash also changes when the peer certificate becomes valid.
 fn hash(files: &settings::Tls) -> [u8; 32] {
     let mut hasher = Sha256::new();
     for path in files.paths() {

@@ -31,9 +31,9 @@ use identity::{NodeName, authority_cluster};
 use validity::Validity;
 use verify::ClusterVerifier;
 
-/// TLS 1.3 alone: peers and operators run this very program.
+/// TLS 1.3 only, because peers and operators use `rakit` itself.
 const MODERN: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];
-/// Officers' older phones speak 1.2.
+/// Includes TLS 1.2 for officers' older phones.
 const COMPATIBLE: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13, &rustls::version::TLS12];
 
 /// Everything TLS that a serving node needs, read and checked.
@@ -135,7 +135,7 @@ impl NodeTls {
             .with_single_cert(server, server_key)
             .map_err(config_error(&files.server_key))?;
         operators.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        // A resumed session would skip the certificate.
+        // A resumed session would skip the check of the client certificate.
         operators.send_tls13_tickets = 0;
         Ok(Self {
             name,
@@ -259,7 +259,8 @@ fn roots(path: &Path, authority: Vec<CertificateDer<'static>>) -> Result<RootCer
     for certificate in authority {
         let own = authority_cluster(&certificate).is_some();
         roots.add(certificate).map_err(|error| certificate_error(path, &error.to_string()))?;
-        // The constraints protect other sites on a phone. Here an older copy of `ca.pem` must accept a newer node.
+        // Ignore the name constraints of a cluster's authority, so that an older `ca.pem` accepts a node that was added
+        // later. The constraints only protect other sites on phones.
         if let Some(root) = roots.roots.last_mut().filter(|_| own) {
             root.name_constraints = None;
         }
@@ -275,7 +276,7 @@ fn client_verifier(
 ) -> Result<Arc<dyn ClientCertVerifier>, String> {
     let mut builder = WebPkiClientVerifier::builder_with_provider(roots, Arc::clone(provider));
     if !revoked.is_empty() {
-        // While two authorities overlap, only one of them may have a list.
+        // During a rotation, one of the two authorities may have no revocation list.
         builder =
             builder.with_crls(revoked).only_check_end_entity_revocation().allow_unknown_revocation_status();
     }

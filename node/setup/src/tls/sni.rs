@@ -58,7 +58,7 @@ impl SniResolver {
 impl ResolvesServerCert for SniResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let common = self.common.as_ref().zip(hello.server_name()).filter(|((pair, name), asked)| {
-            // A wildcard may cover the node's own name too.
+            // A shared wildcard certificate may also cover the node's own name. The node's certificate wins then.
             asked.eq_ignore_ascii_case(name) || (covers(pair, asked) && !covers(&self.own, asked))
         });
         Some(Arc::clone(common.map_or(&self.own, |((pair, _), _)| pair)))

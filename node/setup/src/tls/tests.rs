@@ -142,7 +142,7 @@ fn reload_accepts_only_matching_certificates_of_this_node() {
     let live = LiveTls::load(&files).expect("fits");
     let before = live.now();
     assert!(!live.refresh().expect("nothing changed"));
-    // Certificates of node 1 once more: a new peer certificate alone does not fit the old key.
+    // Reissue node 1's certificates. The new peer certificate is refused until its key is installed too.
     let again = NodeName { cluster: authority.cluster, node: NodeId(1), edge: false };
     let fresh = directory.path().join("fresh");
     authority.issue(again, &["localhost".to_owned()], &fresh).expect("issues");
@@ -153,7 +153,7 @@ fn reload_accepts_only_matching_certificates_of_this_node() {
     take(ca::PEER_KEY).expect("copies");
     assert!(live.refresh().expect("fits again"));
     assert!(!Arc::ptr_eq(&live.now(), &before));
-    // Those of another node are not this node's.
+    // The certificate and key of another node are refused.
     node(&authority, directory.path(), 2, false);
     for name in [ca::PEER_CERTIFICATE, ca::PEER_KEY] {
         let from = directory.path().join("node-2").join(name);

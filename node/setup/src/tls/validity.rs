@@ -9,7 +9,7 @@ use crate::text;
 /// The node warns about a certificate with fewer days left.
 pub const WARNING_DAYS: i64 = 30;
 
-/// The first and the last second of a certificate, since 1970.
+/// The validity period of a certificate, in seconds since 1970.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Validity {
     pub from_s: i64,
@@ -47,7 +47,7 @@ pub fn now_s() -> i64 {
     (SystemClock.now().0 / 1_000).cast_signed()
 }
 
-/// Whole days until then; negative afterwards.
+/// Whole days until `at_s`; negative if it has passed.
 pub fn days_until(at_s: i64) -> i64 {
     (at_s - now_s()).div_euclid(24 * 60 * 60)
 }

@@ -28,7 +28,7 @@ fn message(id: &str, sender: &str, text: &str) -> Message {
     Message { identity, route: Route::Gammu, sender, text: text.to_owned(), sent_at: None, segment: None }
 }
 
-/// A node's result with this cause; an acceptance for an empty one.
+/// A node's result with this cause. An empty cause means accepted.
 fn result(cause: &str) -> SmsResult {
     SmsResult {
         outcome: match cause {

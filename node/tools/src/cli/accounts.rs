@@ -237,7 +237,7 @@ async fn print_code(
     client: &Client,
     call: impl Future<Output = Result<CodeIssued, Failure>>,
 ) -> Result<(), Failure> {
-    // A failure after the call would lose the code.
+    // Fetch the numbers first: a failure after the code is issued would lose the code.
     let numbers = gateway_numbers(client).await?.join(", ");
     let issued = &call.await?;
     let name = &issued.account.username;

@@ -23,7 +23,7 @@ struct NodeHealth {
     asked: bool,
     healthy: bool,
     reasons: Vec<String>,
-    /// The same in the language of the command.
+    /// The reasons in the operator's language.
     #[serde(skip)]
     shown: String,
 }

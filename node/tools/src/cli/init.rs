@@ -72,7 +72,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         names_from_zero: arguments.names_from_zero,
     };
     let made = blueprint.make(&arguments.admin, &password, arguments.level)?;
-    // A pipe cannot be read again.
+    // Record the password file only if it is a regular file, because a pipe cannot be read again.
     let password_file =
         arguments.admin_password_file.as_ref().filter(|file| file.is_file() && !file.starts_with("/dev"));
     let password_file = password_file.and_then(|file| file.canonicalize().ok());

@@ -134,7 +134,8 @@ fn join(
     Ok((answer.id, moved_paths))
 }
 
-/// The directories that must be set aside. Fails if there is one and that is not allowed or not possible.
+/// The non-empty directories, which must be moved away. Fails if there is one and `replaces` is false, or if one is a
+/// mount point.
 fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failure> {
     let mut occupied = Vec::new();
     for path in paths {

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use crate::rollout::{Answers, NodePoller};
 
-/// A raise waits for a majority.
+/// Timeout of a raise, which waits for a majority.
 const RAISE_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Args)]
@@ -102,7 +102,8 @@ pub(super) fn available(answers: &Answers) -> Option<u32> {
     Levels::of(answers).ok()?.available()
 }
 
-/// The line of `status` and `health` about an available level. It is no alarm: operators wait after an upgrade.
+/// The line that `status` and `health` print about an available level. It is not an alarm, because operators delay the
+/// raise after an upgrade.
 pub(super) fn notice(level: u32) -> String {
     text!(
         "tingkat fitur {level} tersedia; bila rilis lama tidak diperlukan lagi: rakit level raise --all",

@@ -156,7 +156,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
             return exit_code(if failed || !printed { Some(Exit::Usage) } else { None });
         }
     };
-    // These two report them in their own format.
+    // `serve` and `config` report misspelt variables in their own format.
     if !matches!(cli.verb, Verb::Serve(_) | Verb::Config(_)) {
         for line in node_setup::settings::misspelt_variables() {
             node_setup::messages::print_error(&line);

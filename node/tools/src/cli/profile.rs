@@ -16,7 +16,7 @@ use serde_json::json;
 
 use crate::rollout::NodePoller;
 
-/// Longer than the node's listener allows for a request.
+/// Request timeout. It exceeds the deadline of the node's listener.
 const ANSWER_MS_MAX: u64 = 40_000;
 
 #[derive(Debug, Args)]

@@ -83,7 +83,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     let identities = planned.iter().map(|node| data::identity(node.name, epoch));
     let identities = identities.collect::<Result<Vec<_>, _>>()?;
     let sums = make(&checked, &name, &planned, &identities, arguments.end_sessions)?;
-    // One copy is enough: the other nodes fetch them.
+    // Copy the attachments to the first node only. The other nodes fetch them from there.
     let copy_to =
         |node: &PlannedNode| attachments::for_all(place, |dir| attachments::copy(dir, &node.data, output));
     let photos = planned.first().map(copy_to).transpose().map_err(|Failure { exit, text }| {
@@ -121,7 +121,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     Ok(())
 }
 
-/// The file alone: this machine's environment and directories mean nothing to the new nodes.
+/// Reads only the file, because this machine's environment and directories do not apply to the new nodes.
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
     settings::parse(
@@ -131,7 +131,7 @@ fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     )
 }
 
-/// What the operator must still do about the settings, with its line break.
+/// Lines that tell the operator what to do about the settings. Each ends with a newline.
 fn settings_line(model: Option<&settings::Settings>) -> String {
     let Some(model) = model else {
         return text!(
@@ -145,14 +145,14 @@ fn settings_line(model: Option<&settings::Settings>) -> String {
     files.map(|file| text!("salin {file} ke setiap simpul\n", "copy {file} to each node\n")).collect()
 }
 
-/// Counts the attachments that the new data names and lacks. `None` if they are in a bucket.
+/// Counts the attachments that the new data references but does not have. `None` if attachments are in a bucket.
 pub(super) fn count_lost_attachments(data: &Path) -> Result<Option<u64>, Failure> {
     let disk = RocksDisk::new(data);
     store::restore::lost_attachments(&disk, std::slice::from_ref(&disk))
         .map_err(|error| data::refused(&error))
 }
 
-/// With its line break; empty if no attachment is lost.
+/// A line about lost attachments, ending with a newline. Empty if none is lost.
 pub(super) fn lost_attachments_line(count: Option<u64>) -> String {
     let Some(count) = count else {
         return text!(
@@ -169,7 +169,7 @@ pub(super) fn lost_attachments_line(count: Option<u64>) -> String {
     )
 }
 
-/// What becomes of sign-ins, with its line break.
+/// A line that says whether sessions stay valid, ending with a newline.
 pub(super) fn sessions_line(ended: bool) -> String {
     if ended {
         return text!(
@@ -183,7 +183,7 @@ pub(super) fn sessions_line(ended: bool) -> String {
     )
 }
 
-/// Makes the data of all nodes: the same rows, the same members, each its own identity.
+/// Creates the data of all nodes, with the same rows and members but a separate identity for each node.
 fn make(
     checked: &BackupCheck,
     name: &str,

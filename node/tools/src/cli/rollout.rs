@@ -147,8 +147,8 @@ fn choose(
     }
 }
 
-/// Names the nodes that an unfinished rollout would skip. Only a release can be checked on them: whether they have the
-/// settings or certificates that are meant now, the operator must know.
+/// Resumes or restarts an unfinished rollout, and reports the nodes that it skips. The command can verify a node's
+/// release, but only the operator knows whether a skipped node has the intended settings or certificates.
 fn resume_or_restart(
     mut saved: Rollout,
     arguments: &Arguments,

@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 /// A node that has not answered after this is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
-/// Timeout for finding a common index: slightly more than two hash points.
+/// Timeout for finding a common index: slightly more than two intervals between state hashes.
 const COMMON_MAX: Duration = Duration::from_secs(25);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 

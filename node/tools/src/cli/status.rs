@@ -25,7 +25,7 @@ use crate::upgrade::{self, Concern, RolloutError};
 
 /// Interval between the two samples that give the commit rate.
 const PACE_INTERVAL: Duration = Duration::from_millis(500);
-/// Between two screens of `--watch`.
+/// Refresh interval of `--watch`.
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Args)]
@@ -37,7 +37,7 @@ pub struct Arguments {
     operator: Operator,
 }
 
-/// Exits 3 when something is wrong that stops a rollout, 4 when all are silent.
+/// Exits 3 on a problem that would block a rollout, 4 if no node answers.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     block_on(async {
         let mut poller = NodePoller::new(&arguments.operator)?;

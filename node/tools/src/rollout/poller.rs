@@ -24,7 +24,7 @@ use crate::upgrade::{Certificate, NodeReport, Peer, Survey};
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 /// Timeout for sending a node the rollout's progress, which it only displays.
 const NOTE_MAX: Duration = Duration::from_millis(300);
-/// A change of a node waits for a leader, several seconds.
+/// Timeout for changing a node, which may wait several seconds for a leader.
 const CHANGE_MAX: Duration = Duration::from_secs(15);
 
 /// A client of the ops listeners of all nodes.
@@ -40,7 +40,7 @@ pub struct NodePoller {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeAddress {
     pub ops: String,
-    /// The host under which the others reach it.
+    /// The host at which peers reach the node.
     pub host: String,
 }
 
@@ -54,7 +54,7 @@ pub struct Answers {
 }
 
 impl NodePoller {
-    /// The nodes that an operator named.
+    /// Creates a poller for the nodes that the operator named.
     pub fn new(operator: &Operator) -> Result<Self, Failure> {
         let transport = operator.transport()?;
         let endpoints = operator.endpoints()?;
@@ -241,7 +241,7 @@ fn describe_error(error: ClientError) -> String {
     }
 }
 
-/// The host of `host:port`, of an IPv6 address in brackets too.
+/// The host of `host:port`. Also accepts an IPv6 address in brackets.
 fn host_of(address: &str) -> &str {
     let host = address.split('/').next().unwrap_or(address);
     host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']'])

@@ -78,7 +78,7 @@ pub fn current_concerns(survey: &Survey) -> Vec<Concern> {
         concerns.extend(of_member(survey, node, role));
     }
     let mut releases: Vec<String> = survey.reports().map(|(_, report)| report.release.clone()).collect();
-    // A node that waits for its first contact does not list itself yet.
+    // A node reports an empty release until its first contact with the cluster.
     releases.retain(|release| !release.is_empty());
     releases.sort();
     releases.dedup();
@@ -118,7 +118,7 @@ pub fn concerns_without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
 
 /// Lists the concerns that block the rollout from working on `node`.
 pub(super) fn blockers(rollout: &Rollout, survey: &Survey, node: NodeId) -> Vec<Concern> {
-    // Starting a node that is down takes nothing away.
+    // Restarting a node that is already down does not reduce availability.
     if rollout.replaces_expired(survey) || (rollout.restarts() && survey.is_down(node)) {
         return Vec::new();
     }

@@ -349,7 +349,7 @@ impl<F: Fleet> Turn<'_, F> {
             return Ok(None);
         }
         if survey.leader().is_none() && self.rest.first().is_some_and(|next| survey.is_down(*next)) {
-            // It cannot become ready before the next node is started too.
+            // Without a leader, this node cannot become ready until the next node is started too.
             return Ok(None);
         }
         if report.draining && self.resume().await.is_err() {

@@ -147,8 +147,8 @@ impl Rollout {
         }
     }
 
-    /// The remaining nodes in order: in a rollback those that are down or not ready, then the current node, non-voters,
-    /// voters, the leader.
+    /// The remaining nodes in order: the current node, non-voters, voters, the leader. In a rollback, nodes that are
+    /// down or not ready come first.
     pub fn waiting(&self, survey: &Survey) -> Vec<NodeId> {
         let leader = survey.leader();
         let place = |node: NodeId, role: NodeRole| match role {
@@ -178,7 +178,7 @@ impl Rollout {
             return true;
         }
         if self.done.contains(&node) {
-            // Its release may have been changed again since.
+            // A finished node needs another turn if its release has changed since.
             let running = survey
                 .report_of(node)
                 .map(|report| report.release.as_str())

@@ -53,7 +53,7 @@ pub struct Certificate {
 pub struct Peer {
     pub node: NodeId,
     pub role: NodeRole,
-    /// Whether that member reaches it.
+    /// Whether the reporting member reaches this peer.
     pub reachable: bool,
 }
 

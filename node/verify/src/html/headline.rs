@@ -1,4 +1,4 @@
-//! Compares the sentence on who leads, and the line and the scale of the bars.
+//! Compares the headline that names the leader, and the reference line and scale of the bars.
 
 use api_contract::dto::text::grouped;
 use tally::region::RegionCode;
@@ -11,7 +11,7 @@ use crate::pages::Numbers;
 
 const THRESHOLD: &str = "Garis tegak: ambang batas ";
 
-/// What a whole bar stands for and where the line is, in hundredths of a percent.
+/// The value of a full-length bar and the position of the reference line, in hundredths of a percent.
 #[derive(Clone, Copy)]
 pub(super) struct Axis {
     pub(super) scale: u128,
@@ -50,7 +50,7 @@ impl Layout<'_> {
         self.block("ringkas", &expected)
     }
 
-    /// Compares the notes below the bars, and returns how the bars must be drawn. The log lacks a threshold, so that is
+    /// Compares the notes below the bars, and returns the expected axis. The threshold is not in the log, so it is
     /// taken from the page.
     pub(super) fn axis(
         &self,

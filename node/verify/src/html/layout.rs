@@ -11,11 +11,11 @@ use crate::finding::{FindingKind, Mismatch, excerpt};
 use crate::markup::{CELL, PageText, ROW};
 use crate::pages::Numbers;
 
-/// Most options that have a column each.
+/// Limit for the options that get a table column each.
 pub(super) const COLUMNS_MAX: usize = 6;
-/// The code of the votes abroad, which are no province.
+/// The region code for abroad, which is not a province.
 pub(super) const ABROAD: u64 = 99;
-/// Hundredths of a percent in a whole.
+/// 100%, in hundredths of a percent.
 pub(super) const WHOLE: u128 = 10_000;
 
 pub(super) type Line<'c> = Choice<'c, ContestOption>;
@@ -25,12 +25,12 @@ macro_rules! strings {
 }
 pub(super) use strings;
 
-/// In hundredths of a percent, rounded half up.
+/// `part / whole` in hundredths of a percent, rounded half up.
 pub(super) fn share(part: u64, whole: u64) -> Option<u128> {
     (u128::from(part) * WHOLE * 2 + u128::from(whole)).checked_div(u128::from(whole) * 2)
 }
 
-/// A share that is 0 only before the first form, and whole only after the last.
+/// The share of reported stations. It rounds to 0% only before the first form, and to 100% only after the last.
 pub(super) fn progress(reported: u64, stations: u64) -> Option<u128> {
     let most = if reported < stations { WHOLE - 1 } else { u128::MAX };
     share(reported, stations).map(|share| share.min(most).max((reported > 0).into()))
@@ -64,7 +64,8 @@ pub(super) fn text_at(texts: &[String], position: usize) -> &str {
     texts.get(position).map_or("", String::as_str)
 }
 
-/// Constituencies may differ in how they write a party's name. In a number, punctuation matters.
+/// Compares two texts. Names match loosely, because constituencies may spell a party's name differently. In numbers,
+/// punctuation must match.
 pub(super) fn same_text(shown: &str, expected: &str) -> bool {
     shown.eq_ignore_ascii_case(expected)
         || (!expected.contains(|letter: char| letter.is_numeric() || letter == '\n')
@@ -107,7 +108,7 @@ impl List<'_> {
     }
 }
 
-/// The note on a line that has fewer votes than the forms give it; empty without one.
+/// The disqualification note for a line with fewer counted votes than the forms give it; otherwise empty.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> String {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     if counted < on_forms {
@@ -146,7 +147,7 @@ impl<'l> Layout<'l> {
         same(name, self.page.block(name), expected)
     }
 
-    /// Release 0.3.0 has no short names.
+    /// The line's short name, or its full name on pages of release 0.3.0, which has no short names.
     pub(super) fn name(&self, line: &Line<'_>) -> String {
         let label = self.labels.get(line.position).filter(|_| self.page.has_headline);
         label.map_or(&line.option.name, |label| &label.short_name).clone()
@@ -157,7 +158,7 @@ impl<'l> Layout<'l> {
         self.lists.iter().copied().filter(|list| list.votes(numbers) == votes).collect()
     }
 
-    /// The most votes, and the lists that have them. None before the first vote.
+    /// The highest vote count, and the lists that have it. No lists before the first vote.
     pub(super) fn leaders(&self, numbers: &Numbers) -> (u64, Vec<List<'l>>) {
         let most = self.lists.iter().map(|list| list.votes(numbers)).max().unwrap_or(0);
         (most, if most == 0 { Vec::new() } else { self.with_votes(numbers, most) })

@@ -7,7 +7,7 @@ use crate::finding::Mismatch;
 use crate::markup::ROW;
 
 impl Layout<'_> {
-    /// An operator can turn the leaders off, so a map may have them or not.
+    /// Accepts the map with or without each province's leader, because an operator can hide the leaders.
     pub(super) fn map(&self, children: &[Child]) -> Result<(), Mismatch> {
         self.tiles(children, true).or_else(|mismatch| self.tiles(children, false).map_err(|_| mismatch))
     }

@@ -38,7 +38,8 @@ pub(crate) fn compare(
 ) -> Result<(), Mismatch> {
     let mut lines = ballot(&contest.options);
     if election.is_some() {
-        // Parties with one number are in the order of their definition, which is not public.
+        // Parties that share a ballot number appear in order of definition. That order is not public, so take it from
+        // the page.
         lines.sort_by_cached_key(|line| {
             let mut shown = page.block("thead").iter().chain(page.block("suara"));
             (line.option.order, shown.position(|text| same_text(text, &line.option.name)))
@@ -148,7 +149,7 @@ impl Layout<'_> {
 
     fn sums(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let [reported, held, _, _, valid, invalid, total, registered, turnout] = numbers.fields;
-        // Release 0.3.0 does not say how many forms a share has. Its share must be right all the same.
+        // Pages of release 0.3.0 omit the number of forms behind a share. The share itself is still checked.
         let names_forms = self.page.block("jumlah").iter().any(|text| text.starts_with("dari "));
         let line = |name: &str, count, Ratio { forms, part, whole }| {
             let mut texts = strings![name, grouped(count)];

@@ -25,16 +25,17 @@ struct SiteHead<'s> {
 
 /// The consistent checkpoints of a round.
 pub(super) struct Heads<'s> {
-    /// The URL with the newest totals, and its tiles.
+    /// The signed files and tiles of the URL with the newest totals.
     pub(super) best: LogView,
     pub(super) tiles: Tiles<'s>,
     /// The positions of all URLs that serve this log.
     pub(super) positions: Vec<usize>,
-    /// The list to pin with `best`.
+    /// The key list to pin with `best`.
     pub(super) keys: KeyList,
 }
 
-/// The pinned list. The served one takes its place at the start, and for a new log that `--keys` has no list of.
+/// The key list to verify with: the pinned list. The served list is used instead if none is pinned, or if the site has
+/// a new log and the pinned list belongs to the former log.
 fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
     let witnessed = state.last().map(|last| last.statement.origin.as_str());
     let is_of_former_log =
@@ -42,13 +43,14 @@ fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
     state.keys().filter(|keys| !is_of_former_log(keys)).unwrap_or(&view.keys)
 }
 
-/// Reads one URL. `None` for a checkpoint from before the witnessed one that the pinned keys cannot verify.
+/// Reads one URL. `None` if it serves a log that the witness has left, or a checkpoint from before a key change that
+/// the pinned keys cannot verify.
 async fn read<'s>(
     position: usize,
     site: &'s Site,
     state: &State,
 ) -> Result<Option<SiteHead<'s>>, AuditError> {
-    // First, so that no other witness is ahead of the checkpoint.
+    // Read the witnesses first, so that none of their checkpoints is newer than the one read below.
     let witnesses = signed::witnesses(site).await?.unwrap_or_default();
     let accept = |view: LogView| {
         let is_before_key_change = state.last().is_some_and(|last| {
@@ -173,7 +175,7 @@ fn totals_differ(one: &SignedCheckpoint, other: &SignedCheckpoint) -> bool {
     one.head == other.head && one.totals.zip(other.totals).is_some_and(|(one, other)| one != other)
 }
 
-/// Whether a signed checkpoint is consistent with a URL's; `None` if it is larger and the URL lacks its tiles.
+/// Whether `other` is consistent with a URL's checkpoint; `None` if `other` is larger and the URL lacks its tiles.
 async fn is_consistent(
     head: &SiteHead<'_>,
     tiles: &Tiles<'_>,
@@ -238,7 +240,7 @@ async fn one_tree(
     Ok(())
 }
 
-/// Reports each URL that is behind the witnessed checkpoint. It is a fault if even the best one is.
+/// Adds a notice for each URL that is behind the witnessed checkpoint. Fails if even the most recent URL is behind.
 fn not_behind(
     heads: &[SiteHead<'_>],
     best: &SiteHead<'_>,
@@ -277,7 +279,7 @@ pub(super) async fn check<'s>(
     report.notices.clear();
     let mut heads = read_all(sites, state, report).await?;
     one_origin(&mut heads, state.last(), accept_new, report).await?;
-    // Of equal ones the first URL wins.
+    // On a tie the first URL wins.
     let largest = heads.iter().rev().max_by_key(|head| head.view.newest().statement.head.size);
     let best = heads.iter().rev().max_by_key(|head| head.view.totals.statement.index);
     let (largest, best) = largest.zip(best).ok_or_else(|| Failure::usage("--url"))?;

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::finding::Finding;
 use crate::signed::SignedCheckpoint;
 
-/// Faults that the text lists. The evidence has all.
+/// Limit for the faults listed in the text. The evidence file has all of them.
 const LINES_MAX: usize = 20;
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq, Serialize)]
@@ -26,12 +26,12 @@ pub(crate) enum Outcome {
 #[derive(Debug, Default, Serialize)]
 pub struct RoundReport {
     pub(crate) outcome: Outcome,
-    /// These four describe the checkpoint that the round examined.
+    /// This field and the next three describe the checkpoint that the round examined.
     origin: Option<String>,
     size: Option<u64>,
     index: Option<u64>,
     time: Option<String>,
-    /// Whether the pinned keys go back to the list of `--keys`.
+    /// Whether the pinned keys derive from the list of `--keys`.
     pub(super) trusted_keys: bool,
     /// JSON pages that were compared.
     pub(super) compared: usize,

@@ -27,11 +27,12 @@ use crate::signed::{POLL_PAUSE, SignedCheckpoint};
 use crate::site::Site;
 use crate::walk::Selection;
 
-/// Most differences, and most faults, of one URL in one report.
+/// Limit for the differences, and for the faults, of one URL in one report.
 const DIFFERENCES_MAX: usize = 100;
-/// How long later rounds wait for the same pages. A page may name an index that the log never reaches.
+/// How long later rounds wait for signed totals to cover the same pages. A page may name an index that the log never
+/// reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
-/// Least time between two recounts from entry 0 for old pages of the sample.
+/// Minimum interval between restarts of the recount that are caused by outdated pages of the sample.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
 pub struct WitnessSettings {
@@ -40,7 +41,7 @@ pub struct WitnessSettings {
     pub officer: Option<(String, Client<HttpTransport>)>,
     /// How long to wait for signed totals that cover the served pages.
     pub patience: Duration,
-    /// Holds for the first round that passes.
+    /// Whether to accept a log with a new origin. Cleared after the first round that passes.
     pub accept_new_log: bool,
     /// The log whose keys `--keys` lists.
     pub trusted_origin: Option<String>,
@@ -52,7 +53,7 @@ pub struct Witness {
     /// The contests of each site.
     ballots: Vec<Ballots>,
     memory: Memory,
-    /// Draws the sample whose faults the next check must confirm.
+    /// The seed of a sample with faults. The next check draws the same sample to confirm them.
     recheck: Option<RandomState>,
 }
 
@@ -63,8 +64,8 @@ struct Memory {
     replay: Replay,
     /// The top pages of the last round that passed. A cache may serve them again.
     verified: Vec<Page>,
-    /// Pages that no signed totals covered in the last round, and when they were fetched. Newer pages would never be
-    /// covered while totals are signed less often than the witness's patience.
+    /// Pages that the last round's signed totals did not cover, and their fetch time. The next round reuses them: if
+    /// totals are signed less often than `patience`, freshly fetched pages would never be covered.
     uncovered: Option<(Instant, PagesByUrl)>,
     /// When an old page last restarted the recount.
     restarted: Option<Instant>,
@@ -192,7 +193,7 @@ fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, repor
 }
 
 impl Memory {
-    /// Gives the checks the pages that the last round left uncovered, if any. Returns when those were fetched.
+    /// Restores the last round's uncovered pages into `checks`, if there are any. Returns their fetch time.
     fn resume(&mut self, origin: &str, checks: &mut Vec<SiteCheck<'_>>) -> Option<Instant> {
         let is_recent =
             |(fetched, _): &(Instant, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX;
@@ -219,8 +220,8 @@ impl Memory {
         )))
     }
 
-    /// Keeps the top pages of a round that passed. Returns a notice for each URL with one that lacks entries, and is
-    /// older than totals signed before it was fetched.
+    /// Keeps the top pages of a round that passed. Returns a notice for each URL with a stale top page: a page that
+    /// lacks entries and whose index is below `signed_before`.
     fn keep_verified(
         &mut self,
         checks: &[SiteCheck<'_>],
@@ -247,8 +248,9 @@ impl Memory {
         notices
     }
 
-    /// Deals with pages that are older than the recount, which cannot go back. Such a page restarts the recount, unless
-    /// it was verified before: those are returned. Old pages of the sample are dropped between two restarts.
+    /// Handles pages that are older than the recount, which cannot rewind. Such a page restarts the recount, unless it
+    /// was verified before. Pages of the sample cause at most one restart per `RESTART_PAUSE`, and are otherwise
+    /// dropped. Returns the old top pages that were verified before.
     fn prepare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> PagesByUrl {
         let totals = &heads.best.totals.statement;
         if self.origin != totals.origin || self.replay.size() > totals.head.size {
@@ -305,7 +307,8 @@ impl Memory {
     }
 }
 
-/// Fetches the pages of each URL, and drops those that stop answering. Returns the time, and a notice for each.
+/// Fetches the pages of each URL, and drops the URLs that stop responding. Returns the fetch time, and a notice for
+/// each dropped URL.
 async fn collect(checks: &mut Vec<SiteCheck<'_>>) -> Result<(Instant, Vec<Finding>), AuditError> {
     let (count, mut unreachable) = (checks.len(), Vec::new());
     for mut check in std::mem::take(checks) {

@@ -24,9 +24,9 @@ use crate::site::read_limited;
 
 const FORMAT: u32 = 1;
 const FILE_BYTES_MAX: usize = 1024 * 1024;
-/// Earlier origins that are remembered.
+/// Limit for the earlier origins that are remembered.
 const FORMER_ORIGINS_MAX: usize = 64;
-/// Most evidence files of one process, so that a lasting fault cannot fill the disk.
+/// Limit for the evidence files of one process, so that a lasting fault cannot fill the disk.
 const EVIDENCE_FILES_MAX: usize = 1_000;
 
 #[derive(Clone, Deserialize, Serialize)]
@@ -36,7 +36,8 @@ struct Document {
     /// The Ed25519 seed, hexadecimal.
     secret: String,
     keys: Option<String>,
-    /// The hash of the last list from `--keys`. The same list is not pinned again after a newer one was adopted.
+    /// The hash of the last list from `--keys`. It keeps that list from being pinned again after a newer list was
+    /// adopted.
     given_keys: Option<String>,
     checkpoint: Option<String>,
     former_origins: Vec<String>,
@@ -62,7 +63,7 @@ fn unusable(path: &Path, fault: &dyn std::fmt::Display) -> Failure {
     Failure::precondition(format!("{}: {fault}", path.display()))
 }
 
-/// Locks a file of its own, because the state file is replaced on each write.
+/// Locks a separate lock file, because the state file is replaced on each write.
 fn lock(path: &Path) -> Result<File, Failure> {
     let lock = with_suffix(path, ".lock");
     let file = OpenOptions::new().write(true).create(true).truncate(false).open(&lock);
@@ -176,7 +177,7 @@ impl State {
         self.document.former_origins.iter().any(|former| former == origin)
     }
 
-    /// Pins the list of `--keys`, unless it was pinned before. The next verified checkpoint stores it.
+    /// Pins the list of `--keys`, unless it was pinned before. The list is saved with the next verified checkpoint.
     pub fn pin(&mut self, keys: KeyList) {
         let hash = Some(hex(&keys.hash()));
         if self.document.given_keys != hash {

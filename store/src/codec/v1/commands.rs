@@ -72,7 +72,7 @@ record! {
 }
 
 choice! {
-    /// Its numbers are numbers of [`CommandV1`].
+    /// These variants share their numbering with those of [`CommandV1`].
     FormStepV1 for FormStep {
         11 => Report { submission: SubmissionV1 },
         12 => Correct { revision: u32, submission: SubmissionV1 },

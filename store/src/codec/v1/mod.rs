@@ -283,7 +283,7 @@ impl Stored<ContestId> for String {
     }
 }
 
-/// A region: its level's number and its own.
+/// A region code: the number of its administrative level, then the region's number.
 pub(super) type RegionCodeV1 = (u8, u64);
 
 impl Stored<RegionCode> for RegionCodeV1 {

@@ -18,9 +18,9 @@ const SPARE_PREFIX: &str = "spare-";
 const SPARES_MAX: usize = 16;
 /// Bytes in one write while prefilling. Larger writes make the page cache track, and flush, larger units.
 const FILL_BYTES: usize = 4_096;
-/// Bytes between two flushes while prefilling, so that the log's own flush never waits behind much more.
+/// Bytes between two flushes while prefilling, so that a flush of the log never waits behind a large write.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
-/// Free bytes below which the log takes no space that it can do without.
+/// With fewer free bytes, the log creates no optional files and keeps at most one spare.
 const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
 /// Whether the disk has space for spares and other optional files.

@@ -96,7 +96,7 @@ impl SegmentIndex {
 /// Entries that one read of the disk returns.
 pub(in crate::log) struct DiskRead {
     pub(in crate::log) entries: Range<u64>,
-    /// Their values in one segment; empty if they are in the log database.
+    /// The locations of the entries, all in one segment. Empty if the entries are in the log database.
     locations: Vec<Location>,
 }
 

@@ -1,8 +1,9 @@
 //! The log's own files, used from feature level 6 on. A flush is one write of a group into space that is already
-//! allocated, and one `fdatasync`. Entries from before the first segment stay in the log database until they are purged.
+//! allocated, and one `fdatasync`. Entries from before the first segment stay in the log database until they are
+//! purged.
 //!
-//! Invariant: groups are numbered without gaps, and one is written only after the one before it is durable. Each ends
-//! with all positions of the log, so a segment can go as soon as none of its entries is needed.
+//! Invariant: groups are numbered without gaps, and a group is written only after the previous one is durable. Each
+//! group ends with all positions of the log, so a segment can be removed as soon as none of its entries is needed.
 
 mod files;
 mod index;
@@ -37,7 +38,7 @@ pub(super) struct Appender {
     group: OpenGroup,
     /// Where `group` will be written.
     place: Place,
-    /// Everything before it is on disk.
+    /// Everything before this position is on disk.
     flushed: Place,
     sequence: u64,
     incarnation: [u8; 16],

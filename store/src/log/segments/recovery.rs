@@ -19,9 +19,9 @@ pub(in crate::log) struct RecoveredSegments {
     pub(in crate::log) index: SegmentIndex,
     pub(in crate::log) positions: LogPositions,
     pub(in crate::log) sequence: u64,
-    /// Where that group begins, and its length.
+    /// Where the last intact group begins, and its length.
     last_group: (Place, usize),
-    /// Where that group ends.
+    /// Where the last intact group ends.
     pub(super) end: Place,
     /// The segment of the first group found.
     first_segment: u64,

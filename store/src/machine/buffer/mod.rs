@@ -16,7 +16,7 @@ pub(super) use self::table::Chunk;
 use self::table::Table;
 use crate::engine::{Direction, EngineError, KeyRange, Reader, SortedRow, Visit, VisitAll, without_break};
 
-/// A table, as far as one buffer sees it.
+/// The part of a table that one clone of the buffer sees.
 #[derive(Clone)]
 struct Part {
     table: Arc<Table>,
@@ -34,7 +34,7 @@ pub(super) struct Buffer {
 }
 
 impl Buffer {
-    /// Clients choose some keys. A seed that they do not know keeps them from choosing keys that collide.
+    /// Clients choose some keys. The secret hash seed prevents them from choosing keys that collide.
     pub(super) const fn new(table_keys: usize, seed: u64) -> Self {
         Self { parts: Vec::new(), table_keys, seed }
     }

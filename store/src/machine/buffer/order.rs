@@ -1,7 +1,8 @@
-//! The keys of a table in order. The first scan or flush after a round sorts its keys. Applying a form needs no scan.
+//! The keys of a table in order. The first scan or flush after a round sorts that round's keys. Applying a form needs
+//! no scan.
 //!
-//! Invariant: each key of the sorted chunks is in exactly one run. No reader waits for another: two that lack the same
-//! keys both sort them.
+//! Invariant: each key of the sorted chunks is in exactly one run. No reader waits for another: two readers that need
+//! the same unsorted keys both sort them.
 
 use std::sync::Arc;
 

@@ -9,15 +9,15 @@ use std::sync::{Arc, OnceLock};
 use arc_swap::ArcSwap;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Before each key: the place of its previous version, its length, and the length of its value.
+/// The header before each key: the place of the key's previous version, the key's length, and the value's length.
 const HEADER_BYTES: usize = 16;
-/// The length of the value of a deleted row.
+/// The value length that marks a deleted row.
 const DELETED: u32 = u32::MAX;
 /// The usual size of a row with its header.
 const ROW_BYTES: usize = 160;
 /// A place has 16 bits for its chunk.
 const CHUNKS_MAX: usize = 0xffff;
-/// The bits of a slot that repeat the hash, so that a probe seldom reads another key.
+/// The bits of a slot that hold part of the key's hash, so that a probe seldom has to read a different key.
 const TAG: u64 = 0xffff << 48;
 
 /// Changed rows, each key at most once.
@@ -147,7 +147,7 @@ impl Table {
         xxh3_64_with_seed(key, self.seed)
     }
 
-    /// The slots before a hash's first one, and those from it on.
+    /// Splits the slots at the position where probing for `hash` begins.
     fn split(&self, hash: u64) -> (&[AtomicU64], &[AtomicU64]) {
         self.slots.split_at((hash & 0xffff_ffff) as usize & (self.slots.len() - 1))
     }
@@ -177,7 +177,7 @@ impl Table {
     pub(super) fn push(&self, number: usize, Chunk { mut bytes, rows }: Chunk) -> Option<usize> {
         let mut keys = Vec::with_capacity(rows);
         keys.extend(Version::all(&bytes).map(|(offset, version)| (offset, self.hash(version.key), None)));
-        // Nearly every slot misses the processor's cache. In a loop of their own, those misses overlap.
+        // Prefetch the slots. Nearly every one misses the CPU cache, and in a separate loop those misses overlap.
         let first_slots = keys.iter().filter_map(|(_, hash, _)| self.split(*hash).1.first());
         std::hint::black_box(first_slots.fold(0, |all, slot| all ^ slot.load(Ordering::Relaxed)));
         for (offset, hash, own_slot) in &mut keys {
@@ -185,7 +185,7 @@ impl Table {
             *bytes.get_mut(*offset..)?.first_chunk_mut()? = previous.0.to_le_bytes();
             *own_slot = (previous != Place::NONE).then_some(slot);
         }
-        // A reader that finds a place in a slot must find its chunk.
+        // Publish the chunk before the slots, so that a reader that finds a place also finds its chunk.
         self.chunks.get(number)?.set(bytes.into()).ok()?;
         for &(offset, hash, own_slot) in &keys {
             let place = Place::new(number, offset);

@@ -22,7 +22,7 @@ impl<E: Engine> Machine<E> {
         disk.remove_tree(&directory).map_err(failed())?;
         disk.rename(&staged(&manifest.id), &directory).map_err(failed())?;
         let engine = disk.open(&directory, Purpose::State, OpenMode::Open)?;
-        // From here on a restart finds the new state; before, the old one.
+        // The commit point: a restart finds the old state before this call, and the new state after it.
         point_to(disk, &directory).map_err(failed())?;
         let applied = self.replace(engine, directory)?;
         // The snapshot's hash was recomputed from its rows on receipt.

@@ -168,7 +168,7 @@ impl<E: Engine> IncomingSnapshot<E> {
                 return refused(format!("{} did not arrive", file.name));
             }
             self.flush(&path)?;
-            // An earlier process may have received the file, and died of its failed flush.
+            // An earlier process may have received the file and exited after a failed flush, so bypass the page cache.
             disk.evict(&path).map_err(failed())?;
             if digest(disk, &path, &file.name)? != *file {
                 disk.remove_tree(&path).map_err(failed())?;

@@ -171,7 +171,7 @@ fn store(
     Ok(write(case, draft, target, step)?)
 }
 
-/// Whether a form without a photo replaces one that is held because its photo is another station's.
+/// Whether a correction without a photo replaces a form that is held for using another station's photo.
 fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
     let held = |flag: &Flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold;
     level >= ATTACHMENT_HOLD_LEVEL
@@ -179,7 +179,7 @@ fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId
         && before.is_some_and(|before| before.held_by_rule && before.flags.iter().any(held))
 }
 
-/// Whether a photo was named for another station before (R26).
+/// Whether another station has already submitted one of these photos (R26).
 pub(super) fn attachment_elsewhere(
     case: &Case<'_>,
     station: StationCode,
@@ -211,7 +211,7 @@ fn check_submission(
     submission: &Submission,
     level: u32,
 ) -> Result<(), Refusal> {
-    // A typed SMS has room for the votes only.
+    // A typed SMS holds only the votes, so it may omit the other parts.
     let by_sms = matches!(case.header.principal, Principal::Sms { .. });
     let mut problems = form_problems(found, needs_whole_form(found, by) && !by_sms, &submission.form);
     if submission.reason.as_ref().is_some_and(|reason| reason.len() > REASON_BYTES_MAX) {

@@ -40,7 +40,7 @@ pub(super) fn decide(
     }
     let flags = flags_with_attachments(case, &found, before, attachments)?;
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    // As with a changed register, a rule does not undo a certification.
+    // R26 does not hold a form that is already certified. R16 behaves the same after a register change.
     let newly_held =
         before.certified.is_none() && flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && holds(flag));
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));

@@ -49,7 +49,7 @@ pub(super) fn decide(
             count.created();
         }
         Some(before) if *before == (Contest { index: before.index, ..defined }) => count.unchanged(),
-        // A correction keeps the stored order of options, whatever the order in its file.
+        // An amended contest keeps its stored order of options, so this comparison ignores the order.
         Some(before) if before.status.index > 0 && contest_changes(before, contest).is_empty() => {
             count.unchanged();
         }

@@ -88,7 +88,7 @@ fn propagate_change(
             ("registered", registered),
         ]
     };
-    // A value that becomes known corrects nothing.
+    // Filling in a value that was unknown is not recorded as a change.
     let known = values(before).into_iter().zip(values(after)).filter(|((_, old), _)| old.is_some());
     let changes = known.filter_map(|((field, old), (_, new))| ValueChange::of(field, old, new));
     edit.record(draft, Subject::Station(after.code), changes.collect());

@@ -47,7 +47,8 @@ pub(super) struct Case<'a> {
 pub(super) struct Draft {
     pub(super) ledger: Ledger,
     rows: RowMap<Option<Arc<Row>>>,
-    /// Every form changes the sums and the summary of its village, so these rows change in place, without a copy.
+    /// Pending changes of the sums and village summaries. Every form changes these rows, so they are updated in place
+    /// instead of copied.
     pub(super) sums: Vec<SumsChange>,
     notes: Vec<AuditEvent>,
     further_items: u16,
@@ -66,7 +67,7 @@ impl Draft {
 
     /// Allocates a change feed position after the item's own, for a command that changes several forms.
     pub(super) fn further_item(&mut self, place: &ItemPosition) -> Result<u16, Refusal> {
-        // The first refusal ends the command, so the counter stays near `EVENT_ITEM_MAX` at most.
+        // Cannot overflow: the command ends as soon as `item` exceeds `EVENT_ITEM_MAX`.
         self.further_items += 1;
         let item = place.item.checked_add(self.further_items).filter(|item| *item <= EVENT_ITEM_MAX);
         item.ok_or(Refusal::DefinitionConflict(DefinitionProblem::Length))
@@ -94,7 +95,7 @@ impl Draft {
         }
     }
 
-    /// The event that was drafted, if one was.
+    /// The change feed entry drafted at this position, if any.
     pub(super) fn change(&self, place: &ItemPosition) -> Option<Change> {
         let key = RowKey::Change(place.index, place.item);
         self.rows

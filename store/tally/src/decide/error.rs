@@ -30,7 +30,7 @@ pub enum Contradiction {
     /// A village is defined but a region above it is not.
     #[error("a region above a defined one is not defined")]
     Ancestor,
-    /// A name points to an account that is not there.
+    /// A user name points to a missing account.
     #[error("a user name points to no account")]
     Username,
     /// A form has no last event.

@@ -12,7 +12,7 @@ use super::rights::Caller;
 use super::tallying::Target;
 use super::{answer_complaint, attach, certify, complain, correct, report, review};
 
-/// The feature level from which a step is known.
+/// The lowest feature level that accepts a step.
 pub(super) const fn level_required(step: &FormStep) -> u32 {
     match step {
         FormStep::Report { .. } | FormStep::Correct { .. } if is_rehearsal(step) => AMENDMENTS_LEVEL,
@@ -38,13 +38,13 @@ const fn is_rehearsal(step: &FormStep) -> bool {
     matches!(step.submission(), Some(submission) if matches!(submission.count_kind, CountKind::Rehearsal))
 }
 
-/// No form is touched while a rehearsal is cleared, and a form that was made for one never enters the real count.
+/// Refuses every step while rehearsal forms are being removed, and refuses rehearsal forms outside a rehearsal.
 fn rehearsal_allows(draft: &Draft, step: &FormStep) -> Result<(), Obstacle> {
     let master_data = draft.ledger.master_data;
     if is_rehearsal(step) && (master_data.rehearsal.is_none() || master_data.clearing()) {
         return Err(Obstacle::RehearsalOver);
     }
-    // A phone without a network does not know of the rehearsal, and a typed SMS may lack its mark.
+    // An offline phone or a typed SMS may not mark its form as a rehearsal, so also check when the form was read.
     let observed_at = step.submission().and_then(|submission| submission.observed_at);
     if observed_at.zip(master_data.rehearsal_ended_at).is_some_and(|(observed, ended)| observed < ended) {
         return Err(Obstacle::RehearsalOver);

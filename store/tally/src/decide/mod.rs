@@ -125,11 +125,11 @@ pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Optio
 
 fn changed_master_data(command: &Command, outcome: &Outcome) -> bool {
     let Outcome::Defined { created, changed, unchanged } = *outcome else { return false };
-    // The last step of a rehearsal counts no row at all.
+    // The command that finishes a rehearsal changes master data, although all three of its counts are zero.
     (created > 0 || changed > 0 || unchanged == 0) && !matches!(command, Command::DefineAccounts(_))
 }
 
-/// The feature level from which a command is known. A cluster not founded yet is at level 0.
+/// The lowest feature level that accepts a command. A cluster that is not founded yet is at level 0.
 const fn level_required(command: &Command) -> u32 {
     match command {
         Command::Mark | Command::Found { .. } => 0,
@@ -158,7 +158,7 @@ const fn level_required(command: &Command) -> u32 {
     }
 }
 
-/// Whether an item names the principal or the role that SMS brings.
+/// Whether an item comes from an SMS principal or defines an SMS gateway account.
 fn needs_sms(header: &Header, command: &Command) -> bool {
     let defines_gateway = matches!(
         command,

@@ -30,7 +30,7 @@ const FORM_ROWS: usize = 12;
 pub(super) struct Reader<'s> {
     state: RefCell<&'s mut dyn State>,
     kept: Arena<Arc<Row>>,
-    /// The contests of the last village that was asked for. Finding them searches all contests.
+    /// Caches the contests of the last requested village, because a lookup scans all contests.
     village: RefCell<Option<(RegionCode, Vec<Arc<Contest>>)>>,
 }
 

@@ -22,7 +22,7 @@ pub const REQUESTS_KEPT_MIN: u64 = 1_000_000;
 /// Most requests that one decision forgets. More than one, so that the queue shrinks back after a burst.
 pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
-/// Sequences at the head of the queue that are old enough by count. The caller checks their age in their rows.
+/// The oldest sequences that the count limit allows to expire. The caller checks the age limit.
 fn expirable(ledger: &Ledger) -> Range<u64> {
     // The newest request has sequence `requests_next - 1`. `REQUESTS_KEPT_MIN` requests must be newer than an expirable
     // one.
@@ -31,7 +31,7 @@ fn expirable(ledger: &Ledger) -> Range<u64> {
     first..end.min(first + REQUESTS_EXPIRED_MAX).max(first)
 }
 
-/// The answer to a request whose key is known: the first one again, or a mismatch.
+/// The answer to a request whose key is known: the stored answer, or a refusal if the fingerprint differs.
 pub(super) fn known_answer(case: &Case<'_>, item: &Item) -> Result<Option<Answer>, DecideError> {
     let Some(request) = &item.request else {
         return Ok(None);

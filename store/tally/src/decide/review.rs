@@ -25,7 +25,7 @@ use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, fin
 const READ_ONCE_LEVEL: u32 = 2;
 /// Maximum of events scanned for earlier readers: more than all readings, holds and releases of a revision.
 const EVENTS_MAX: u32 = 256;
-/// Most differing boxes that are named.
+/// Most boxes listed as differences between two readings.
 const DIFFERENCES_MAX: usize = 200;
 
 /// The events of a form's revision, the newest first.
@@ -33,8 +33,8 @@ fn events_of(tally: &Tally) -> impl Iterator<Item = u32> + use<> {
     (1..=tally.events).rev().zip(0..EVENTS_MAX).map(|(event, _)| event)
 }
 
-/// Whether an account has read the form's revision. A third reading that settled a dispute is a correction by its
-/// reader.
+/// Whether an account has read the form's current revision. Corrections count too, because a third reading that settles
+/// a dispute can be stored as one.
 fn has_read(case: &Case<'_>, target: Target, tally: &Tally, reader: AccountId) -> Result<bool, RowError> {
     if case.ledger.level < READ_ONCE_LEVEL {
         return Ok(false);

@@ -16,7 +16,7 @@ pub(super) enum Caller<'a> {
     System,
     /// An operator at the ops listener.
     Operator,
-    /// An active account with a valid session. An SMS has none.
+    /// An active account. `session` is its valid session, or `None` for an SMS.
     Account {
         account: &'a Account,
         session: Option<SessionId>,

@@ -23,11 +23,11 @@ pub(super) struct Target {
 
 /// A change of the rows above a station.
 pub(super) enum SumsChange {
-    /// The sums of one form leave, and those of another enter. `events` counts the new events in the station's history.
+    /// Subtracts `before` from the sums and adds `after`. `events` counts the new events in the station's history.
     Replace { target: Target, before: Option<Aggregate>, after: Option<Aggregate>, events: u32 },
-    /// A form of a rehearsal and its events leave. Sums without an event are removed.
+    /// Subtracts a rehearsal form and its events. A row of sums with no events left is deleted.
     Forget { target: Target, counted: Option<Aggregate>, events: u32 },
-    /// The station gets another entry in the summary of its village, or none.
+    /// Sets or removes the station's entry in its village's summary.
     Neighbour(Target, Option<NeighbourForm>),
 }
 
@@ -96,12 +96,12 @@ fn set_neighbour(state: &mut dyn State, target: Target, form: Option<NeighbourFo
     Ok(())
 }
 
-/// The sums over no form.
+/// Zero sums, for a region without forms.
 fn empty_sums(options: usize) -> Aggregate {
     Aggregate { totals: Totals::zero(options), ..Aggregate::default() }
 }
 
-/// The sums over one form: a held one is reported but adds nothing to the totals.
+/// The sums of one form. A held form counts as reported but adds nothing to the totals.
 fn sums_of_form(tally: &Tally) -> Aggregate {
     let options = tally.form.votes.len();
     Aggregate {

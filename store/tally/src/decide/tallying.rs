@@ -36,7 +36,7 @@ impl Target {
     }
 }
 
-/// The rows behind a target: both exist and belong together (R01).
+/// The contest and station of a target. Both exist, and the station holds the contest (R01).
 pub(super) struct TargetRows<'a> {
     pub(super) contest: &'a Contest,
     pub(super) station: &'a Station,

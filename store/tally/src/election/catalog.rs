@@ -113,7 +113,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// A contest with an election's identifier keeps its URLs, so that election cannot exist.
+    /// Splits the election with this identifier into single contests. If a contest and an election share an identifier,
+    /// the contest keeps the URLs.
     fn dissolve(&mut self, id: ContestId) {
         if let Some(election) = self.elections.remove(&id) {
             let contests =
@@ -148,7 +149,7 @@ impl Catalog {
         matches!(key, RowKey::Region(code) if self.elections().any(|election| election.layout.areas.contains_key(code)))
     }
 
-    /// Follows the change of a row that the catalog depends on.
+    /// Updates the catalog after a change of a row that it depends on.
     pub fn update(
         &mut self,
         key: &RowKey,

@@ -9,7 +9,7 @@ pub struct Kind {
     pub id: &'static str,
     /// Its name in Indonesian.
     pub name: &'static str,
-    /// The level that has one council, where voters choose among party lists.
+    /// Each region of this level elects one council. `None` if the election has no party lists.
     pub council: Option<Level>,
 }
 

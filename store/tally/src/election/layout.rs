@@ -19,7 +19,7 @@ use crate::region::RegionCode;
 pub struct Constituency {
     pub contest: Arc<Contest>,
     parties: Vec<usize>,
-    /// Parties of the election once this contest had joined.
+    /// The number of parties in the election right after this contest joined it.
     party_count: usize,
 }
 
@@ -51,7 +51,7 @@ pub(super) struct Layout {
     pub(super) kind: &'static Kind,
     pub(super) summary: Contest,
     pub(super) constituencies: BTreeMap<ContestId, Arc<Constituency>>,
-    /// The regions that constituencies are made of.
+    /// The constituency of each area (a region that a contest is defined for).
     pub(super) areas: BTreeMap<RegionCode, Arc<Constituency>>,
     /// For each region above an area, the constituencies in it, by identifier.
     above: BTreeMap<RegionCode, Vec<Arc<Constituency>>>,
@@ -77,7 +77,7 @@ impl Layout {
         }
     }
 
-    /// The constituency that has the whole region.
+    /// The constituency that contains the whole region.
     pub(super) fn containing(&self, region: RegionCode) -> Option<&Arc<Constituency>> {
         region.ancestry().find_map(|area| self.areas.get(&area))
     }
@@ -124,8 +124,8 @@ impl Layout {
         parties
     }
 
-    /// The position of a party. Number and name must both match: a party split over two lines is visible on the page,
-    /// but two parties merged into one are not.
+    /// The position of a party; adds the party if it is new. Number and name must both match, because readers notice a
+    /// party listed twice but not two parties merged by mistake.
     fn party(&mut self, line: &ContestOption) -> usize {
         let parties = &mut self.summary.options;
         let same = |party: &ContestOption| party.order == line.order && same_name(&party.name, &line.name);

@@ -51,9 +51,9 @@ pub(super) type Step<'a> = &'a dyn Fn(u64, u64) -> u64;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Election {
     pub(super) layout: Arc<Layout>,
-    /// For each region above a constituency's regions.
+    /// The participating stations of each region above a constituency's regions.
     pub(super) coverage: Arc<BTreeMap<RegionCode, Coverage>>,
-    /// By province, so that a change copies one province and not all regencies.
+    /// The sums of regions, grouped by province so that a change copies only one province's map.
     pub(super) sums: Arc<BTreeMap<RegionCode, Arc<RegionSums>>>,
 }
 

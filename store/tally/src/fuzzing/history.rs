@@ -47,7 +47,7 @@ impl Recorder {
         if choice < 0x50 {
             let rare = rare_command(&self.world).filter(|_| choice < 0x10);
             let (principal, command) = rare.or_else(|| later_command(script, &self.world))?;
-            // The first command's events must move the position of the second.
+            // Two items in one entry test that the first command's events shift the second's feed position.
             self.entry(principal, [item(command), item(report(script, ppwp())?)].into());
             return Some(());
         }
@@ -62,7 +62,7 @@ impl Recorder {
     }
 }
 
-/// The entries that found the sample country at a level, and those that the bytes describe.
+/// The log entries that create the sample country at a feature level, followed by the entries that `data` describes.
 pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
     let (mut script, country) = (Script::of(data), world::country());
     let mut recorder = Recorder { world: World::empty(), proposals: Vec::new() };
@@ -123,7 +123,7 @@ fn rare_command(world: &World) -> Option<(Principal, Command)> {
     waiting.next().map(|command| (certifier, command))
 }
 
-/// A command or principal that came with level 3 or later.
+/// A command or principal that needs feature level 3 or higher.
 fn later_command(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
     let (choice, contest) = (script.byte()?, named("pdpr-1101"));
     let command = match choice % 16 {

@@ -61,7 +61,7 @@ pub fn commands(data: &[u8]) {
     assert_eq!(world.model.violations(), [], "at the end");
 }
 
-/// The same request again changes nothing but the time; under another fingerprint it is refused.
+/// Checks that a retry changes only log time, and that the same key with another fingerprint is refused.
 fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &Outcome) {
     let Some(item) = items.first() else { return };
     // These two refusals are not stored under the key: a retry may succeed.

@@ -129,7 +129,7 @@ fn on_form(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> 
     })
 }
 
-/// A session in use, a complaint, or an answer to one.
+/// A `TouchSession` command, a complaint, or an answer to a complaint.
 fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command> {
     let (contest, choice) = (ppwp(), script.byte()?);
     if choice < 0x40 {
@@ -153,7 +153,7 @@ fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command>
     Some(FormStep::AnswerComplaint { number, verdict, text }.on(contest, station))
 }
 
-/// A second reading: often the same figures, since only then something happens.
+/// A second reading. It often equals the stored form, because random numbers would almost never agree.
 fn reading(script: &mut Script<'_>, world: &World, station: StationCode) -> Option<crate::form::Form> {
     let same = script.byte()? < 0xa0;
     match world.model.tally(ppwp(), station).filter(|_| same) {

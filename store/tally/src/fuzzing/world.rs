@@ -24,7 +24,7 @@ pub(super) fn stations() -> Vec<&'static str> {
     STATIONS.into_iter().chain(["1301012001001"]).collect()
 }
 
-/// A station of any kind, its register known or not.
+/// A station of any kind, with a known or unknown register.
 pub(super) fn station_of(script: &mut Script<'_>) -> Station {
     let code = sample::station(STATIONS[0]);
     let kind = script.choose(&StationKind::ALL).unwrap_or(StationKind::Home);

@@ -50,7 +50,7 @@ impl Entry {
         (!photos.is_empty()).then(hash)
     }
 
-    /// Whether it brings numbers that the station did not have before.
+    /// Whether the event gives the station a new form: a report, a correction or a move.
     pub const fn has_form(&self) -> bool {
         matches!(self.kind, EventKind::Report | EventKind::Correction | EventKind::Move)
     }

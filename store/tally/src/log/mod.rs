@@ -22,7 +22,7 @@ use crate::ids::hex;
 pub const LOG_LEVEL: u32 = 7;
 /// The feature level from which changes of witnesses and keys enter the audit log.
 pub const AUDITED_LEVEL: u32 = 9;
-/// Events from before the log that one command adds. More would delay the writes behind it.
+/// Most older events that one command backfills into the log. A larger batch would delay other writes.
 pub const BACKFILL_EVENTS_MAX: usize = 1_000;
 /// Most registered witnesses.
 pub const WITNESSES_MAX: usize = 32;
@@ -36,7 +36,7 @@ pub const TEXT_BYTES_MAX: usize = 4_096;
 pub struct FeedPosition {
     /// The log index.
     pub index: u64,
-    /// The item within it.
+    /// The item within that log entry.
     pub item: u16,
 }
 
@@ -51,12 +51,12 @@ impl FeedPosition {
     }
 }
 
-/// Identifies one history.
+/// Identifies one transparency log. Each epoch and each rehearsal has its own log.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogName {
     /// Unique among all logs.
     pub id: [u8; 16],
-    /// The log index at which its rehearsal began, if it is a rehearsal's.
+    /// For the log of a rehearsal, the log index at which the rehearsal began.
     pub rehearsal: Option<u64>,
 }
 
@@ -92,7 +92,7 @@ pub struct LogState {
     pub subtrees: Vec<Hash>,
     /// The event of the last leaf.
     pub last: FeedPosition,
-    /// Whether it has caught up with the feed. From then on an event enters it in the decision that writes the event.
+    /// Whether the log has caught up with the feed. If so, the decision that writes an event also appends it.
     pub complete: bool,
 }
 

@@ -11,7 +11,7 @@ use crate::ids::{LogTime, NodeId};
 /// What a checkpoint covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointKind {
-    /// The tree alone. It is cheap, so receipts get one within seconds.
+    /// Only the tree. Such a checkpoint is cheap, so a receipt is covered within seconds.
     Tree,
     /// The tree and the totals of its entries. Witnesses cosign these.
     Totals,
@@ -29,7 +29,7 @@ pub struct Signer {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeSignature {
     pub node: NodeId,
-    /// Its line of the note, without a line feed.
+    /// The signature line of the note, without a line feed.
     pub line: String,
 }
 
@@ -42,7 +42,7 @@ pub struct SignedText {
     pub text: String,
     /// The key list that the text names.
     pub keys: String,
-    /// At most one for a voter, by node.
+    /// At most one signature per voter, sorted by node.
     pub signatures: Vec<NodeSignature>,
 }
 
@@ -61,9 +61,9 @@ impl SignedText {
 /// The checkpoints of one kind.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Checkpoints {
-    /// The newest that a majority has signed.
+    /// The newest checkpoint that a majority has signed.
     pub signed: Option<SignedText>,
-    /// A newer one that waits for its majority.
+    /// A newer checkpoint that a majority has not signed yet.
     pub draft: Option<SignedText>,
 }
 
@@ -107,7 +107,7 @@ pub struct Signatures {
 }
 
 impl Signatures {
-    /// The signatures that make a checkpoint count: a majority of the voters.
+    /// The number of signatures that a checkpoint needs: a majority of the voters.
     pub const fn quorum(&self) -> usize {
         self.signers.len() / 2 + 1
     }
@@ -120,12 +120,12 @@ impl Signatures {
     }
 }
 
-/// A command about the log. Only nodes and operators send one. One that comes too late changes nothing.
+/// A command about the log. Only nodes and operators send these. An outdated command changes nothing.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum LogCommand {
     /// Starts a log if this history has none, and adds the oldest events that it lacks.
     Extend,
-    /// Names the voters.
+    /// Sets the list of voters.
     SetSigners(Vec<NodeId>),
     /// Announces or replaces a voter's key.
     SetKey { node: NodeId, key: [u8; 32] },
@@ -151,13 +151,13 @@ pub enum LogCommand {
         log: [u8; 16],
         /// The witness's verifier key.
         key: String,
-        /// What it signed.
+        /// The checkpoint that the witness signed.
         cosigned: Cosigned,
     },
 }
 
 impl LogCommand {
-    /// The lengths of its texts and lists, in bytes.
+    /// The sizes of the command's texts and lists, in bytes.
     pub fn lengths(&self) -> Vec<usize> {
         match self {
             Self::Extend | Self::SetKey { .. } => Vec::new(),

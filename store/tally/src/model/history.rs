@@ -7,7 +7,7 @@ use crate::station::{Event, EventKind, Tally};
 
 use super::source::Source;
 
-/// Revision and number of events of a form, counted or set aside.
+/// The revision and the number of events of a form, also for a withdrawn station.
 pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCode) -> Option<(u32, u32)> {
     let row = rows
         .row(&RowKey::Tally(contest, station))
@@ -16,7 +16,7 @@ pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCo
     Some((tally.revision, tally.events))
 }
 
-/// Whether an event is the copy of the one that the feed names: a moved station takes its history along.
+/// Whether an event is a copy of the event that the feed names. Moving a station copies its history to the new code.
 pub(super) fn is_copy<S: Source>(rows: &S, own: Change, event: &Event, in_feed: Change) -> bool {
     let original = rows.row(&RowKey::Event(own.contest, in_feed.station, own.event));
     in_feed == Change { station: in_feed.station, ..own }

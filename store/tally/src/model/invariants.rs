@@ -55,7 +55,7 @@ pub struct Check<'a, S: Source> {
 }
 
 impl<'a, S: Source> Check<'a, S> {
-    /// A check that looks further rows up in `rows`.
+    /// Starts a check. It uses `rows` to look up related rows.
     pub fn new(rows: &'a S) -> Self {
         let ledger = match rows.row(&RowKey::Ledger).as_deref() {
             Some(Row::Ledger(ledger)) => ledger.clone(),
@@ -124,13 +124,13 @@ impl<'a, S: Source> Check<'a, S> {
         self.rows.row(key).is_some()
     }
 
-    /// While a rehearsal is cleared, sums may name the time of an event that is gone.
+    /// Compares sums. Ignores index and time while a rehearsal is being cleared, as they may be of a removed event.
     fn same_sums(&self, one: &Aggregate, other: &Aggregate) -> bool {
         let untimed = |sums: &Aggregate| Aggregate { index: 0, updated_at: LogTime(0), ..sums.clone() };
         one == other || (self.ledger.master_data.clearing() && untimed(one) == untimed(other))
     }
 
-    /// P5, twice: against the forms, and each level against the one below it.
+    /// Checks stored sums against the recount, and collects them for the check of parents against children (P5).
     fn sums(&mut self, contest: ContestId, region: RegionCode, aggregate: &Aggregate) {
         let counted = self.recount.aggregates.remove(&(contest, region));
         self.require(
@@ -253,10 +253,10 @@ impl<'a, S: Source> Check<'a, S> {
         self.super_admins += u64::from(counts);
     }
 
-    /// An event is in the change feed under its log position, and its form counts it.
+    /// Checks that the change feed lists an event at its log position, and that the form's event count includes it.
     fn event(&mut self, listed: Change, event: &Event) {
         let Change { contest, station, event: sequence } = listed;
-        // Forms of a rehearsal go one by one, also those that share an event or a photo.
+        // Rehearsal forms are removed one by one, so a feed entry or photo shared with another form may be gone.
         let clearing = self.ledger.master_data.clearing();
         let change = self.rows.row(&RowKey::Change(event.index, event.item));
         let in_feed = if let Some(Row::Change(change)) = change.as_deref() { Some(*change) } else { None };
@@ -275,7 +275,7 @@ impl<'a, S: Source> Check<'a, S> {
         }
     }
 
-    /// A request is in the queue, and the event of its answer exists.
+    /// Checks that a request is in the queue, and that the event of its answer exists.
     fn request(&mut self, account: AccountId, key: RequestKey, record: &RequestRecord) {
         self.requests += 1;
         let queued = self.rows.row(&RowKey::RequestQueue(record.sequence));
@@ -291,7 +291,8 @@ impl<'a, S: Source> Check<'a, S> {
         self.require(placed && answered, Violation::Request(record.sequence));
     }
 
-    /// Each entry matches a form, and there are as many entries as forms.
+    /// Checks that each entry of a village's summary matches a form. Counts the entries, so that `finish` notices
+    /// unlisted forms.
     fn neighbourhood(&mut self, contest: ContestId, village: RegionCode, kept: &Neighbourhood) {
         let first = village.stations().map_or(0, |(first, _)| first.number());
         let same = |form: &NeighbourForm| {
@@ -324,7 +325,7 @@ impl<'a, S: Source> Check<'a, S> {
         self.require(whole, Violation::History(contest, station));
     }
 
-    /// The last event of such a form says that it is in no sum.
+    /// Checks the form of a withdrawn station: its history must end in `Held`, and the station has no current form.
     fn set_aside(&mut self, contest: ContestId, station: StationCode, tally: &Tally) {
         let held = Tally { state: TallyState::Held, ..tally.clone() };
         let whole = history::walk(self.rows, contest, station, &held).is_some();

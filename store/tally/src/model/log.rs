@@ -22,7 +22,7 @@ impl LogCheck {
         Self { stored, current, tree: Frontier::default(), longer: false }
     }
 
-    /// Takes the feed's next event.
+    /// Adds the feed's next event to the check.
     pub(super) fn event(&mut self, change: Change, event: &Event) {
         if self.stored.as_ref().is_some_and(|log| self.tree.size() < log.size) {
             self.tree.push(leaf_hash(&Entry::of(change, event).encode()));
@@ -31,7 +31,7 @@ impl LogCheck {
         }
     }
 
-    /// Whether the stored tree is that of the events.
+    /// Whether the stored tree matches the tree built from the events.
     pub(super) fn agrees(&self) -> bool {
         self.stored.as_ref().is_none_or(|log| log.head() == self.tree.head())
             && !(self.current && self.longer)

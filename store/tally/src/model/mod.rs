@@ -78,7 +78,7 @@ pub fn catalog(rows: &BTreeMap<RowKey, Row>) -> Catalog {
 }
 
 impl Model {
-    /// A state of given rows.
+    /// A model that starts with these rows.
     pub const fn new(rows: Rows) -> Self {
         Self { rows }
     }

@@ -111,7 +111,7 @@ fn count_form(sums: &mut Aggregate, tally: &Tally) {
 }
 
 fn count_event(sums: &mut Aggregate, event: &Event) {
-    // Where all forms are set aside, the sums still have a zero for each option.
+    // A region whose forms are all withdrawn still has a zero for each option.
     let options = event.form.as_ref().map_or(0, |form| form.votes.len());
     sums.totals.votes.resize(sums.totals.votes.len().max(options), 0);
     add(&mut sums.version, 1);

@@ -6,7 +6,6 @@ use crate::ids::{AccountId, AttachmentId, ContestId, SessionId};
 use crate::region::{RegionCode, StationCode};
 use crate::row::RowKey;
 
-/// A broken invariant.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum Violation {
     /// The stored sums differ from the recount.
@@ -54,7 +53,7 @@ pub enum Violation {
     /// A village's row and the forms of its stations differ.
     #[error("the forms of {0} in {1} differ from their village's summary")]
     Neighbourhood(ContestId, RegionCode),
-    /// The villages' rows have more or fewer forms than there are.
+    /// The village summaries list more or fewer forms than exist.
     #[error("the village summaries do not list every form exactly once")]
     Neighbours,
     /// Complaints and their count differ.

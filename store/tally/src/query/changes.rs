@@ -78,7 +78,7 @@ fn entry<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<ChangeEn
     Ok(ChangeEntry { contest, station, sequence, event, form: form.unwrap_or_default() })
 }
 
-/// Drops the last index if it exceeds the limit, unless it is the only one.
+/// If the page exceeds the limit, drops the events of its last log index, unless that index is the only one.
 fn drop_overflow(found: &mut Vec<(u64, Change)>, limit: usize, cut: &mut Option<u64>) {
     if found.len() <= limit {
         return;

@@ -17,7 +17,7 @@ use crate::units::to_u64;
 /// Maximum of forms scanned per page. Forms with only answered complaints stay in the index and count too.
 const FORMS_MAX: usize = 10_000;
 
-/// A form that complaints are about.
+/// The position of a form in the list of open complaints.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct ComplaintPosition {
     pub station: StationCode,

@@ -29,7 +29,7 @@ use crate::row::{Change, Ledger, NodeRelease, RequestRecord, Row, RowKey};
 use crate::seats::SeatPlan;
 use crate::station::{Event, Station, Tally};
 
-/// Receives rows in key order until it breaks.
+/// Receives rows in key order until it returns `Break`.
 pub type RowVisitor<'a> = dyn FnMut(RowKey, Row) -> ControlFlow<()> + 'a;
 
 /// Unwraps a row's variant. A key always holds the same kind of row.
@@ -233,7 +233,7 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Attachment(id))?, Attachment))
     }
 
-    /// Attachments that accepted forms name, in order, beginning after one; at most `limit`.
+    /// At most `limit` attachments of accepted forms, in order, starting after a cursor.
     fn attachments(
         &self,
         after: Option<AttachmentId>,
@@ -270,11 +270,11 @@ pub trait StateQueries {
         }
     }
 
-    /// Accounts whose name begins with a prefix, by name, beginning after one; at most `limit`.
+    /// At most `limit` accounts whose name begins with `prefix`, sorted by name, starting after the name `after`.
     fn accounts_named(&self, prefix: &str, after: &str, limit: usize) -> Result<Vec<Account>, Self::Error> {
         let mut names = Vec::new();
         let first = RowKey::Username(prefix.max(after).to_owned());
-        // Above every byte that a name can have.
+        // `~` sorts after every character that a user name can contain.
         let last = RowKey::Username(format!("{prefix}~"));
         self.rows(&first, &last, &mut |key, row| {
             if names.len() >= limit {
@@ -291,7 +291,7 @@ pub trait StateQueries {
         accounts.filter_map(Result::transpose).collect()
     }
 
-    /// Sessions in the order of their identifiers, beginning after one; at most `limit`.
+    /// At most `limit` sessions, sorted by identifier, starting after `after`.
     fn sessions(&self, after: Option<SessionId>, limit: usize) -> Result<Vec<Session>, Self::Error> {
         let mut found = Vec::new();
         let first = RowKey::Session(after.unwrap_or_default());
@@ -335,7 +335,7 @@ pub trait StateQueries {
         Ok(found)
     }
 
-    /// How many complaints about a form there are.
+    /// The numbers of all and of open complaints about a form.
     fn complaint_counts(&self, contest: &ContestId, station: StationCode) -> Result<Complaints, Self::Error> {
         Ok(match self.row(&RowKey::Complaints(station, *contest))? {
             Some(Row::Complaints(counts)) => counts,
@@ -343,7 +343,8 @@ pub trait StateQueries {
         })
     }
 
-    /// Events after a log index: as many whole indexes as fit into `limit` events, at least one if there is any.
+    /// The events after a log index. A page holds as many whole log indexes as fit into `limit` events, and at least
+    /// one index if any follows.
     fn changes(&self, after: u64, limit: usize) -> Result<ChangePage, Self::Error> {
         changes::changes(self, after, limit)
     }

@@ -39,9 +39,9 @@ pub(super) struct Edit {
     pub(super) weight: u32,
 }
 
-/// Of 933 wrong numbers 358 had a digit before the first one: 40 for each digit that it can be.
+/// Of 933 wrong numbers, 358 had an extra leading digit. That is about 40 for each of the digits 1 to 9.
 const EXTRA_FIRST_DIGIT: u32 = 40;
-/// Estimates: these errors occurred now and then and were not counted.
+/// The next three weights are estimates: these errors were seen occasionally but not counted.
 const EXTRA_DIGIT: u32 = 5;
 const SWAPPED: u32 = 8;
 const DROPPED_DIGIT: u32 = 2;
@@ -66,7 +66,7 @@ fn column(people: &mut People, column: u16) -> Option<&mut u32> {
     }
 }
 
-/// The box of a form.
+/// A mutable reference to a box of the form; `None` if the form lacks that box.
 fn place(form: &mut Form, field: Field) -> Option<&mut u32> {
     if let Some(position) = field.option_position() {
         return form.votes.get_mut(position);
@@ -97,7 +97,7 @@ struct Votes {
 }
 
 impl Votes {
-    /// Whether the sum holds with another number in a box of votes.
+    /// Whether R07 holds if one option's votes change from `before` to `after`.
     fn fit(&self, before: u32, after: u32) -> bool {
         let sum = self.sum - u64::from(before) + u64::from(after);
         self.valid == Some(sum)
@@ -109,7 +109,7 @@ pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec
     let votes = Votes { sum: form.votes_sum(), valid: form.valid.map(u64::from) };
     let one_digit = form.boxes().filter(|(field, _)| named.contains(field)).flat_map(|(field, count)| {
         let mut edits = one_digit(field, count);
-        // Votes appear in no other sum.
+        // An option's votes appear only in R07, so an edit of them must make R07 hold.
         let may_hold = |after: u32| field.option_position().is_none() || votes.fit(count, after);
         edits.retain(|edit| edit.boxes.iter().all(|(_, after)| *after <= count_max && may_hold(*after)));
         edits
@@ -161,7 +161,7 @@ fn swapped(one: (Field, u32), other: (Field, u32)) -> Edit {
     Edit { boxes: vec![(one.0, other.1), (other.0, one.1)], slip: Slip::Swapped, weight: SWAPPED }
 }
 
-/// Two columns of a row of people of which one is named.
+/// Edits that swap two boxes within a row of male, female and total. At least one of the two must be in `named`.
 fn swapped_columns(form: &Form, named: &BTreeSet<Field>) -> Vec<Edit> {
     let pairs = form.people_rows().flat_map(|(first, People { male, female, total })| {
         let at = |place: u16| Field(first.0 + place);
@@ -172,7 +172,7 @@ fn swapped_columns(form: &Form, named: &BTreeSet<Field>) -> Vec<Edit> {
     concerned.filter(|(one, other)| one.1 != other.1).map(|(one, other)| swapped(one, other)).collect()
 }
 
-/// The invalid votes and those of an option. Two options that were swapped leave every sum as it was.
+/// Edits that swap the invalid votes with an option's votes. Swaps of two options are not tried: they change no sum.
 fn swapped_invalid(form: &Form, votes: &Votes) -> Vec<Edit> {
     let Some(invalid) = form.invalid else { return Vec::new() };
     let options = form.votes.iter().enumerate().filter(|(_, count)| **count != invalid);
@@ -232,7 +232,7 @@ mod tests {
                 Form { votes: vec![120; options], valid: Some(7), invalid: Some(9), ..Form::default() };
             edits(&form, &all_named(&form), 999).len()
         };
-        // With this many options no single one explains the difference: only valid and invalid votes remain.
+        // No edit of an option's votes fixes the sum, so only edits of the valid and invalid votes remain.
         assert_eq!(count(2_000), count(3));
         assert!(count(3) < 100, "{}", count(3));
     }

@@ -21,7 +21,7 @@ pub use edits::Slip;
 
 /// Maximum of proposed repairs. A longer list would not help the reader.
 pub const REPAIRS_MAX: usize = 20;
-/// Sums that a repair is about: R07 to R13.
+/// The rules that a repair can fix: the sums R07 to R13.
 const SUMS: core::ops::RangeInclusive<u8> = 7..=13;
 
 /// One proposed correction of a form.
@@ -104,14 +104,14 @@ mod tests {
 
     #[test]
     fn repair_removes_extra_digit() {
-        // 3175091001100: 897 for 97.
+        // Station 3175091001100: 97 was misread as 897.
         let found = proposed(&counted([897, 106, 27], 230));
         assert_eq!(found.first(), Some(&(vec![(Field::VOTES, 97)], Slip::ExtraDigit)));
     }
 
     #[test]
     fn repair_replaces_misread_digit() {
-        // 1310022008014: 59 for 69.
+        // Station 1310022008014: 69 was misread as 59.
         let found = proposed(&counted([42, 59, 2], 113));
         let second = Field::VOTES + 1;
         assert!(found.contains(&(vec![(second, 69)], Slip::Misread { read: 5, written: 6 })), "{found:?}");
@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn repair_undoes_swapped_boxes() {
         let mut form = whole_form();
-        // Votes of the second pair and the invalid ones.
+        // Swap the second option's votes with the invalid votes.
         form.invalid = Some(38);
         form.votes[1] = 6;
         let found = proposed(&form);
@@ -144,7 +144,7 @@ mod tests {
 
     #[test]
     fn repair_keeps_consistent_rows_consistent() {
-        // On paper a row does not add up; another one, and with it a column, was misread.
+        // The row of disabled voters is wrong on paper. A turnout box is misread too, which breaks a row and a column.
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;
         let male = &mut form.turnout.as_mut().unwrap().dpt.male;
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn repair_breaks_no_other_rule() {
-        // 247 valid votes and 253 in all: with 256 in all R08 would hold, and R09 and R10 would not.
+        // The form has 247 valid votes and a total of 253. A total of 256 would fix R08 but break R09 and R10.
         let form = Form { invalid: Some(9), ..whole_form() };
         let found = repairs(&form, &contest(), &station());
         assert!(!found.is_empty());

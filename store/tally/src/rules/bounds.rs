@@ -4,7 +4,7 @@ use crate::form::Form;
 use crate::outcome::FormProblem;
 use crate::station::StationKind;
 
-/// The boxes that hold too much, in ascending order.
+/// The boxes whose number exceeds the limit, in ascending order.
 pub fn check(form: &Form, kind: StationKind) -> impl Iterator<Item = FormProblem> {
     let count_max = kind.count_max();
     form.boxes()
@@ -24,7 +24,7 @@ mod tests {
 
     #[test]
     fn six_digit_count_exceeds_station_bounds() {
-        // 1101032017005: 141113 women and men in one box.
+        // Station 1101032017005: 141 men and 113 women were entered in one box as 141113.
         let row =
             [213, 30, 6, 298, 166, 132, 252, 139, 113, 2, 2, 0, 0, 0, 0, 254, 141_113, 113, 249, 5, 254];
         let form = fixtures::published(row);

@@ -61,9 +61,9 @@ mod tests {
 
     #[test]
     fn r27_flags_large_change_or_new_leader() {
-        // 2171101004176: 302, 404 and 849 were 103, 104 and 19.
+        // Station 2171101004176: 302, 404 and 849 were corrected to 103, 104 and 19.
         assert_eq!(fields(&reported([302, 404, 849]), [103, 104, 19]), Some([256, 257, 258].into()));
-        // 1310022008014: 59 was 69.
+        // Station 1310022008014: 59 was corrected to 69.
         assert_eq!(fields(&reported([42, 59, 2]), [42, 69, 2]), None);
         assert_eq!(fields(&reported([42, 41, 2]), [41, 42, 2]), Some([256, 257].into()));
         assert_eq!(fields(&reported([42, 42, 2]), [42, 41, 2]), Some([256].into()));

@@ -89,10 +89,10 @@ mod tests {
 
     #[test]
     fn r07_small_difference_needs_confirmation_large_one_holds() {
-        // 1101022018003: the votes make 210, written is 220.
+        // Station 1101022018003: the votes add up to 210, but the form has 220 valid votes.
         let row = [203, 4, 3, 231, 107, 124, 222, 103, 119, 0, 0, 0, 2, 1, 1, 224, 104, 120, 220, 4, 224];
         assert_eq!(serious_flags(row), [(7, Confirm, [22, 256, 257, 258].into())]);
-        // 1101032006002: 131 for 191 gives a hold and no confirmation.
+        // Station 1101032006002: the votes add up to 131, not 191. The form is held without a confirmation.
         let row = [25, 55, 51, 203, 101, 102, 192, 94, 98, 0, 0, 0, 2, 1, 1, 194, 95, 99, 191, 3, 194];
         assert_eq!(serious_flags(row), [(7, Hold, [22, 256, 257, 258].into())]);
     }
@@ -109,21 +109,21 @@ mod tests {
 
     #[test]
     fn r08_flags_wrong_sum_of_valid_and_invalid() {
-        // 1102142009002: 202 and 16 are not 215.
+        // Station 1102142009002: 202 valid and 16 invalid votes do not add up to the total of 215.
         let row = [103, 96, 3, 239, 112, 127, 215, 109, 106, 0, 0, 0, 0, 0, 0, 215, 109, 106, 202, 16, 215];
         assert_eq!(serious_flags(row), [(8, Confirm, [22, 23, 24].into())]);
     }
 
     #[test]
     fn r09_flags_fewer_votes_than_voters() {
-        // 1101012001001: 239 voters, 166 votes.
+        // Station 1101012001001: 239 voters voted, but the total is 166 votes.
         let row = [144, 19, 2, 284, 139, 145, 236, 110, 126, 1, 0, 1, 2, 2, 0, 239, 112, 127, 165, 1, 166];
         assert_eq!(serious_flags(row), [(9, Confirm, [14, 24].into())]);
     }
 
     #[test]
     fn r10_flags_total_differing_from_used_ballots() {
-        // 1101012001003, a sound row, with a part II (never published) whose sum holds.
+        // Station 1101012001003 breaks no rule. Part II was never published, so the test adds one that satisfies R13.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         assert_eq!(serious_flags(row), []);
         let mut form = published(row);
@@ -133,14 +133,14 @@ mod tests {
 
     #[test]
     fn r11_flags_wrong_turnout_column_sum() {
-        // 1101012001002: 133, 2 and 1 women are 136, written is 137; men 115, 0 and 2 are 117, written 116.
+        // Station 1101012001002: the women add up to 136 and the men to 117, but the form has 137 and 116.
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
         assert_eq!(serious_flags(row), [(11, Confirm, [3, 4, 6, 7, 9, 10, 12, 13].into())]);
     }
 
     #[test]
     fn r12_flags_wrong_sum_of_male_and_female() {
-        // 1101102012001: 736 for 116 men on the voter list.
+        // Station 1101102012001: the 116 men on the voter list were misread as 736.
         let row = [190, 9, 3, 223, 736, 107, 202, 101, 101, 2, 1, 1, 0, 0, 0, 204, 102, 102, 202, 2, 204];
         assert_eq!(serious_flags(row), [(12, Confirm, [0, 1, 2].into())]);
         let mut form = whole_form();
@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn r13_flags_wrong_ballot_sum() {
-        // 1101012001003 again, its part II one paper short.
+        // Station 1101012001003, with a part II that accounts for only 298 of the 299 papers received.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         let mut form = published(row);
         form.ballots = Some(Ballots { received: 299, used: 253, returned: 1, unused: 44 });

@@ -18,7 +18,7 @@ pub struct Circumstances<'a> {
     pub likeness: Option<u64>,
     /// The form that this one corrects.
     pub before: Option<&'a Tally>,
-    /// Whether a photo named with it was named for another station before.
+    /// Whether another station has already submitted one of the form's photos.
     pub attachment_elsewhere: bool,
     /// Log time of the command.
     pub received_at: Option<LogTime>,
@@ -41,7 +41,7 @@ pub(super) struct Finding {
     pub(super) fields: Vec<Field>,
 }
 
-/// A finding over some boxes; none if there are none.
+/// A finding for these boxes; `None` if the list is empty.
 pub(super) fn finding(severity: Severity, fields: impl IntoIterator<Item = Field>) -> Option<Finding> {
     let mut fields: Vec<Field> = fields.into_iter().collect();
     fields.sort_unstable();

@@ -31,9 +31,9 @@ pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
     if total > limit { finding(Severity::Hold, [field, Field::TOTAL]) } else { None }
 }
 
-/// Largest numbers at an ordinary station at home.
+/// The size limits of an ordinary domestic station.
 struct StationSize {
-    /// Kind of the contests they hold for.
+    /// The kind of contest that these limits apply to.
     contest_kind: &'static str,
     /// Voters on the voter list.
     registered_max: u32,
@@ -47,7 +47,7 @@ struct StationSize {
 const STATION_SIZES: [StationSize; 1] =
     [StationSize { contest_kind: "ppwp", registered_max: 300, votes_max: 306, option_votes_max: 300 }];
 
-/// R17: an ordinary station at home is no larger than the law lets it be.
+/// R17: an ordinary domestic station does not exceed the legal size.
 pub(super) fn station_size(input: &RuleInput<'_>) -> Option<Finding> {
     if input.station.kind != StationKind::Home {
         return None;
@@ -59,7 +59,7 @@ pub(super) fn station_size(input: &RuleInput<'_>) -> Option<Finding> {
     finding(Severity::Hold, registered.into_iter().chain(excess_vote_fields(form, size)))
 }
 
-/// All votes if their sum is too large, else those options that have too many.
+/// The boxes of all options if their sum is too large; otherwise the boxes of the options with too many votes.
 fn excess_vote_fields<'a>(form: &'a Form, size: &'a StationSize) -> impl Iterator<Item = Field> + 'a {
     let all = form.votes_sum() > size.votes_max;
     vote_fields(form)
@@ -79,14 +79,14 @@ mod tests {
 
     #[test]
     fn r14_flags_turnout_above_voter_list() {
-        // 1101022018001: 101 men of 107 and 113 women of 112 voted.
+        // Station 1101022018001: 113 listed women voted, but the voter list has only 112.
         let row = [193, 17, 2, 219, 107, 112, 214, 101, 113, 0, 0, 0, 0, 0, 0, 214, 101, 113, 212, 2, 214];
         assert_eq!(serious_flags(row), [(14, Confirm, [1, 4].into())]);
     }
 
     #[test]
     fn r15_holds_more_votes_than_ballots() {
-        // 1101022011006: 260 votes, 253 listed voters and 6 spare papers.
+        // Station 1101022011006: 260 votes, but only 259 papers (253 listed voters and 6 spares).
         let row = [228, 28, 3, 253, 134, 119, 253, 134, 119, 0, 0, 0, 7, 3, 4, 260, 137, 123, 259, 1, 260];
         assert_eq!(serious_flags(row), [(15, Hold, [2, 24].into())]);
         // If part II is known, its papers are the limit, not the voter list.
@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn r17_holds_voter_list_above_300() {
-        // 5104042004002.
+        // Station 5104042004002 has 302 listed voters.
         let row = [4, 172, 73, 302, 157, 145, 256, 136, 120, 6, 5, 1, 0, 0, 0, 262, 141, 121, 249, 13, 262];
         assert_eq!(serious_flags(row), [(17, Hold, [2].into())]);
         let abroad = Station { kind: StationKind::Tpsln, ..station() };
@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn r17_holds_vote_sum_above_station_size() {
-        // 1174052004013: 146, 69 and 222 votes, 218 voters.
+        // Station 1174052004013: the options add up to 437 votes, but the form has 218 valid votes.
         let row = [146, 69, 222, 290, 135, 155, 218, 103, 115, 3, 2, 1, 0, 0, 0, 221, 105, 116, 218, 3, 221];
         let votes = [256, 257, 258];
         assert_eq!(serious_flags(row), [(7, Hold, [22, 256, 257, 258].into()), (17, Hold, votes.into())]);

@@ -139,7 +139,7 @@ mod tests {
 
     #[test]
     fn flags_are_sorted_by_rule_and_field() {
-        // 1407032002007, as published on the way: nearly every box was misread.
+        // Station 1407032002007, as published during the count: nearly every box was misread.
         let row = [
             62, 222, 25, 255, 135, 121, 154, 131, 833, 888, 400, 8, 415, 847, 888, 203, 178, 101, 204, 0, 204,
         ];

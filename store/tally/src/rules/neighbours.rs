@@ -9,16 +9,16 @@ use super::input::{Finding, RuleInput, finding};
 
 /// Minimum of other forms for a village baseline.
 const OTHERS_MIN: usize = 8;
-/// Fewest votes of a form whose shares mean anything.
+/// Fewest votes that a form needs for its shares to be compared.
 const VOTES_MIN: u64 = 20;
 /// Shares are counted in millionths.
 const WHOLE: u64 = 1_000_000;
 /// Lower bound for the spread of shares, 1 %. Without it, one vote would be an outlier where all stations vote alike.
 const SPREAD_MIN: u64 = 10_000;
-/// More than six robust z scores: 0.6745 times the distance from the median over the median distance.
+/// A share is an outlier above this robust z-score: 0.6745 * |share - median| / median absolute deviation.
 const Z_MAX: u64 = 6;
 
-/// R25: an option's share lies further from the village's median than its spread explains.
+/// R25: an option's share is an outlier among the other stations of the village.
 pub(super) fn shares_match_village(input: &RuleInput<'_>) -> Option<Finding> {
     let own = &input.form.votes;
     let own_sum = sum(own)?;
@@ -50,7 +50,7 @@ fn share(votes: u32, sum: u64) -> u64 {
     u64::from(votes) * WHOLE / sum
 }
 
-/// Overwrites the column.
+/// Whether `share` is an outlier among the shares in `column`. Overwrites `column`.
 fn is_outlier(column: &mut [u64], share: u64) -> bool {
     let Some(usual) = median(column) else { return false };
     for other in &mut *column {
@@ -61,7 +61,7 @@ fn is_outlier(column: &mut [u64], share: u64) -> bool {
     share.abs_diff(usual) * 6_745 > spread * Z_MAX * 10_000
 }
 
-/// The middle one, the upper of two.
+/// The median; the upper middle value if the length is even. Sorts `numbers`.
 fn median(numbers: &mut [u64]) -> Option<u64> {
     numbers.sort_unstable();
     numbers.get(numbers.len() / 2).copied()
@@ -126,12 +126,12 @@ mod tests {
 
     #[test]
     fn r25_flags_outlier_in_village() {
-        // 2171101004176 as it was read, 302, 404 and 849, in a village that votes 103 to 104 to 19.
+        // The village votes like station 2171101004176 (103, 104, 19). One form is misread in favour of option 3.
         let usual: Vec<Form> = (0..8).map(|off| votes([103 + off, 104 - off, 19 + off / 2])).collect();
         let misread = votes([30, 40, 184]);
         assert_eq!(found(&misread, &village(&usual), false), [(25, Severity::Note)]);
         assert_eq!(found(&votes([110, 95, 21]), &village(&usual), false), []);
-        // Seven others are too few, and so are nineteen votes.
+        // R25 is skipped with only seven other forms, or with only nineteen votes.
         assert_eq!(found(&misread, &village(&usual[1..]), false), []);
         assert_eq!(found(&votes([1, 2, 16]), &village(&usual), false), []);
     }

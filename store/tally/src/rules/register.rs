@@ -11,7 +11,7 @@ use super::input::{Finding, RuleInput, finding};
 pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {
     let form = u64::from(input.form.registered?.total);
     let register = u64::from(input.station.registered?);
-    // A register of 0 was loaded for "not known".
+    // A loaded register of 0 means "not known".
     if form == register || (register == 0 && input.circumstances.level >= AMENDMENTS_LEVEL) {
         return None;
     }
@@ -28,7 +28,7 @@ mod tests {
     use crate::station::Station;
     use crate::tests::fixtures::{contest, published, station};
 
-    /// 1101012001003: 293 listed voters.
+    /// Station 1101012001003 has 293 listed voters.
     const ROW: [u32; 21] =
         [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
 

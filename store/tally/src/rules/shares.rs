@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn r23_flags_full_or_very_low_turnout() {
-        // 1101102012002: 233 of 233, 2 of them special voters.
+        // Station 1101102012002: turnout is 233, including 2 special voters, with 233 on the voter list.
         let row = [190, 40, 3, 233, 116, 117, 231, 115, 116, 0, 0, 0, 2, 1, 1, 233, 116, 117, 233, 0, 233];
         assert_eq!(flags(row), [(23, Note, [2, 14].into())]);
         let row = [60, 9, 0, 233, 116, 117, 69, 34, 35, 0, 0, 0, 0, 0, 0, 69, 34, 35, 69, 0, 69];

@@ -9,7 +9,7 @@ use super::input::{Finding, RuleInput, finding};
 /// Polling ends at 13.00 local time, and nothing is counted before.
 const POLL_END_HOUR: u8 = 13;
 
-/// R28: received before the polls closed, or read off a form before the day of the poll.
+/// R28: the form was received before the polls closed, or was read before polling day.
 pub(super) fn counted_after_the_poll(input: &RuleInput<'_>) -> Option<Finding> {
     let day = input.contest.poll_day?;
     let station = input.station.code;

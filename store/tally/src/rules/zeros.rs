@@ -33,7 +33,7 @@ mod tests {
 
     #[test]
     fn r21_holds_turnout_without_votes() {
-        // 1101042014003: 211 voters, votes for the options, and zeros below.
+        // Station 1101042014003: 211 voters voted and the options have votes, but valid, invalid and total are zero.
         let row = [183, 18, 5, 250, 118, 132, 209, 91, 118, 1, 0, 1, 1, 1, 0, 211, 92, 119, 0, 0, 0];
         let votes = [22, 256, 257, 258];
         let expected = [(7, Hold, votes.into()), (9, Confirm, [14, 24].into()), (21, Hold, [14, 24].into())];

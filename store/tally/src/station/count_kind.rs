@@ -1,29 +1,29 @@
 //! The kinds of a count, such as a repeated vote.
 //!
-//! Invariant: only events store a kind. A form's mark is that of its last irregular count, so corrections keep it.
+//! Invariant: only events store a kind. A form's mark is the kind of its last irregular count, so corrections keep it.
 
-/// The feature level that brings [`CountKind::Unmarked`].
+/// The feature level from which [`CountKind::Unmarked`] is accepted.
 pub const UNMARKED_LEVEL: u32 = 9;
 
 /// The kind of a count (KPU's list). The stored numbers are frozen.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum CountKind {
-    /// Reguler.
+    /// A regular count (reguler).
     #[default]
     Regular,
-    /// Penghitungan suara ulang.
+    /// A recount (penghitungan suara ulang).
     Recount,
-    /// Penghitungan suara susulan.
+    /// A delayed count (penghitungan suara susulan).
     DelayedCount,
-    /// Pemungutan suara ulang.
+    /// A repeated vote (pemungutan suara ulang).
     Revote,
-    /// Pemungutan suara susulan.
+    /// A delayed vote (pemungutan suara susulan).
     DelayedVote,
-    /// Pemungutan suara lanjutan.
+    /// A continued vote (pemungutan suara lanjutan).
     ContinuedVote,
-    /// Latihan: accepted only while a rehearsal runs. From level 4 on.
+    /// A practice count (latihan), accepted only while a rehearsal runs. From level 4 on.
     Rehearsal,
-    /// A regular count that takes back the mark of an earlier revision. From level 9 on.
+    /// A regular count that clears the irregular kind of an earlier revision. From level 9 on.
     Unmarked,
 }
 
@@ -76,7 +76,7 @@ impl CountKind {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
-    /// Whether it comes with a new paper form, which replaces all numbers and photos of the one before.
+    /// Whether this kind of count has a new paper form, which replaces all numbers and photos of the previous form.
     pub const fn is_irregular(self) -> bool {
         !matches!(self, Self::Regular | Self::Rehearsal | Self::Unmarked)
     }

@@ -1,4 +1,4 @@
-//! The history of a form: one event a step, and the receipt of it.
+//! The history of a form: one event per step, and the receipt for an event.
 //!
 //! Invariant: an event never changes once written, and the last one matches the current row.
 
@@ -30,11 +30,11 @@ pub enum EventKind {
     Certification,
     /// A correction approved by a second person.
     Approval,
-    /// Set aside, because its station was withdrawn or has left this code. From level 4 on, like those below.
+    /// Taken out of the count, because the station was withdrawn or moved. This and later kinds need level 4.
     Withdrawal,
-    /// Brought back with its station.
+    /// Put back into the count, because the station was restored.
     Restoration,
-    /// Arrived under the station's new code.
+    /// Stored under the station's new code after a move.
     Move,
     /// R16 was evaluated again, because the register changed.
     Reevaluation,
@@ -103,9 +103,9 @@ impl EventKind {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Event {
     pub kind: EventKind,
-    /// Revision of the form after it.
+    /// The form's revision after the event.
     pub revision: u32,
-    /// State of the form after it.
+    /// The form's state after the event.
     pub state: TallyState,
     /// The account that caused it.
     pub account: AccountId,
@@ -116,32 +116,32 @@ pub struct Event {
     pub index: u64,
     /// Raft term.
     pub term: u64,
-    /// Position among the items of that log entry and the events of amendments, from 0.
+    /// Position within the log entry, from 0. Both items and the events of amendments take a position.
     pub item: u16,
     /// Node that proposed it, as the receipt says.
     pub node: NodeId,
-    /// Position among all accepted revisions, from 0, in log order; of the current revision for other events.
+    /// The position of the event's revision among all accepted revisions, from 0, in log order.
     pub leaf_index: u64,
-    /// Digest of the form after it.
+    /// The form's digest after the event.
     pub digest: FormDigest,
-    /// The form, with a report or a correction.
+    /// The form. Set for a report or a correction.
     pub form: Option<Form>,
-    /// The broken rules, with a report, a correction, photos or an amendment.
+    /// The broken rules. Set for a report, a correction, late photos or an amendment.
     pub flags: Vec<Flag>,
     /// Rules the officer confirmed.
     pub confirm: RuleSet,
     pub reason: Option<String>,
-    /// Photos named with it.
+    /// The photos submitted with the event.
     pub attachments: Vec<AttachmentId>,
     /// When the form was read, by the officer's device clock.
     pub observed_at: Option<LogTime>,
     /// The kind of count.
     pub count_kind: CountKind,
-    /// The reviewer's reading, with a review.
+    /// The reviewer's reading. Set for a review.
     pub reading: Option<Form>,
     /// Boxes in which the reading differs from the form.
     pub differences: Vec<Field>,
-    /// The level that certified, with a certification.
+    /// The certifying level. Set for a certification.
     pub level: Option<Level>,
 }
 

@@ -20,15 +20,15 @@ pub use count_kind::{CountKind, UNMARKED_LEVEL};
 pub use history::{Event, EventKind, Receipt};
 pub use state::TallyState;
 
-/// Stations numbered from here on are special locations, at home.
+/// Domestic stations with this number or a higher one are special locations.
 pub const SPECIAL_NUMBER_MIN: u16 = 900;
 
 /// The kind of a station. The stored numbers are frozen.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum StationKind {
-    /// An ordinary station at home.
+    /// An ordinary domestic station.
     Home,
-    /// A special location at home, numbered 9xx.
+    /// A domestic special location, numbered 9xx.
     Special,
     /// A station abroad (TPSLN).
     Tpsln,
@@ -108,7 +108,7 @@ pub struct Submission {
     pub form: Form,
     /// Rules whose violation the officer confirms as being so on paper.
     pub confirm: RuleSet,
-    /// Why, in the officer's words.
+    /// The officer's reason for a confirmation or a correction.
     pub reason: Option<String>,
     /// Photos of the form.
     pub attachments: Vec<AttachmentId>,
@@ -126,7 +126,7 @@ pub struct Submission {
 pub struct Reading {
     /// The reviewer.
     pub account: AccountId,
-    /// The form as they read it.
+    /// The form as the reviewer read it.
     pub form: Form,
     pub digest: FormDigest,
 }
@@ -155,19 +155,18 @@ impl Readings {
 /// The current form of a station in a contest. Its state is derived from the other fields, see [`Tally::settled`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Tally {
-    /// State of the form.
     pub state: TallyState,
     /// Whether it is held by hand; such a hold outlives a correction.
     pub held_by_hand: bool,
     /// Whether a rule holds it and it has not been released since.
     pub held_by_rule: bool,
-    /// How often the form was read, and whether alike.
+    /// How often the form was read, and whether the readings agree.
     pub readings: Readings,
     /// The highest level that certified it. A hold keeps it; a correction clears it.
     pub certified: Option<Level>,
     /// Whether a correction waits for a second person's approval (R27).
     pub approval_pending: bool,
-    /// The account whose reading this is.
+    /// The account that entered this revision.
     pub author: AccountId,
     /// 1 for the first report, one more with each correction.
     pub revision: u32,
@@ -185,7 +184,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Whether the form asks for attention: a rule is broken, or two readings differ.
+    /// Whether the form needs attention: a rule is broken, or two readings differ.
     pub fn flagged(&self) -> bool {
         self.findings().next().is_some() || self.state == TallyState::Disputed
     }

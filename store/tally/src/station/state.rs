@@ -1,6 +1,6 @@
 //! The state of a station's form.
 
-/// State of the form of a station in a contest. `absent` is a row that is not there. Numbers frozen.
+/// The state of a station's form in a contest. `absent` means that there is no row. The stored numbers are frozen.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum TallyState {
     /// Reported or corrected, not reviewed yet.
@@ -11,7 +11,7 @@ pub enum TallyState {
     Disputed,
     /// Left out of the sums, by a rule or by hand.
     Held,
-    /// Certified; no correction can change it, only a hold by hand.
+    /// Certified. A correction is refused unless an official first holds the form.
     Certified,
 }
 

@@ -91,7 +91,7 @@ fn idle_session_expires() {
     let mut world = World::new();
     world.accept(ADMIN, Command::DefineAccounts([with_code("kpps-1", HERE)].into()));
     world.accept(Principal::System, activate(50, 1));
-    // Regular use keeps it alive for 20 minutes, with an idle timeout of 800 s.
+    // Regular use keeps the session valid for 20 minutes, although its idle timeout is 800 s.
     for _ in 0..40 {
         world.now += 30_000;
         world.accept(in_session(50), Command::TouchSession);

@@ -61,7 +61,7 @@ fn counts(world: &World) -> Complaints {
     }
 }
 
-/// Everything about forms: rows, history, sums, feed.
+/// All rows about forms: current forms, history, sums and change feed.
 fn forms(world: &World) -> Vec<(RowKey, Row)> {
     let about_forms = |key: &RowKey| {
         matches!(key, RowKey::Tally(..) | RowKey::Event(..) | RowKey::Aggregate(..) | RowKey::Change(..))
@@ -191,7 +191,7 @@ fn complaint_retry_replays_first_receipt() {
     assert_eq!(counts(&world).all, 1);
     let other = world.submit(PUBLIC, Some(request(1, 2)), complaint_of(HERE, 1));
     assert_eq!(other.outcome, Outcome::Refused(Refusal::IdempotencyMismatch));
-    // The system's own request under the same key is another request.
+    // The system can use the same key: its keys are separate from the public's.
     let system = world.submit(Principal::System, Some(request(1, 3)), Command::Mark);
     assert_eq!((system.outcome, system.replay), (Outcome::Done, false));
     let answered = world.submit(ADMIN, Some(request(1, 4)), answer_of(HERE, 1));
@@ -200,7 +200,7 @@ fn complaint_retry_replays_first_receipt() {
 }
 
 proptest! {
-    /// Whatever comes in whatever order, the bounds hold and no form changes.
+    /// For any sequence of complaints and answers, the limits hold and no form changes.
     #[test]
     fn complaints_and_answers_in_any_order_keep_invariants(steps in vec((any::<bool>(), 0_u32..14), 0..60)) {
         let mut world = reported();

@@ -40,7 +40,7 @@ pub(crate) fn published(row: [u32; 21]) -> Form {
     }
 }
 
-/// Station 1101012001003 with parts II and III that fit: no rule is broken.
+/// Station 1101012001003, completed with parts II and III so that no rule is broken.
 pub(crate) fn whole_form() -> Form {
     let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
     Form {

@@ -21,7 +21,7 @@ use super::world::{
 
 const HERE: &str = "1101012001003";
 
-/// The form with 9 read for 4 or the other way round: every sum broken alike for all readers.
+/// The sample form with `votes` for the first option. Its sums hold only for 202.
 fn read(votes: u32) -> Form {
     Form { votes: [votes, 38, 7].into(), ..fixtures::whole_form() }
 }
@@ -30,7 +30,7 @@ fn submission_of(votes: u32) -> Submission {
     super::strategies::confirmed(read(votes))
 }
 
-/// Reported with 202 votes for the first option.
+/// A world in which `HERE` has reported 202 votes for the first option.
 fn reported() -> World {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, submission_of(202)));
@@ -98,7 +98,7 @@ fn unmatched_third_reading_keeps_dispute_open() {
     let mut world = reported();
     review(&mut world, 0, 207);
     assert_eq!(review(&mut world, 1, 203).0, TallyState::Disputed);
-    // A third reading must still equal the first differing one.
+    // The second reading is still 207, so a reading of 207 settles the dispute.
     assert_eq!(review(&mut world, 2, 207).0, TallyState::Reviewed);
     assert_eq!(world.votes("0"), 207);
 }
@@ -113,7 +113,7 @@ fn review_requires_another_reviewer_in_scope() {
     for other in [OFFICER, CERTIFIER, AUDITOR, Principal::Operator] {
         assert_eq!(world.refusal(other, review_of(HERE, 1, read(207))), Refusal::Forbidden);
     }
-    // Out of the reader's province.
+    // This station is outside the reader's province.
     world.accept(ADMIN, report_of("1201012001001", submission_of(203)));
     assert_eq!(world.refusal(READERS[0], review_of("1201012001001", 1, read(203))), Refusal::Forbidden);
 }
@@ -134,7 +134,7 @@ fn earlier_reviewer_cannot_settle_dispute_from_level_2() {
         assert_eq!(world.refusal(READERS[0], review_of(HERE, 1, read(202))), Refusal::SamePerson);
         assert_eq!(review(&mut world, 2, 207).0, TallyState::Reviewed);
         assert_eq!(world.refusal(READERS[2], review_of(HERE, 2, read(207))), Refusal::SamePerson);
-        // Another revision is another form.
+        // An earlier reader may read the new revision.
         assert_eq!(review(&mut world, 0, 207).0, TallyState::Reviewed);
     }
 }
@@ -221,10 +221,10 @@ fn only_large_correction_needs_approval() {
     assert!(matches!(refused, Refusal::InvalidState { .. }));
     world.accept(OFFICER, correction_of(HERE, 2, submission_of(142)));
     assert!(world.tally(HERE).approval_pending);
-    // It is counted meanwhile: the contract takes a form out of the sums only by a hold.
+    // R07 holds the form. After its release it is counted, although the approval is still pending.
     world.accept(CERTIFIER, release_of(HERE, 3));
     assert_eq!((state(&world), world.votes("0")), (TallyState::Reported, 142));
-    // Another small correction does not get it past the second person.
+    // A further small correction does not clear the pending approval.
     world.accept(OFFICER, correction_of(HERE, 3, submission_of(143)));
     assert!(world.tally(HERE).approval_pending);
 }
@@ -257,7 +257,7 @@ fn attachment_of_another_station_holds_form() {
     assert_eq!(other.state, TallyState::Held);
     assert!(other.flags.iter().any(|flag| flag.rule.number() == 26));
 
-    // Sent again without it, it is counted at the first level, and stays held from the second on.
+    // A correction without the photo lifts the hold at feature level 1, but not from level 2 on.
     let station = "1101012001001";
     world.accept(OFFICER, correction_of(station, 1, submission_of(204)));
     assert_eq!(world.tally(station).state, TallyState::Reported);

@@ -87,7 +87,7 @@ fn stations_are_counted_in_every_region_above() {
     ] {
         assert_eq!(counts(&world, code), expected, "{code}");
     }
-    // Changed twice in one list: the last one counts, by its difference.
+    // If a list changes a station twice, the region's counts reflect only the last definition.
     let stations = [station("1101012001003", Some(300)), station("1101012001003", None)];
     let outcome = world.accept(ADMIN, Command::DefineStations(stations.into()));
     assert_eq!(outcome, defined(0, 2, 0));

@@ -26,7 +26,7 @@ use super::world::{
     ADMIN, STATIONS, World, correction_of, hold_of, ppwp, refused, release_of, report_of, request,
 };
 
-/// Sums of all regions without when and how often they changed.
+/// The sums of all regions, without their change times and versions.
 fn sums(world: &World) -> BTreeMap<RowKey, Aggregate> {
     let mut sums = BTreeMap::new();
     for (key, row) in world.model.rows() {
@@ -61,13 +61,13 @@ struct PlayedStep {
     answer: Answer,
 }
 
-/// Plays steps, each in an entry of its own; the place of a step is its fingerprint.
+/// Runs each step in its own log entry. A step's position is its request fingerprint.
 fn play(steps: &[Step]) -> (World, Vec<PlayedStep>) {
     let mut world = World::new();
     let asked = (1_u8..).zip(steps).map(|(place, (principal, key, command))| {
         let request = key.map(|key| request(key, place));
         let command = world.with_revision(command);
-        // Checks the whole state after each.
+        // `submit` checks all invariants after the step.
         let answer = world.submit(*principal, request, command.clone());
         PlayedStep { principal: *principal, request, command, answer }
     });
@@ -105,7 +105,7 @@ proptest! {
             let command = world.with_revision(command);
             let item = Item { request: key.map(|key| request(key, place)), command };
             let answers = world.entry(*principal, [item.clone(), item].into());
-            // The second of two equal items with a key is a replay, or they were refused alike.
+            // With a request key, the second item is a replay, or both items get the same refusal.
             if key.is_some() {
                 prop_assert_eq!(&answers[0].outcome, &answers[1].outcome);
                 prop_assert!(answers[1].replay || refused(&answers[1].outcome));
@@ -200,7 +200,7 @@ proptest! {
     fn digests_are_equal_only_for_equal_forms(left in form(), right in form()) {
         let contest = fixtures::contest();
         prop_assert_eq!(form_digest(&left, &contest) == form_digest(&right, &contest), left == right);
-        // The order of options on the ballot is not in it.
+        // The canonical JSON does not depend on the order of options on the ballot.
         let turned = Contest { options: contest.options.iter().rev().cloned().collect(), ..contest.clone() };
         let same = Form { votes: left.votes.iter().rev().copied().collect(), ..left.clone() };
         prop_assert_eq!(canonical_json(&left, &contest), canonical_json(&same, &turned));
@@ -208,7 +208,7 @@ proptest! {
 
     #[test]
     fn request_expires_only_past_age_and_count_limits(
-        // With one more the queue would end in rows that were never there.
+        // With a larger value, expiry would reach queue rows that this test never wrote.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
         marks in 0_usize..6,
@@ -234,7 +234,7 @@ proptest! {
             let key = RowKey::Request(AccountId::SYSTEM, RequestKey([place + 1; 16]));
             let kept = world.model.rows().contains_key(&key);
             prop_assert!(kept || may_go);
-            // Three decisions forget up to twelve.
+            // Each mark forgets up to four requests, so four marks are enough for all ten.
             prop_assert!(marks < 4 || !kept || !may_go);
         }
     }

@@ -25,7 +25,7 @@ fn rules(numbers: &[u8]) -> RuleSet {
     numbers.iter().filter_map(|number| RuleId::new(*number)).collect()
 }
 
-/// A form whose votes miss the valid ones by `missing`: R07.
+/// A form that breaks R07: its options add up to `missing` fewer than its valid votes.
 fn missing(missing: u32) -> Submission {
     let mut form = fixtures::whole_form();
     form.votes[0] -= missing;
@@ -162,7 +162,7 @@ fn stale_revision_takes_precedence_over_invalid_state() {
 fn certified_form_rejects_correction() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
-    // No command certifies yet, so the row is made by hand and the sums do not know of it.
+    // The certified row is written directly, so the sums do not count it as certified.
     let certified = Tally { state: TallyState::Certified, ..world.tally(HERE).clone() };
     world.model.put(RowKey::Tally(ppwp(), station(HERE)), Row::Tally(certified));
     let items = [crate::command::Item { request: None, command: correction_of(HERE, 1, missing(60)) }];
@@ -281,7 +281,7 @@ fn contest_can_require_attachment_with_confirmation() {
     };
     assert!(photo_missing && !reason_missing);
     world.accept(OFFICER, report(&[AttachmentId([1; 32])]));
-    // A form without broken rules wants no photo.
+    // A form without broken rules needs no photo.
     let other = FormStep::Report { submission: whole() }.on(id, station("1101012001001"));
     world.accept(OFFICER, other);
 }

@@ -17,7 +17,7 @@ use super::world::{
 
 const HERE: &str = "1101012001003";
 
-/// The state without what a replay may change: log time.
+/// The state without its log time, which is all that a replay may change.
 fn without_log_time(model: &Model) -> Model {
     let mut model = model.clone();
     let ledger = Ledger { log_time: LogTime(0), ..model.ledger() };
@@ -161,7 +161,7 @@ fn old_requests_expire_a_few_at_a_time() {
 
 #[test]
 fn recent_requests_are_kept_beyond_count_limit() {
-    // A mark lets one millisecond pass, so the oldest is still some short of 48 hours.
+    // Even after the mark's millisecond, the oldest request is not yet past the 48-hour limit.
     let mut world = aged(REQUESTS_KEPT_MIN * 2, REQUEST_AGE_MS_MIN - 10);
     mark(&mut world);
     assert_eq!(remembered(&world), 10);

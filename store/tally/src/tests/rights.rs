@@ -119,8 +119,8 @@ fn table() -> String {
     table
 }
 
-/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public. A
-/// wrong password is refused as forbidden; a session opened by a person never is.
+/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public. "set
+/// password" offers a wrong old password, which is forbidden. No account may send "open session".
 const TABLE: &str = "\
 mark                               - - - - - - x x ! -
 found                              - - - - - - x x ! -

@@ -59,7 +59,7 @@ fn password_reset_ends_only_earlier_sessions() {
         officer(|account| account.credential = NewCredential::Password("$argon2id$baru".into())),
     );
     assert_eq!(world.refusal(OFFICER, report_of(HERE, whole())), Refusal::Unauthenticated);
-    // The clock stands still: the new session is opened in the very millisecond of the change.
+    // Turn the clock back, so that the new session opens in the same millisecond as the password change.
     world.now -= 1;
     let open = Command::OpenSession {
         session: SessionId([21; 16]),
@@ -106,7 +106,7 @@ fn open_session_requires_the_checked_password() {
     }
     assert_eq!(world.refusal(ADMIN, open(2, "petugas")), Refusal::Forbidden);
     let first = world.accept(Principal::System, open(2, "petugas"));
-    // Opened again it is the same session, with the same end; for another account it is not opened.
+    // Opening the session again returns the same expiry. Opening it for another account is refused.
     assert_eq!(world.accept(Principal::System, open(2, "petugas")), first);
     assert_eq!(world.refusal(Principal::System, open(1, "admin")), Refusal::Unauthenticated);
 }

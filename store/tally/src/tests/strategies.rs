@@ -1,5 +1,4 @@
-//! Arbitrary forms and commands: mostly plausible, sometimes wild, always over the same few stations so that
-//! they meet.
+//! Arbitrary forms and commands, mostly plausible. They use the same few stations, so that commands interact.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -22,7 +21,7 @@ use super::world::{
     correction_of, hold_of, region, release_of, report_of, review_of, station_definition,
 };
 
-/// A count as it may stand on paper, seldom beyond all bounds.
+/// A number for a box. It seldom exceeds the limit of a station.
 fn count() -> BoxedStrategy<u32> {
     prop_oneof![8 => 0_u32..320, 3 => 0_u32..4, 1 => 900_u32..1_010].boxed()
 }
@@ -56,7 +55,7 @@ fn form_of(count: BoxedStrategy<u32>, votes: impl Strategy<Value = Vec<u32>>) ->
     )
 }
 
-/// A form of the contest in bounds: most are sums that hold, or nearly; the rest any numbers.
+/// A form within bounds. In most forms the sums hold or nearly hold; the others have random numbers.
 pub(super) fn form() -> impl Strategy<Value = Form> {
     let votes = [(); 3].map(|()| 0_u32..90);
     let off = prop_oneof![3 => Just(0_u32), 1 => 0_u32..70];
@@ -84,7 +83,7 @@ pub(super) fn wild_form() -> impl Strategy<Value = Form> {
     form_of(prop_oneof![any::<u32>(), count()].boxed(), vec(any::<u32>(), 0..6))
 }
 
-/// A form handed in with every rule confirmed, so that it is accepted if it is in bounds.
+/// A submission with every rule confirmed, so that it is accepted if the form is within bounds.
 pub(super) fn confirmed(form: Form) -> Submission {
     Submission { form, confirm: RuleSet(!1), reason: Some("sesuai formulir".into()), ..Submission::default() }
 }
@@ -96,7 +95,7 @@ fn submission() -> impl Strategy<Value = Submission> {
     prop_oneof![4 => usual, 4 => read().prop_map(confirmed), 1 => unconfirmed]
 }
 
-/// One of three forms: what several readers make of one paper.
+/// One of three nearly equal forms, like different readings of one paper.
 fn read() -> impl Strategy<Value = Form> {
     (200_u32..203).prop_map(|votes| Form { votes: [votes, 38, 7].into(), ..fixtures::whole_form() })
 }
@@ -105,7 +104,7 @@ fn station() -> impl Strategy<Value = &'static str> {
     proptest::sample::select(STATIONS.to_vec())
 }
 
-/// A step on a form (see `World::with_revision`); its revision is how far ahead of the current one it is.
+/// A step on a form. Its revision is an offset from the current revision (see `World::with_revision`).
 fn on_forms() -> impl Strategy<Value = Command> {
     let report = (station(), submission()).prop_map(|(code, submission)| report_of(code, submission));
     let ahead = || prop_oneof![12 => Just(0_u32), 1 => Just(1_u32)];

@@ -74,7 +74,7 @@ pub(super) fn answer_of(code: &str, number: u32) -> Command {
     FormStep::AnswerComplaint { number, verdict, text }.on(ppwp(), station(code))
 }
 
-/// A form that breaks no rule, as handed in.
+/// A submission that breaks no rule.
 pub(super) fn whole() -> Submission {
     Submission { form: fixtures::whole_form(), ..Submission::default() }
 }
@@ -121,7 +121,7 @@ impl World {
         self.model.tally(ppwp(), station(code)).unwrap()
     }
 
-    /// The command with its revision counted from the current one; a correction of no form is a report.
+    /// Adds the form's current revision to the command's. Turns a correction into a report if there is no form yet.
     pub(super) fn with_revision(&self, command: &Command) -> Command {
         let current = |contest, station| self.model.tally(contest, station).map(|tally| tally.revision);
         let mut command = command.clone();

@@ -143,7 +143,7 @@ fn saved_tree_matches_golden_bytes_and_detects_damage() {
         assert!(SavedTree::decode(&bytes[..place]).is_none(), "cut at {place}");
         let mut changed = bytes.clone();
         changed[place] ^= 1;
-        // A wrong log or index shows when the tree is compared with a signed one.
+        // A changed log ID or index still decodes. It is detected later, by comparison with a signed checkpoint.
         let passes = SavedTree::decode(&changed)
             .is_some_and(|read| (read.log, read.index) == (saved.log, saved.index));
         assert!(!passes, "byte {place}");

@@ -32,7 +32,7 @@ fn step(world: &World, (kind, number, other): (u8, u64, u8)) -> Command {
     }
 }
 
-/// Pauses after each step.
+/// Advances a tree to `index`. It pauses after each step, to test resuming.
 fn tree_at(world: &World, from: (&TotalsTree, u64), index: u64) -> TotalsTree {
     let mut advance = Advance::new(world, from, index).unwrap();
     loop {
@@ -86,7 +86,7 @@ proptest! {
         }
         assert_eq!(world.0.model.violations(), []);
         let (mut tree, mut index) = (TotalsTree::default(), 0);
-        // Forwards, and then back to the first.
+        // Move the tree forwards through the past states, then back to the first state.
         for past in pasts.iter().chain(pasts.first()) {
             (tree, index) = (tree_at(&world, (&tree, index), past.index()), past.index());
             check(&mut world, past, tree.clone());
@@ -97,7 +97,7 @@ proptest! {
 #[test]
 fn backfill_adds_older_forms_in_log_order() {
     let mut world = World::new(1_400);
-    // A step of the backfill ends inside this entry.
+    // The first backfill step ends in the middle of this log entry.
     world.report(0..1_200);
     world.raise();
     world.command(LogCommand::Extend);

@@ -91,7 +91,7 @@ pub(super) fn key(origin: &str, seed: u8) -> SigningKey {
 }
 
 impl World {
-    /// At the level below the log's.
+    /// A world at the last feature level without a transparency log.
     pub(super) fn new(stations: u64) -> Self {
         let world = sample::World::founded(&Country::with_stations((0..stations).map(station)));
         let catalog = tally::model::catalog(world.model.rows());
@@ -116,7 +116,7 @@ impl World {
         assert_eq!(self.ask(Principal::System, Command::Log(command)), Outcome::Done);
     }
 
-    /// Raises the level and gives nodes 1 to 3 the keys of their numbers.
+    /// Raises the feature level to `LOG_LEVEL` and gives nodes 1 to 3 a key each, seeded with the node's number.
     pub(super) fn raise(&mut self) {
         self.ask(Principal::Operator, Command::RaiseLevel { level: LOG_LEVEL });
         self.command(LogCommand::SetSigners([1, 2, 3].map(NodeId).into()));
@@ -132,7 +132,7 @@ impl World {
         });
     }
 
-    /// Extends the log until it is complete. Returns the steps.
+    /// Extends the log until it is complete. Returns the number of `Extend` commands.
     pub(super) fn complete(&mut self) -> usize {
         let mut steps = 0;
         while self.log().unwrap().is_none() {
@@ -155,7 +155,7 @@ impl World {
         )
     }
 
-    /// A signature with the key of the node's number. Node 1 leads.
+    /// The command with a node's signature. The key is seeded with the node's number, and node 1 is the leader.
     pub(super) fn signature(&self, statement: &Statement, node: u8) -> LogCommand {
         let (text, keys) = (statement.to_string(), self.keys().to_string());
         let line = key(&statement.origin, node).sign(&text, 0).to_string();
@@ -174,7 +174,7 @@ impl World {
         }
     }
 
-    /// Counts the first entries from bundles alone.
+    /// Recounts the first `size` entries, using only the published bundles.
     pub(super) fn recount(&self, size: u64) -> Recount {
         let options =
             Options::parse(ppwp(), &options_text(&self.contest(&ppwp()).unwrap().unwrap())).unwrap();

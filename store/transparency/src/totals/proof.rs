@@ -21,9 +21,9 @@ pub const HEADER: &str = "rakit/totals-proof@v1";
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct TotalsProof {
     pub contest: ContestId,
-    /// Its position among the contests that have a form.
+    /// The contest's position among the contests that have a form.
     pub position: u64,
-    /// The number of these contests.
+    /// The number of contests that have a form.
     pub contests: u64,
     pub station: StationCode,
     /// The contest's inclusion proof.

@@ -1,6 +1,6 @@
-//! The bytes of a saved sum tree, which spares a node the reading of all forms at its start.
+//! The encoding of a saved sum tree. With it, a node need not read all forms when it starts.
 //!
-//! Invariant: only the districts' tables are saved. All above them is computed again and must give the saved root.
+//! Invariant: only the districts' tables are saved. The levels above are recomputed and must give the saved root.
 
 use std::collections::BTreeMap;
 

@@ -20,7 +20,8 @@ use crate::checkpoint::Statement;
 use crate::reader::form_at;
 use crate::witnesses::with_cosignatures;
 
-/// A step ends with the district that reaches this number of changed villages. The histories of tests have only eight.
+/// A step takes whole districts until it has this many changed villages. Tests have only eight villages, so they use a
+/// lower limit.
 const STEP_VILLAGES: usize = if cfg!(test) { 3 } else { 128 };
 
 type Village = (ContestId, RegionCode);
@@ -34,7 +35,7 @@ pub struct Advance<'a, Q: ?Sized> {
 }
 
 impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
-    /// Finds the villages that differ.
+    /// Finds the villages whose forms changed between the two log indexes.
     pub fn new(state: &'a Q, (tree, from): (&TotalsTree, u64), to: u64) -> Result<Self, Q::Error> {
         let mut changed: BTreeMap<_, BTreeSet<RegionCode>> = BTreeMap::new();
         if from != to {
@@ -99,7 +100,7 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
         Self { state, index, withdrawn: BTreeMap::new() }
     }
 
-    /// Prepares the reading of one region, in the contests from `first` to `last`.
+    /// Collects a region's forms that were withdrawn after `self.index`, in the contests from `first` to `last`.
     fn find_withdrawn(
         &mut self,
         (first, last): (ContestId, ContestId),
@@ -149,7 +150,7 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
     }
 }
 
-/// The row of a form that has changed since a log index; `None` if the station had no form then.
+/// The table row that a form had at a log index, read from its history. `None` if the station had no form then.
 fn earlier_row<Q: StateQueries + ?Sized>(
     state: &Q,
     last: Change,
@@ -162,7 +163,7 @@ fn earlier_row<Q: StateQueries + ?Sized>(
         if event.index > index {
             continue;
         }
-        // A form that moved here has brought the events of its former code.
+        // After a move, the history also holds the former code's events. They did not count at this station.
         let own = state.row(&RowKey::Change(event.index, event.item))? == Some(Row::Change(change));
         if !own || event.kind == EventKind::Withdrawal {
             return Ok(None);

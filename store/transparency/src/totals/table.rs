@@ -21,9 +21,9 @@ const COMMITMENT_PREFIX: [u8; 1] = [2];
 pub struct Sums {
     /// Stations with a form.
     pub reported: u64,
-    /// Of these, held.
+    /// Reported forms that are held.
     pub held: u64,
-    /// The sums of the others.
+    /// The sums of the forms that are not held.
     pub totals: Totals,
 }
 
@@ -34,7 +34,7 @@ impl Sums {
         Self { reported: 1, held: u64::from(!state.counted()), totals }
     }
 
-    /// The sums of a table. They saturate at a number that no honest row has.
+    /// The sums of a table. They saturate at `u64::MAX`, which no real count reaches.
     pub fn of_rows<'a>(rows: impl IntoIterator<Item = &'a TableRow>) -> Self {
         let mut sums = Self::default();
         for TableRow { sums: part, .. } in rows {

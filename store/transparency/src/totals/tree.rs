@@ -43,7 +43,7 @@ type Place = (ContestId, RegionCode);
 /// The tables of all districts and the regions above them. A clone shares them.
 #[derive(Clone, Debug, Default)]
 pub struct TotalsTree {
-    /// Encoded, which takes a sixth of the memory with long ballots.
+    /// The tables are kept encoded. With long ballots, that takes a sixth of the memory.
     tables: Arc<BTreeMap<Place, Arc<[u8]>>>,
     leaves: BTreeMap<ContestId, Hash>,
 }

@@ -14,7 +14,6 @@ pub(super) enum Token {
     Other,
 }
 
-/// An iterator over the tokens of a PDF.
 pub(super) struct Tokens<'a> {
     bytes: &'a [u8],
     offset: usize,

@@ -27,7 +27,8 @@ struct Unit<'a> {
     shares: Option<Shares>,
 }
 
-/// The shares of a region and of each of its children, by code. A station without a counted form has none.
+/// The turnout and invalid-vote ratios of a region and of each child, by code. Stations without a counted form are
+/// omitted.
 pub(super) fn shares(
     view: &dyn StateView,
     page: &ResultsPage,
@@ -121,14 +122,14 @@ pub(super) fn report(
     report
 }
 
-/// Whether it is the summary of an election among parties.
+/// Whether the contest is the summary of an election whose options are all parties.
 fn is_by_party(contest: &Contest) -> bool {
     contest.id.as_str() == contest.kind
         && !contest.options.is_empty()
         && contest.options.iter().all(ContestOption::is_party)
 }
 
-/// Rakit stores no round, so only the name tells a second one.
+/// Rakit does not store the round, so a second round is detected from the contest's name.
 fn is_second_round(contest: &Contest) -> bool {
     let name = table::normalised(&contest.name);
     let words: Vec<&str> = name.split('_').collect();

@@ -29,9 +29,9 @@ const BOX_WIDTH_MAX: usize = 80;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Columns {
-    /// Results, with the names of the JSON.
+    /// Results, with the JSON field names as headings.
     Programs,
-    /// Results, with Indonesian headings and codes that no spreadsheet rounds.
+    /// Results, with Indonesian headings. Station codes have dots, so that spreadsheets do not round them.
     People,
     /// Master data, as `rakit import stations` reads it.
     Register,

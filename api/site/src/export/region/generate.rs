@@ -23,7 +23,7 @@ pub struct ExportFile {
     pub(super) content: Box<dyn ScratchFile>,
     pub(super) disk_usage: ExportDiskUsage,
     pub(super) tag: String,
-    /// The version of the region's sums that it contains.
+    /// The version of the region's sums in this file.
     pub(super) version: u64,
     pub(super) index: u64,
     pub(super) confirmed: ConfirmationTime,
@@ -59,7 +59,6 @@ pub struct ExportDiskUsage {
 }
 
 impl ExportDiskUsage {
-    /// Starts at zero bytes.
     pub(super) fn new(all: &Arc<AtomicU64>) -> Self {
         Self { bytes: 0, all: Arc::clone(all) }
     }

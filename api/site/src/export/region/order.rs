@@ -8,19 +8,19 @@ const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Format {
-    /// Stations, RFC 4180.
+    /// A row per station, as CSV (RFC 4180).
     Csv,
-    /// Stations, Office Open XML.
+    /// A row per station, as Office Open XML.
     Xlsx,
-    /// Stations, for a spreadsheet with Indonesian settings.
+    /// A row per station, as CSV for a spreadsheet with Indonesian settings.
     PeopleCsv,
-    /// Stations, with a title and Indonesian headings.
+    /// A row per station, as a workbook with a title and Indonesian headings.
     PeopleXlsx,
     /// Kinds, names and registered voters of stations.
     Register,
     /// The region's direct children, for printing.
     Pdf,
-    /// Stations, JSON.
+    /// An entry per station, as JSON.
     Json,
     /// The region and its direct children, NIST SP 1500-100 version 2.
     Cdf,
@@ -39,7 +39,7 @@ impl Format {
         (Self::Pdf, "pdf", "application/pdf"),
     ];
 
-    /// Reads `3175.csv`.
+    /// Parses a file name such as `3175.csv`.
     pub fn parse(file: &str) -> Option<(RegionCode, Self)> {
         let (region, ending) = file.split_once('.')?;
         let format = Self::ALL.into_iter().find(|(_, name, _)| *name == ending).map(|(format, ..)| format)?;

@@ -1,4 +1,5 @@
-//! Property: after any history, each share on a page or in an export is that of the forms with both numbers.
+//! Property: after any history, each percentage on a page or in an export is computed only from the forms that have
+//! both its numerator and its denominator.
 
 use api_reads::fixture::{Country, form, ppwp, station_codes};
 use api_reads::ports::{Queries as _, StateView};
@@ -19,7 +20,8 @@ use crate::web::{Conditions, Target, render};
 /// Two villages of one district, and one of another province.
 const STATIONS: usize = 9;
 
-/// Each bit of `parts` leaves one number out. Now and then the voter list is shorter than the turnout.
+/// A form whose missing numbers are chosen by the bits of `parts`. From 248 up, the voter list has only 40 voters,
+/// which can be less than the turnout.
 fn partial_form(votes: [u32; 3], parts: u8) -> Form {
     let (whole, has) = (form(votes), |bit: u8| parts & (1 << bit) == 0);
     let registered =
@@ -127,7 +129,7 @@ proptest! {
         }
         for step in steps {
             country.attempt(ADMIN, command(&*country.local().unwrap(), step));
-            // Each step reads through the cache that the earlier ones filled.
+            // Each check reads through the cache that earlier steps filled.
             station_codes()[step.1].village().ancestry().for_each(|region| check(&country, region));
         }
         prop_assert!(country.local().unwrap().ledger().unwrap().leaves > 0);

@@ -16,10 +16,10 @@ const OPTIONS_MAX: usize = 6;
 
 type BallotOption<'a> = Choice<'a, ContestOption>;
 
-/// The sheets of a page: each has a row for every child and one for all of them.
+/// Splits the results into sheets. Each sheet has a row for every child and a row of totals.
 pub(super) fn parts(page: &ResultsPage, contest: &Contest, notes: &[String]) -> Vec<Sheet> {
     let choices = ballot(&contest.options);
-    // Sheets of about the same width, and one for a contest without options.
+    // Spread the options evenly over the sheets. A contest without options gets one sheet.
     let sheets = choices.len().div_ceil(OPTIONS_MAX).max(1);
     let mut parts: Vec<&[BallotOption<'_>]> = choices.chunks(choices.len().div_ceil(sheets).max(1)).collect();
     if parts.is_empty() {

@@ -41,9 +41,9 @@ pub(super) struct StationsWriter {
     villages: Villages,
     body: Body,
     begun: bool,
-    /// Whether each row gets the mark with which an import is refused after the rehearsal.
+    /// Whether each row is marked as a rehearsal. After the rehearsal, an import refuses such rows.
     rehearsal: bool,
-    /// In a demo, a last column has this notice in each row: a CSV file has no title.
+    /// The demo notice. It is repeated in the last column of each row, because a CSV file has no title.
     demo: Option<Value>,
     packed: Option<GzEncoder<Vec<u8>>>,
 }

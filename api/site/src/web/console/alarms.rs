@@ -7,14 +7,14 @@ use super::locale::say;
 use super::situation::{Situation, Tone};
 use super::standing::lag;
 
-/// A member that lacks more entries raises an alarm, as in `rakit status`.
+/// A member that lags by more log entries raises an alarm, as in `rakit status`.
 pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
 
 pub(super) struct Alarm {
     pub(super) tone: Tone,
-    /// Text and commands alternate.
+    /// The message, split into alternating parts of text and commands.
     pub(super) parts: Vec<String>,
-    /// The words of another program, which cannot be translated.
+    /// A message from another program, shown untranslated.
     pub(super) quoted: Option<String>,
 }
 
@@ -101,7 +101,7 @@ fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation)
     let causes =
         cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
     for (line, cause) in cluster.not_ready.iter().zip(causes).filter(|_| !memory.is_planned(id, *now)) {
-        // The alarms of members and the first sentence already say these.
+        // Skip the causes that the members' alarms or the verdict already report.
         if ["draining:", "disk:"].iter().any(|check| line.starts_with(check))
             || line.starts_with("leader:") && !advice::has_majority(cluster)
         {

@@ -92,7 +92,8 @@ fn state(
     (tone, locale.pick(indonesian, english))
 }
 
-/// On separate machines all consoles have the same loopback address. The link then leads to the public status page.
+/// A link to a member's console, or to its public status page if its console URL is not unique. On separate machines,
+/// all consoles have the same loopback URL.
 fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Option<(String, String)> {
     let is_web = |url: &&String| url.starts_with("http://") || url.starts_with("https://");
     let own =
@@ -109,7 +110,7 @@ fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Optio
     Some((format!("{url}/status"), say!(locale, "Status menurut simpul {id}", "Status as node {id} sees it")))
 }
 
-/// The report's own text is in the language of the command, so each step is worded here.
+/// The steps of the last rollout. They are worded here, because the report is in the rollout command's language.
 pub(super) fn progress(Situation { locale, now, cluster, memory, .. }: &Situation) -> Option<Progress> {
     let rollout = memory.rollout.as_ref()?;
     let report = &rollout.report;

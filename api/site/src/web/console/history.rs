@@ -25,7 +25,7 @@ pub struct Counters {
     pub forms: u64,
     /// Write requests that this node's officer listener answered.
     pub writes: u64,
-    /// The time that those took, in microseconds.
+    /// The total duration of those requests, in microseconds.
     pub write_us: u64,
 }
 
@@ -34,7 +34,7 @@ pub struct Counters {
 pub(super) struct Sample {
     pub(super) at: LogTime,
     pub(super) forms_per_minute: u64,
-    /// `None` without a write.
+    /// Mean write latency; `None` if the interval had no write.
     pub(super) write_ms: Option<u64>,
     pub(super) lag: u64,
 }
@@ -72,7 +72,7 @@ impl RolloutRecord {
     }
 }
 
-/// Everything that is remembered, oldest first.
+/// The console's history, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memory {
     pub(super) samples: VecDeque<Sample>,
@@ -83,14 +83,14 @@ pub(super) struct Memory {
 }
 
 impl Memory {
-    /// Whether a running rollout is at work on this node.
+    /// Whether a running rollout is currently working on this node.
     pub(super) fn is_planned(&self, node: u64, now: LogTime) -> bool {
         self.rollout
             .as_ref()
             .is_some_and(|rollout| rollout.is_running(now) && rollout.report.current == Some(node))
     }
 
-    /// Also true for the next node in line: a page can lose its node before a poll has seen the node's turn.
+    /// Like `is_planned`, but also true for the rollout's next node. That node may stop before the browser polls again.
     pub(super) fn is_due(&self, node: u64, now: LogTime) -> bool {
         let is_next = |rollout: &RolloutRecord| {
             rollout.is_running(now) && rollout.report.waiting.first() == Some(&node)

@@ -20,7 +20,8 @@ pub(super) use say;
 pub(super) struct Locale(pub(super) Language);
 
 impl Locale {
-    /// The language that an `Accept-Language` value prefers. English if it names only others, Indonesian without one.
+    /// The language that an `Accept-Language` value prefers. English if it names only unsupported languages, Indonesian
+    /// if it is empty or `*`.
     pub(super) fn from_accept_language(header: &str) -> Self {
         let choice = |range: &str| {
             let (tag, weight) = range.split_once(';').unwrap_or((range, "q=1"));
@@ -54,7 +55,7 @@ impl Locale {
         if self.is_english() { ':' } else { '.' }
     }
 
-    /// The time of day, with the date unless it is of the last twelve hours.
+    /// Formats the time of day, with the date if `at` is not within the last twelve hours.
     pub(super) fn time(self, at: LogTime, now: LogTime) -> String {
         let date = if now.0.saturating_sub(at.0) < 12 * 3_600_000 { "" } else { "%Y-%m-%d " };
         datetime::clock(at, Zone::West, &format!("{date}{} WIB", self.pick("%H.%M.%S", "%H:%M:%S")))

@@ -82,7 +82,7 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let (name, here) = (cluster.name.clone(), locale.node(cluster.node));
     let (alarms, (tone, sentence)) =
         (alarms::alarms(&situation), verdict(&situation, freshness.leader_age_ms));
-    // A calm colour above a red alarm would hide it.
+    // With a red alarm the verdict is at least a warning, so that its colour does not distract from the alarm.
     let tone =
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
     Console {

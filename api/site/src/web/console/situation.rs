@@ -16,7 +16,7 @@ pub(super) struct Situation {
     pub(super) memory: Memory,
 }
 
-/// How much attention something needs, the most first. A word always says the same as the colour.
+/// Severity, most severe first. The page always shows it in words as well as by colour.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(super) enum Tone {
     Bad,

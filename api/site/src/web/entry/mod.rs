@@ -85,7 +85,7 @@ struct EntryBundle {
 }
 
 impl EntryBundle {
-    /// Adds the Brotli variants. The page is last, so a visit that gets it in Brotli gets every file so.
+    /// Adds the Brotli variants. The page is compressed last, so once it is served in Brotli, all other files are too.
     fn compress(&self) {
         for (_, file) in &self.files {
             file.compress();

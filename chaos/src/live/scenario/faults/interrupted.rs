@@ -89,7 +89,7 @@ pub(super) async fn interrupted(
     let fails = wrong == RolloutFailure::Start && other.is_none();
     let release = if fails { Some(NO_RELEASE) } else { other };
     let args = release.map_or(SETTINGS, |release| ["--apply", "--release", release]);
-    // This bug needs saved progress to lose.
+    // With this bug the failure comes in the last turn, so that there is saved progress to lose.
     let forgets = releases.injected.has(ScenarioBug::ForgottenRound);
     let mishap = wrong.drawn(fault, &mut rng, all.len(), fails, forgets);
     let back = fails || (release.is_some() && rng.coin());

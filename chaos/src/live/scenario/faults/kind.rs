@@ -29,9 +29,9 @@ pub(in crate::live::scenario) enum Kind {
     MuteLeader,
     /// The leader's incoming traffic is dropped.
     DeafenLeader,
-    /// Two halves that only one node joins.
+    /// The network splits into two halves that only one node connects.
     Bridge,
-    /// Each node sees two neighbours only; with three nodes a chain.
+    /// Each node reaches only its two ring neighbours. Three nodes form a chain instead.
     Ring,
     /// A node's links flap.
     Flap,
@@ -62,7 +62,7 @@ pub(in crate::live::scenario) enum Kind {
     Upgrade,
     /// The rollout command is killed at a random step and run again.
     CutRollOut,
-    /// The same during an upgrade, which is then resumed or rolled back.
+    /// Like `CutRollOut`, during an upgrade, which is then resumed or rolled back.
     CutUpgrade,
     /// A node does not come up during a rollout.
     BadRollOut,
@@ -88,7 +88,7 @@ pub(in crate::live::scenario) enum Needs {
     Disks,
     /// Ports that are held while a node restarts.
     Ports,
-    /// The same, and a second release.
+    /// Held ports, and a second release.
     Releases,
     /// The preloaded library that hangs disks and skews clocks.
     Library,
@@ -184,8 +184,8 @@ pub(in crate::live::scenario) struct PlannedFault {
     /// Positions of its targets.
     pub(in crate::live::scenario) nodes: Vec<usize>,
     pub(super) hold: Duration,
-    /// Selects the first of two variants.
+    /// A coin flip for faults with two variants, such as a fast or a slow clock.
     pub(super) first_variant: bool,
-    /// Generator for its remaining choices.
+    /// Random generator for the fault's remaining choices.
     pub(super) details: Rng,
 }

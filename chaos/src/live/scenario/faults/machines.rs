@@ -24,7 +24,8 @@ const SKEW_SECONDS: i64 = 600;
 /// Divides the downtime so that a killed node returns before the others notice.
 const QUICK: u32 = 8;
 
-/// `kill -9`. Unless all nodes die, the target stays down for a while, or so briefly that no election may start.
+/// Kills the targets with SIGKILL and restarts them. `KillAll` restarts them at once. Otherwise they stay down for
+/// `hold`, or in the first variant for a fraction of it, which may be too short for an election.
 pub(super) async fn kill(fault: &PlannedFault, fleet: &mut Fleet) -> Result<(), RunError> {
     fault.nodes.iter().for_each(|node| fleet.kill(*node));
     if fault.kind != Kind::KillAll {
@@ -48,7 +49,7 @@ pub(super) async fn leave_one(
     while silence.visits() == before && began.elapsed() < VISIT_MAX {
         sleep(POLL_INTERVAL).await;
     }
-    // Before any node can send it new data.
+    // End the silence before any node can send the survivor new data.
     silence.ends();
     fleet.start(&fault.nodes).await.map(drop)
 }

@@ -78,12 +78,12 @@ pub(super) enum Mishap {
     Nothing,
     /// This failure at this point, for at most this duration.
     During(Moment, MishapAction, Duration),
-    /// The node restarted after this number of others does not come up.
+    /// A node does not come up. The number says how many nodes are restarted before it.
     Start(usize, Start),
 }
 
 impl Mishap {
-    /// How the node behaves that is restarted after `started` others.
+    /// The behaviour of the next restarted node, after `started` earlier restarts.
     pub(super) fn start(self, started: usize) -> Start {
         match self {
             Self::Start(turn, start) if turn == started => start,
@@ -91,7 +91,7 @@ impl Mishap {
         }
     }
 
-    /// The node whose disk it fills.
+    /// The node whose disk this mishap fills.
     pub(super) const fn filled(self) -> Option<usize> {
         match self {
             Self::During(_, MishapAction::Disk(place), _) => Some(place),

@@ -149,7 +149,7 @@ pub(super) async fn inject(
         fault.nodes.iter().for_each(|node| silence.begins(*node));
     }
     sleep(fault.hold).await;
-    // Before traffic resumes.
+    // End the silence before traffic resumes.
     if let Some(silence) = silence {
         silence.ends();
     }

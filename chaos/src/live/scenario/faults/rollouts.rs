@@ -28,7 +28,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub(super) const ROLL_OUT_MAX: Duration = Duration::from_mins(4);
 /// Arguments for a rollout that restarts every node, whatever its release.
 pub(super) const SETTINGS: [&str; 3] = ["--apply", "--for", "settings"];
-/// The file with the command's output, in the stage's directory.
+/// The file with the command's output, in the driver's directory.
 const OUTPUT_FILE: &str = "said";
 
 /// Restarts all nodes, as for new settings.
@@ -52,7 +52,7 @@ pub(super) async fn upgrade(fleet: &mut Fleet, releases: &Releases<'_>) -> Resul
     releases.arrived(fleet, &running).await
 }
 
-/// The directory through which the hook sends requests to the harness.
+/// Runs the rollout command. Owns the directory through which the hook sends requests to the harness.
 pub(super) struct RolloutDriver<'r> {
     /// The state file's separate disk, if any. It is unmounted before the directory is removed.
     disk: Option<PowerDisk>,
@@ -100,7 +100,7 @@ impl<'r> RolloutDriver<'r> {
         self.ill.extend(mishap.filled());
         let output = File::create(self.folder.path().join(OUTPUT_FILE)).map_err(harness)?;
         let mut child = self.command(fleet, args).stderr(output).spawn().map_err(harness)?;
-        // Take the disk for this call, so that the stage can be borrowed mutably.
+        // Take the disk for this call, so that `self` can be borrowed mutably.
         let disk = self.disk.take();
         let mut progress = MishapProgress::new(mishap, disk.as_ref());
         let (began, mut heard, mut started) = (Instant::now(), 0, Vec::new());

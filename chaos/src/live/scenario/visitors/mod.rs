@@ -25,7 +25,7 @@ use crate::live::country;
 use crate::live::transport::HttpTransport;
 use crate::rng::Rng;
 
-/// Changes per request, and the number of failovers to another node.
+/// Changes per request. `ATTEMPTS` limits the failovers to another node.
 const CHANGES: usize = 1_000;
 const ATTEMPTS: usize = 12;
 

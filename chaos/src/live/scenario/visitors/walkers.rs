@@ -1,7 +1,7 @@
-//! Clients that page through all flagged forms, requesting each page from another node.
+//! Clients that page through all flagged forms, requesting each page from a random node.
 //!
-//! Invariant: a walk counts only if each page has an index at which all expected forms are flagged. A node that has
-//! just started may lag behind it.
+//! Invariant: a page counts only if its index is one at which all expected forms are flagged. A node that has just
+//! started may lag behind that index.
 
 use std::time::Duration;
 

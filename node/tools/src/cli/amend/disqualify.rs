@@ -1,6 +1,7 @@
 //! `rakit contests disqualify` and `reinstate`.
 //!
-//! Invariant: nothing is sent before the option is found, without doubt, on every ballot that has its number.
+//! Invariant: nothing is sent until all affected ballots are read, and the option has the same name wherever it
+//! appears.
 
 use api_contract::ballot::ballot;
 use api_contract::dto::amendments::{AMENDMENTS_MAX, AmendmentEntry};

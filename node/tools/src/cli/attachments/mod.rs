@@ -55,7 +55,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     }
 }
 
-/// Prints a line for each. Exits 3 if there is one, or 4 if a silent node may have it.
+/// Prints one line per lost attachment. Exits 3 if any is lost, or 4 if a node that did not answer may have a copy.
 async fn list_lost(client: &OperatorClient, output: &Output) -> Result<(), Failure> {
     let (mut next, mut count, mut unanswered) = (None, 0, None);
     loop {

@@ -26,7 +26,7 @@ const STATUS_MAX: Duration = Duration::from_secs(3);
 /// Longest wait for a call that reaches the bucket.
 const BUCKET_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a node may fail or be silent while no attachment moves. A restart takes less.
+/// How long a node may fail or not answer while the move makes no progress. It exceeds the time of a restart.
 const STALL_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]
@@ -97,7 +97,7 @@ pub(super) async fn move_all(arguments: &MoveArguments, output: &Output) -> Resu
             wait(operator, &any, index).await?;
         }
     }
-    // The leader refuses this if the status came from a node that lags.
+    // If the status above came from a lagging node and was stale, the leader refuses this change.
     let last = choose(&any, end, false).await?;
     output.answer(&json!({"storage": last.storage, "url": last.url}), || match &last.url {
         Some(url) => text!("lampiran ada di {url}", "the attachments are in {url}"),

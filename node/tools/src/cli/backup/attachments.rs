@@ -23,7 +23,7 @@ use crate::cli::recover::attachments::{ATTACHMENTS, is_hexadecimal, names, shard
 
 /// Subdirectory for copies that are not flushed yet. A node empties it at startup.
 const STAGING: &str = "staging";
-/// Copies for each flush of the file system.
+/// Number of files copied per flush of the file system.
 const BATCH_FILES: usize = 1_000;
 /// Concurrent transfers to or from a bucket.
 const TRANSFERS_MAX: usize = 8;
@@ -40,7 +40,7 @@ fn read_checked(path: &Path) -> io::Result<Option<Vec<u8>>> {
     Ok(whole.then_some(bytes))
 }
 
-/// `None` if it is gone, or damaged. That gets a note.
+/// Reads an attachment; `None` if it is missing or damaged. Prints a note for a damaged one.
 fn read_to_copy(source: &Path, output: &Output) -> io::Result<Option<Vec<u8>>> {
     match read_checked(source) {
         Ok(None) => {
@@ -80,7 +80,8 @@ pub(super) fn back_up(data: &Path, place: &Place, output: &Output) -> Result<u64
     })
 }
 
-/// Runs `work` on a directory with the attachments of the backups, and sums its results. Those of a bucket come in batches.
+/// Runs `work` on the directory with the backups' attachments. For a bucket, downloads them in batches, runs `work` on
+/// each batch and sums the results.
 pub(crate) fn for_all(place: &Place, work: impl Fn(&Path) -> Result<u64, Failure>) -> Result<u64, Failure> {
     let dir = place.dir();
     block_on(async {

@@ -54,11 +54,11 @@ struct Pruning {
 impl Pruning {
     async fn plan(place: &mut Place, keep: u32, lock: Option<&mut Lock<'_>>) -> Result<Self, Failure> {
         place.fetch_manifests().await?;
-        // Opening it for writing would make a directory that is missing.
+        // Open read-only first, because opening for writing would create a missing directory.
         let opened = BackupDirectory::open(RocksDisk::new(place.dir()))
             .and_then(|_| BackupDirectory::open_or_create(RocksDisk::new(place.dir())));
         let directory = opened.map_err(|error| data::refused(&error))?;
-        // A damaged backup does not count as a kept one. It goes when a newer one is the oldest to keep.
+        // Damaged backups do not count towards `keep`. They are removed once they are older than all kept ones.
         let intact = intact(&directory)?;
         let oldest = intact.iter().rev().take(usize::try_from(keep).unwrap_or(usize::MAX)).next_back();
         let all = directory.list().map_err(|error| data::refused(&error))?;
@@ -74,7 +74,7 @@ impl Pruning {
         Ok(Self { directory, removed, kept })
     }
 
-    /// Fails at a manifest of a newer release, whose objects are unknown.
+    /// The manifests of the kept backups. Fails on a manifest from a newer release, because its objects are unknown.
     fn kept_manifests(&self, place: &Place) -> Result<Vec<BackupManifest>, Failure> {
         let read = |id: &String| {
             if self.directory.is_intact(id) {

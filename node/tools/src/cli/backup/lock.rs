@@ -12,16 +12,16 @@ use node_setup::text;
 use crate::cli::recover::attachments::is_hexadecimal;
 
 pub(super) const LOCKS: &str = "locks";
-/// A lock of this age, on the store's clock, is left from a command that was killed.
+/// A lock of this age, by the store's clock, counts as abandoned by a killed command.
 const STALE_S: i64 = 30 * 60;
-/// Its holder gives up earlier.
+/// The holder fails if it has not renewed the lock for this long. Shorter than `STALE_S`.
 const HELD_MS_MAX: u64 = 20 * 60_000;
 const RENEWAL_MS: u64 = 60_000;
 
 pub(super) struct Lock<'a> {
     bucket: &'a Bucket,
     key: String,
-    /// Unlike an `Instant`, it advances while the machine sleeps.
+    /// Wall time of the last renewal. Unlike an `Instant`, wall time advances while the machine sleeps.
     renewed_ms: u64,
 }
 
@@ -37,7 +37,7 @@ impl<'a> Lock<'a> {
             Ok(()) => work(&mut lock).await,
             Err(failure) => Err(failure),
         };
-        // A lock that stays becomes stale.
+        // Best effort: a lock that is not removed expires.
         drop(bucket.remove(&lock.key).await);
         done
     }
@@ -45,7 +45,7 @@ impl<'a> Lock<'a> {
     async fn acquire(&self) -> Result<(), Failure> {
         upload(self.bucket, &self.key, b"1\n".as_slice()).await?;
         let locks = self.bucket.entries(&format!("{LOCKS}/")).await?.files.into_iter();
-        // Other programs have such a folder too.
+        // Ignore files that other programs may keep in a folder of the same name.
         let locks = locks.filter(|file| is_hexadecimal(&file.name, 32));
         let (own, others): (Vec<_>, Vec<_>) = locks
             .map(|file| (format!("{LOCKS}/{}", file.name), file.written_s))
@@ -65,7 +65,7 @@ impl<'a> Lock<'a> {
         Ok(())
     }
 
-    /// Call it before each change.
+    /// Renews the lock when due, and fails if it has expired. Call it before each change.
     pub(super) async fn renew(&mut self) -> Result<(), Failure> {
         let now_ms = SystemClock.now().0;
         let age_ms = now_ms.abs_diff(self.renewed_ms);

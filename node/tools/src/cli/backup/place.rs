@@ -17,12 +17,12 @@ use super::lock::{LOCKS, Lock};
 use super::scratch::Scratch;
 
 pub(super) const FORMAT: &str = "FORMAT";
-/// A larger file is cut short, and then counts as damaged.
+/// A larger manifest is truncated, and then counts as damaged.
 const MANIFEST_BYTES_MAX: u64 = 128 * 1024 * 1024;
 
 /// A directory of backups, or a bucket.
 pub struct Place {
-    /// As the operator gave it.
+    /// The path or URL as the operator typed it.
     pub(super) name: PathBuf,
     remote: Option<(settings::Bucket, Scratch)>,
     /// The objects in the bucket that had the right hash.
@@ -33,12 +33,12 @@ fn object_key(object: &BackupObject) -> String {
     format!("objects/{:02x}/{}", object.sha256[0], hex(&object.sha256))
 }
 
-/// In the order of writing.
+/// The keys of a backup's checksum file and manifest, in the order in which they are written.
 fn manifest_keys(id: &str) -> [String; 2] {
     ["sha256", "manifest"].map(|suffix| format!("backups/{id}.{suffix}"))
 }
 
-/// With their checksum files, and without stray files.
+/// Lists the manifests and their checksum files, and ignores other files.
 async fn list_manifests(bucket: &Bucket) -> Result<Vec<ListedFile>, Failure> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     let mut files = bucket.entries("backups/").await?.files;
@@ -136,7 +136,8 @@ impl Place {
         let Some(bucket) = &self.bucket()? else { return Ok(()) };
         let [checksum, listing] = manifest_keys(&manifest.id);
         Lock::hold(bucket, async |lock| {
-            // It may be of another cluster, or need an object that is about to be overwritten.
+            // Fail if another backup appeared meanwhile. It may belong to another cluster, or need an object that this
+            // upload would overwrite.
             let is_new = |file: &ListedFile| !self.dir().join("backups").join(&file.name).exists();
             if list_manifests(bucket).await?.iter().any(is_new) {
                 return Err(overtaken());
@@ -147,7 +148,7 @@ impl Place {
             for object in &manifest.objects {
                 let key = object_key(object);
                 lock.renew().await?;
-                // `prune` may have removed it before the lock was taken.
+                // Check the bucket again: `prune` may have removed the object before the lock was taken.
                 if !self.intact.contains(&object.sha256) || bucket.size(&key).await?.is_none() {
                     upload_file(bucket, &key, self.dir()).await?;
                 }

@@ -1,4 +1,4 @@
-//! A temporary directorythat only its owner can read, because backups contain password hashes.
+//! A temporary directory that only its owner can read, because backups contain password hashes.
 
 use std::path::PathBuf;
 

@@ -24,11 +24,12 @@ use super::place::Place;
 
 /// Timeout of one request; longer than the node's own deadline.
 const ANSWER_MAX: Duration = Duration::from_secs(40);
-/// Polls while a node prepares a backup: about an hour in total, enough for a large state.
+/// Limit for polls while a node prepares a backup: about an hour in total, enough for a large state.
 const PREPARING_ROUNDS_MAX: usize = 600;
 /// Attempts per chunk before the run fails. The next run resumes at that chunk.
 const ATTEMPTS_MAX: usize = 5;
-/// Releases up to 0.3.0 confirm nothing. Their backup counts as current if they heard the leader this recently.
+/// Releases up to 0.3.0 do not confirm backups. Such a backup counts as current if the node heard from the leader
+/// within this many milliseconds.
 const LEADER_AGE_MS_MAX: u64 = 5_000;
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -54,11 +55,11 @@ pub(super) struct Source {
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum Freshness {
-    /// It has every write that was acknowledged before this run.
+    /// The backup has every write that was acknowledged before this run.
     Current,
-    /// An earlier run began it.
+    /// An earlier run began the backup.
     Resumed,
-    /// No leader confirmed it.
+    /// No leader confirmed the backup's state.
     Unconfirmed,
 }
 
@@ -114,7 +115,7 @@ impl Source {
         for _ in 0..PREPARING_ROUNDS_MAX {
             let answer = self.get(&format!("/api/v1/backup{query}"), None).await?;
             match answer.status() {
-                // An interrupted run left it, so it lacks the forms since then.
+                // This backup was prepared for an earlier, interrupted run and lacks newer forms, so ask again.
                 StatusCode::OK if confirmed_age(&answer) > Some(began.elapsed()) => {}
                 StatusCode::OK if is_confirmed(&answer) => {
                     return Ok(Backup {
@@ -172,7 +173,7 @@ impl Source {
                         directory.finish(&backup.manifest).map_err(|error| disk_failure(&error))?;
                     place.store(&manifest).await?;
                     let url = format!("{}/api/v1/backup/{}/stored", self.base, backup.manifest.id);
-                    // Only the alert `BackupOld` needs this, and older releases answer 404.
+                    // Best effort: only the alert `BackupOld` needs this report, and older releases answer 404.
                     drop(self.send(Request::put(url)).await);
                     return Ok((Backup { manifest, ..backup }, fetched));
                 }

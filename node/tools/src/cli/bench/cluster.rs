@@ -28,7 +28,7 @@ use super::times::Times;
 
 /// Timeout without any response.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Levels from the nation to a village.
+/// Number of region levels from the nation to a village.
 const LEVELS: usize = 5;
 
 #[derive(Debug, clap::Args)]
@@ -111,7 +111,7 @@ impl BenchMeasurement {
     }
 }
 
-/// A contest, and a station that holds it.
+/// Finds a contest and a station that takes part in it.
 async fn target(client: &Client) -> Result<(Contest, String), Failure> {
     let nothing = || {
         Failure::precondition(text!(

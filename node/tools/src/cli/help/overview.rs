@@ -21,7 +21,7 @@ const GROUPS: [(&str, &str, &str); 8] = [
     ("Bantuan shell", "Shell support", "completions man"),
 ];
 
-/// Each is shown in the help of its verb, and of the verbs above it.
+/// Each example appears in the help of its subcommand and of the parent commands.
 const EXAMPLES: &[&str] = &[
     "demo --faults",
     "demo --ballots 5 --dir /tmp/pemilu",

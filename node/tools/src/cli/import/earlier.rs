@@ -60,7 +60,7 @@ async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     )
 }
 
-/// What earlier files stored for the same election, in these regions and right below them.
+/// Fetches the totals that previous imports stored for the same election, for these regions and their children.
 async fn stored(
     client: &Client,
     Arguments { contest, name, off, .. }: &Arguments,
@@ -114,7 +114,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         )));
     }
     let contest = contest(&client, &arguments.contest).await?;
-    // A removal needs no right numbers, and an election without parties has none.
+    // With `--off`, or in an election without parties, there are no ballot numbers to check against.
     let choices = ballot(&contest.options);
     let numbers = choices.iter().filter(|_| !arguments.off).filter_map(|choice| choice.number().parse().ok());
     let (mut totals, lines) = earlier::read(&file, &numbers.collect())?;
@@ -153,7 +153,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     Ok(())
 }
 
-/// Sends the regions from the top down. A second run then finds the new sums stored, and keeps them.
+/// Sends the regions from the top down, so that a rerun after a failure finds the new sums stored and keeps them.
 async fn send(client: &Client, arguments: &Arguments, totals: Totals) -> Result<Defined, Failure> {
     let regions =
         totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });

@@ -31,7 +31,7 @@ impl Report {
         Self { blocked: true, ..Self::of(&json!({ "refused": rejects.count() }), Vec::new(), false) }
     }
 
-    /// Prints the summary of an import that refuses no single rows.
+    /// Prints the summary of an import that cannot refuse individual rows.
     pub(in crate::cli) fn print(&self, output: &Output) {
         self.print_with(output, &[]);
     }

@@ -99,7 +99,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     let (file, mut rejects) = table.open(&layout.shape, output)?;
     check_contest(arguments, &file.name, file.fact("contest"))?;
     let feed = Feed::open(&file, &layout)?;
-    // Also with --partial: a fault that ends the table must stop the import before anything is stored.
+    // Read the whole table first, even with `--partial`: a fatal error must stop the import before anything is stored.
     let bar = progress(None);
     let survey = survey(feed, &plan.contest, (!table.partial).then_some(&mut rejects), &bar)?;
     bar.finish_and_clear();
@@ -131,7 +131,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     report.conclude(&file.name, rejects, result, output)
 }
 
-/// Two contests may have the same ids for their options, so the columns do not show a mix-up.
+/// Refuses an export of another contest. The columns cannot reveal that, because contests may share option ids.
 fn check_contest(arguments: &Arguments, name: &str, own: Option<&str>) -> Result<(), Failure> {
     let wanted = &arguments.contest;
     match own {

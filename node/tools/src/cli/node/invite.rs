@@ -64,7 +64,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
         let invitation = client.invite(&body).await.map_err(CallError::from)?.value.id;
         let result = wait(client, &invitation, arguments, &mut authority, &file, output).await;
         if result.is_err() {
-            // Best effort: it also expires.
+            // Best effort: the invitation expires anyway.
             drop(client.withdraw(&invitation).await);
         }
         result

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::rollout::NodePoller;
 
-/// A change waits for a learner to catch up, thirty seconds at most.
+/// Timeout of a membership change, which waits up to thirty seconds for a learner to catch up.
 const CHANGE_MAX: Duration = Duration::from_secs(40);
 /// A node that was just started answers within this time.
 const REACH_MAX: Duration = Duration::from_secs(10);

@@ -46,7 +46,7 @@ pub(super) struct Arguments {
 struct CheckedProof {
     note: Note,
     statement: Statement,
-    /// The fields of its kind in the JSON output.
+    /// The JSON output fields that are specific to this kind of proof.
     details: Value,
     lines: Vec<String>,
 }

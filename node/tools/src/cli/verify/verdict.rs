@@ -7,7 +7,7 @@ use node_setup::text;
 use node_verify::finding::{Difference, Finding, FindingKind};
 use serde::Serialize;
 
-/// Differences, and faults, that the text lists.
+/// Limit for differences, and separately for faults, in the text output.
 const LINES_MAX: usize = 200;
 
 #[derive(Default, Serialize)]
@@ -25,13 +25,13 @@ pub(super) struct Report {
     pub(super) forms: usize,
     /// JSON pages that were compared.
     pub(super) compared: usize,
-    /// Of these, pages of a region that has later entries.
+    /// Compared pages whose region has newer log entries.
     pub(super) outdated: usize,
-    /// Their deepest level.
+    /// The deepest region level of the fetched pages.
     pub(super) depth: Option<&'static str>,
     pub(super) html_pages: usize,
     pub(super) sirekap_files: usize,
-    /// Further ones that differ from their page while forms arrive.
+    /// Sirekap files that differ from their page, where a newer form may explain the difference.
     pub(super) sirekap_undecided: usize,
     pub(super) not_compared: &'static [&'static str],
     /// Pages of a log index beyond the checkpoint.

@@ -152,7 +152,7 @@ fn rollback_is_refused_after_level_raise() {
     rollout.begin(NodeId(1), Some(&fleet.node_report(1, fleet.nodes.get(&1).unwrap())));
     assert!(rollout.back(1).is_ok());
     assert_eq!(rollout.back(2), Err((2, OLD.to_owned())));
-    // The same in the middle of a rollback: finished nodes stay finished.
+    // Asking for a rollback during a rollback continues it: finished nodes stay finished.
     let mut back = rollout.back(1).unwrap();
     back.finish(NodeId(1));
     assert_eq!(back.back(1).as_ref(), Ok(&back));

@@ -38,7 +38,8 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     if !same_options && edit.case.rows.aggregate(contest.id, RegionCode::NATION)?.is_some() {
         return Err(Obstacle::OptionsHaveForms.into());
     }
-    // The version counts events, so forms that are set aside count too.
+    // No region with forms may drop out of the contest. `version` counts events, so it also covers the forms of
+    // withdrawn stations.
     for area in before.areas() {
         let mut kept = 0_u64;
         let events = |region| {
@@ -97,7 +98,7 @@ pub(super) fn retire(
     Ok(CHANGED)
 }
 
-/// Marks the options of a successor that are disqualified in the contest that it replaces.
+/// Copies the disqualifications of a retired contest to its successor.
 fn keep_disqualified(edit: Edit<'_>, draft: &mut Draft, before: &Contest, successor: &Contest) {
     let mut disqualified = Vec::new();
     for old in &before.options {

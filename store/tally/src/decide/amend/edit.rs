@@ -28,7 +28,7 @@ impl Edit<'_> {
             return;
         }
         let reason = self.reason.map(String::from);
-        // A loaded file may change every station. The audit log has one line with the count for that.
+        // A loaded file has no reason and may change every station, so it gets a single audit record with a count.
         if let Some(reason) = reason.clone() {
             draft.note(AuditEvent::Amended { subject, reason, changes: changes.clone() });
         }

@@ -57,7 +57,7 @@ fn append(
     let event = Event {
         kind,
         revision: tally.revision,
-        // Readers of the feed know `held` as "in no sum".
+        // A withdrawal is recorded as `held`, which readers of the feed already exclude from the sums.
         state: if kind == EventKind::Withdrawal { TallyState::Held } else { tally.state },
         account,
         role,
@@ -124,7 +124,7 @@ pub(super) fn set_aside(
     Ok(Some(after))
 }
 
-/// Puts a form into the count at a station whose history has all its events.
+/// Adds a form to the count at a station. The form's earlier events must already be stored under that station.
 fn add_to_count(
     edit: Edit<'_>,
     draft: &mut Draft,
@@ -147,7 +147,7 @@ fn add_to_count(
     Ok(())
 }
 
-/// Brings back the form that was set aside at a station, if there is one.
+/// Restores the form of a withdrawn station to the count, if the station has one.
 pub(super) fn restore(
     edit: Edit<'_>,
     draft: &mut Draft,

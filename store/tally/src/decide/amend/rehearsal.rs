@@ -1,7 +1,7 @@
 //! Beginning and ending a rehearsal.
 //!
 //! Invariant: a rehearsal begins only without forms, and no form is accepted while it is cleared. So every form that is
-//! removed here belongs to the rehearsal. Each form goes whole, and the sums stay right at every step.
+//! removed here belongs to the rehearsal. A form is removed with all its rows, so the sums are right at every step.
 
 use alloc::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::row::{Change, RowKey};
 
 use super::edit::{CHANGED, Edit, UNCHANGED};
 
-/// Entries of the change feed that one step of the end removes.
+/// Most change feed entries that one `EndRehearsal` command reads to find forms to remove.
 const CLEARED_CHANGES_MAX: usize = 500;
 
 fn note(edit: Edit<'_>, draft: &mut Draft, running: bool) {
@@ -43,7 +43,7 @@ pub(super) fn begin(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
     Ok(CHANGED)
 }
 
-/// Counts the removed forms as changed. The step that finds none ends the rehearsal.
+/// Removes a batch of rehearsal forms and reports them as `changed`. A call that finds no form ends the rehearsal.
 pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
     edit.caller.master_data(|scope| scope.covers_region(RegionCode::NATION))?;
     let Some(rehearsal) = draft.ledger.master_data.rehearsal else { return Ok(UNCHANGED) };
@@ -83,7 +83,7 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop>
                 draft.delete(RowKey::Attachment(*id));
             }
         }
-        // An event that moved here is in the feed under the former code.
+        // If the station has moved, the feed lists its older events under the former code.
         if rows.change(event.index, event.item)?.is_some_and(own) {
             draft.delete(RowKey::Change(event.index, event.item));
         }

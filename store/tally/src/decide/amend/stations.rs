@@ -32,7 +32,7 @@ fn check_village_open(edit: Edit<'_>, code: StationCode) -> Result<(), Stop> {
     if open_region(edit.case, village)? { Ok(()) } else { Err(Obstacle::RegionMissing(village).into()) }
 }
 
-/// Writes a station with another status, the counts of the regions above it and its history.
+/// Sets a station's withdrawal status, updates the counts of the regions above it, and records the amendment.
 fn set_status(
     edit: Edit<'_>,
     draft: &mut Draft,
@@ -108,7 +108,7 @@ pub(super) fn relocate(
     }
     check_not_withdrawn(before)?;
     check_village_open(edit, to)?;
-    // A station may move back: the history under its former code is the beginning of its own.
+    // A station may move back to its former code: the history stored there is a prefix of its current history.
     let former = edit.case.rows.station(to)?;
     if former.is_some_and(|former| former.withdrawal != Some(Withdrawal::MovedTo(code))) {
         return Err(Obstacle::CodeTaken.into());

@@ -56,7 +56,7 @@ pub(super) fn decide(
     Ok(Outcome::Done)
 }
 
-/// A voter's first key is part of its joining, which has its own record.
+/// The audit event of a command, if any. A voter's first key is not audited, because its join already is.
 fn audit_event(command: &LogCommand, before: &Signatures, after: &Signatures) -> Option<AuditEvent> {
     match command {
         LogCommand::SetWitness { name, key } => (before.witnesses != after.witnesses)

@@ -12,15 +12,15 @@ use crate::log::{
 };
 use crate::outcome::{DefinitionProblem, Refusal};
 
-/// Drops the checkpoints that name an outdated key list. The last one of the tree stays, so that `/log/checkpoint` has
-/// no gap; its own key list is served with it.
+/// Drops the checkpoints that name an outdated key list. The last signed tree checkpoint stays and is served with its
+/// own key list, so that `/log/checkpoint` has no gap.
 fn next_generation(signatures: &mut Signatures) {
     signatures.generation += 1;
     signatures.tree.draft = None;
     signatures.totals = Checkpoints::default();
 }
 
-/// Forgets all that was signed of the old log.
+/// Drops all checkpoints and cosignatures of the old log.
 pub(super) fn start_log(signatures: &mut Signatures) {
     next_generation(signatures);
     signatures.tree = Checkpoints::default();
@@ -41,7 +41,7 @@ pub(super) fn set_signers(signatures: &mut Signatures, nodes: &[NodeId]) {
     }
 }
 
-/// Ignores a key that a voter has already: one key must not count twice.
+/// Sets a voter's key. Ignores a key that any voter already has, so that one key cannot count twice.
 pub(super) fn set_key(signatures: &mut Signatures, node: NodeId, key: [u8; 32]) {
     let taken = signatures.signers.iter().any(|signer| signer.key == Some(key));
     if let Some(signer) = signatures.signers.iter_mut().find(|signer| signer.node == node && !taken) {

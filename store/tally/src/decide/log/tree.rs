@@ -51,7 +51,7 @@ fn start(case: &Case<'_>, draft: &Draft, old: Option<&LogState>) -> LogState {
     let ledger = &draft.ledger;
     let kept = old.filter(|old| old.has_feed_of(ledger));
     let previous = kept.map(|old| PreviousLog { name: old.name, size: old.size, root: old.head().root });
-    // Two recoveries of one cluster may share the epoch and the index, but hardly the leader's millisecond.
+    // Two recoveries of one cluster may have the same epoch and index, so the ID includes the leader's clock.
     let numbers = [ledger.epoch, case.place.index, case.header.node.0, case.header.proposed_at.0];
     let hash = numbers.iter().fold(Sha256::new_with_prefix(ledger.cluster), |hash, number| {
         hash.chain_update(number.to_be_bytes())

@@ -15,7 +15,7 @@ struct Node {
     takes: Duration,
     bytes: u64,
     index: Arc<AtomicU64>,
-    /// How many of its entries are forms.
+    /// How many of the node's log entries are forms.
     forms: Arc<AtomicU64>,
 }
 
@@ -77,7 +77,7 @@ impl Node {
         self.exports.get(order, wanted, begin).await
     }
 
-    /// The index of that file.
+    /// The log index of the file that such a request returns.
     async fn file_index(&self, index: u64) -> Result<u64, Failure> {
         self.file(index).await.map(|file| file.index)
     }
