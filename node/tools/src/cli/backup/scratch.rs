@@ -23,6 +23,21 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // Best effort: it holds only copies and references.drop(std::fs::remove_dir_all(&self.0));
+        // Best effort: it holds only copies and references.
+        drop(std::fs::remove_dir_all(&self.0));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scratch_directory_is_removed_with_its_content() {
+        let scratch = Scratch::make().unwrap();
+        let path = scratch.0.clone();
+        std::fs::create_dir(path.join("objects")).unwrap();
+        drop(scratch);
+        assert!(!path.exists());
     }
 }
