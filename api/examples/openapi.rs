@@ -2,11 +2,36 @@
 
 use std::io::Write as _;
 
+use serde_json::Value;
+
+/// Values at this depth stand on one line: a parameter, a response, a property. Indented, they would add half to the file.
+const LINE_DEPTH: usize = 5;
+
+fn format(value: &Value, depth: usize) -> String {
+    let inner = |value| format(value, depth + 1);
+    let (open, items, close): (_, Vec<String>, _) = match value {
+        Value::Object(map) if depth < LINE_DEPTH && !map.is_empty() => {
+            let member =
+                |(name, value): (&String, _)| format!("{}: {}", Value::from(name.as_str()), inner(value));
+            ('{', map.iter().map(member).collect(), '}')
+        }
+        Value::Array(items) if depth < LINE_DEPTH && items.iter().any(Value::is_object) => {
+            ('[', items.iter().map(inner).collect(), ']')
+        }
+        Value::Null
+        | Value::Bool(_)
+        | Value::Number(_)
+        | Value::String(_)
+        | Value::Array(_)
+        | Value::Object(_) => {
+            return value.to_string();
+        }
+    };
+    let indent = " ".repeat(depth);
+    format!("{open}\n{indent} {}\n{indent}{close}", items.join(&format!(",\n{indent} ")))
+}
+
 fn main() -> std::io::Result<()> {
-    let text = serde_json::to_string_pretty(&api_contract::openapi::description())?;
-    // Indent by one space per level. With two, indentation would be half of the file.
-    text.lines().try_for_each(|line| {
-        let depth = (line.len() - line.trim_start().len()) / 2;
-        writeln!(std::io::stdout(), "{:depth$}{}", "", line.trim_start())
-    })
+    let document = serde_json::to_value(api_contract::openapi::description())?;
+    writeln!(std::io::stdout(), "{}", format(&document, 0))
 }

@@ -38,7 +38,12 @@ pub fn description() -> OpenApi {
             HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(text)).build(),
         )
     };
+    let body = Ref::from_schema_name(register::<ProblemBody>(&mut schemas));
+    let problem = ResponseBuilder::new()
+        .description("Masalah (RFC 9457)")
+        .content("application/problem+json", ContentBuilder::new().schema(Some(body)).build());
     let components = ComponentsBuilder::new()
+        .response("Problem", problem)
         .schemas_from_iter(schemas)
         .security_scheme("token", bearer("Token dari POST /api/v1/session. Hanya untuk alamat officer."))
         .security_scheme("invitation", bearer("Rahasia undangan untuk simpul baru."));
@@ -101,9 +106,7 @@ fn operation(route: &Route, schemas: &mut Schemas) -> OperationBuilder {
             operation = operation.response("304", unchanged);
         }
     }
-    let problem = ContentBuilder::new().schema(Some(Ref::from_schema_name(register::<ProblemBody>(schemas))));
-    let response = ResponseBuilder::new().description("Masalah (RFC 9457)");
-    operation.response("default", response.content("application/problem+json", problem.build()))
+    operation.response("default", Ref::from_response_name("Problem"))
 }
 
 /// The credential that the `officer` listener requires. The token is optional where `public` has the same operation.
@@ -228,8 +231,6 @@ fn contents(content: Content, schemas: &mut Schemas) -> Vec<(&'static str, Conte
 
 /// One operation as listed on the documentation page.
 pub struct Line {
-    /// The OpenAPI `operationId`.
-    pub id: String,
     pub method: String,
     /// The path, with parameters in braces.
     pub path: String,
@@ -252,7 +253,6 @@ pub fn lines() -> [Vec<Line>; 3] {
             Operation::Ops(_) => &mut operators,
         };
         group.push(Line {
-            id: operation_id(route),
             method: route.verb.method().to_string(),
             path: documented_path(route),
             summary: route.summary,

@@ -223,10 +223,10 @@ fn openapi_references_all_resolve() {
 /// Regenerating `api/openapi.json` with `cargo run -p api --example openapi` changes the contract.
 #[test]
 fn openapi_document_matches_snapshot() {
-    let text = serde_json::to_string_pretty(&api_contract::openapi::description()).expect("JSON");
-    let kept = include_str!("../../openapi.json");
-    for (number, (kept, now)) in kept.lines().zip(text.lines()).enumerate() {
-        assert_eq!(kept.trim_start(), now.trim_start(), "api/openapi.json line {}", number + 1);
+    let snapshot: Value = serde_json::from_str(include_str!("../../openapi.json")).expect("JSON");
+    let (snapshot, current) = (format!("{snapshot:#}"), format!("{:#}", document()));
+    for (snapshot, current) in snapshot.lines().zip(current.lines()) {
+        assert_eq!(snapshot, current, "api/openapi.json");
     }
-    assert_eq!(kept.lines().count(), text.lines().count());
+    assert_eq!(snapshot.lines().count(), current.lines().count());
 }
