@@ -312,7 +312,7 @@ impl Ready for SampleResponses {
         };
         let length = body.len();
         head.extend_from_slice(
-            format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\nshelf: 1\r\n\r\n").as_bytes(),
+            format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\nready: 1\r\n\r\n").as_bytes(),
         );
         Some(ReadyBody::shared(body.into()))
     }

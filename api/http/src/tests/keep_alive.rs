@@ -18,7 +18,7 @@ use super::{
 };
 
 const SMALL: &str = "GET /small HTTP/1.1\r\nHost: a\r\n\r\n";
-const SMALL_ANSWER: &str = "HTTP/1.1 200 OK\r\ncontent-length: 5\r\nshelf: 1\r\n\r\nxxxxx";
+const SMALL_ANSWER: &str = "HTTP/1.1 200 OK\r\ncontent-length: 5\r\nready: 1\r\n\r\nxxxxx";
 
 /// A connected pair: the client's end and the server's.
 async fn pair() -> (TcpStream, BoxedStream) {
@@ -102,7 +102,7 @@ async fn event_loop_returns_unsent_output_when_write_blocks() {
     let mut answer = Vec::new();
     let (read, ()) = tokio::join!(client.read_to_end(&mut answer), sending);
     read.unwrap();
-    let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\nshelf: 1\r\n\r\n", huge().len());
+    let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\nready: 1\r\n\r\n", huge().len());
     assert!(answer == [head.into_bytes(), huge()].concat(), "{} bytes, or others", answer.len());
 }
 
@@ -171,7 +171,7 @@ async fn busy_connection_gets_all_responses_in_order() {
         stream.read_exact(&mut [0; 5]).await.unwrap();
     }
     let large =
-        format!("HTTP/1.1 200 OK\r\ncontent-length: 100000\r\nshelf: 1\r\n\r\n{}", "x".repeat(100_000));
+        format!("HTTP/1.1 200 OK\r\ncontent-length: 100000\r\nready: 1\r\n\r\n{}", "x".repeat(100_000));
     // Much more than one read, with a request length that divides no buffer size.
     let small = SMALL.replace("Host: a", "Host: abc");
     let requests = format!("{}GET /large HTTP/1.1\r\nHost: a\r\n\r\n", small.repeat(700)).repeat(9);
