@@ -58,7 +58,7 @@ build: compilers ## compile every program
 demo: command ## three nodes on this machine and the count of 2024 arriving; ARGS="--nodes 5 --speed 10"
 	exec $(bin)/rakit demo $(ARGS)
 
-pictures: build servers ## renew the README's pictures from a demo
+pictures: build servers ## renew the manual's pictures from a demo
 	node tests/browser/pictures.mjs $(bin)/rakit docs/pictures
 
 # A filter chooses the crate: `--package` would select other features and compile the libraries again.

@@ -1,4 +1,4 @@
-// Renews the README's pictures from a running demo: `node pictures.mjs RAKIT FOLDER`. `make pictures` calls it.
+// Renews the manual's pictures from a running demo: `node pictures.mjs RAKIT FOLDER`. `make pictures` calls it.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { numbers, Phone } from "./phone.mjs";
 import { closeReaders, Reader } from "./reader.mjs";
 
 const [program, folder] = process.argv.slice(2);
@@ -17,8 +18,34 @@ const scratch = mkdtempSync(join(tmpdir(), "rakit-pictures-"));
 const words = ["demo", "--dir", join(scratch, "demo"), "--base-port", String(PORT)];
 const demo = spawn(program, words, { env: { ...process.env, LC_ALL: "C" }, stdio: ["ignore", "pipe", "inherit"] });
 const ended = once(demo, "exit");
+let tour = "";
+
+/** The officer's form, and a reviewer's second reading. */
+async function form() {
+  const phone = await Phone.on(join(scratch, "phone"), { spki: null });
+  await phone.page.goto(tour.match(/enter TPS 801 +(\S+)/)[1]);
+  await phone.tap("Masuk");
+  await phone.tap(/TPS 801/, "link");
+  await phone.page.locator('a[href^="#/isi/"]').click();
+  await phone.fillIn(numbers({ 100025: 41, 100026: 60, 100027: 40 }));
+  await phone.box("/votes/100026").evaluate((box) => box.scrollIntoView({ block: "center" }));
+  await phone.page.screenshot({ path: join(folder, "entry.png"), scale: "css" });
+  await phone.context.close();
+
+  const [, link, account, password] = tour.match(/read it again +(\S+) +account (\w+), password (\w+)/);
+  const { page } = await Reader.on({ width: 1280, height: 760 });
+  await page.goto(link);
+  await page.getByLabel("Nama akun").fill(account);
+  await page.getByLabel("Kata sandi").fill(password);
+  await page.getByRole("button", { name: "Masuk" }).click();
+  await page.getByRole("link", { name: "Buka formulir berikutnya" }).click();
+  await page.locator("fieldset input").first().waitFor();
+  await page.screenshot({ path: join(folder, "review.png") });
+}
+
 try {
   for await (const line of createInterface({ input: demo.stdout })) {
+    tour += `${line}\n`;
     if (Number(line.match(/stations in \((\d+)%/)?.[1]) >= MOMENT) break;
   }
   demo.stdout.resume();
@@ -28,6 +55,7 @@ try {
     await reader.page.screenshot({ path: join(folder, `${name}.png`) });
     await reader.close();
   }
+  await form();
 } finally {
   await closeReaders();
   demo.kill("SIGINT");
