@@ -114,7 +114,8 @@ async fn one_write_is_one_trace_across_all_nodes() {
     assert!(text(&request.attributes, "url.path").ends_with(&country::stations()[0]));
     assert!(request.start_time_unix_nano <= forward.start_time_unix_nano);
     assert!(forward.end_time_unix_nano <= request.end_time_unix_nano);
-    let written = propose.events.iter().find(|event| event.name.contains("majority")).expect("an event");
+    let written =
+        propose.events.iter().find(|event| event.name == "entry committed and applied").expect("an event");
     let index: u64 = text(&written.attributes, "rakit.index").parse().unwrap();
     assert!(index > 0);
 }
