@@ -55,7 +55,7 @@ async fn settings_restart_each_node_but_certificates_drain_none() {
 }
 
 #[test]
-fn check_reports_what_losing_a_node_would_break() {
+fn safety_check_reports_the_risks_of_stopping_a_node() {
     let survey = |fleet: &mut SimulatedFleet| {
         let up: Vec<_> = fleet.nodes.iter().filter(|(_, node)| node.up).collect();
         Survey::new(
