@@ -1,8 +1,8 @@
-// Renews the console once a second, and greys it out when its node stops answering.
+// Refreshes the console every second. Greys it out while its node does not answer.
 "use strict";
 (() => {
   const POLL_MS = 1000;
-  /** A page that is older counts as stale. One slow answer stays below this. */
+  /** An older page counts as stale. One slow response stays below this. */
   const AGE_MS_MAX = 3000;
   const lost = document.getElementById("putus");
   const news = document.getElementById("kabar");

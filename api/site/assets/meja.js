@@ -1,4 +1,4 @@
-// Prints a card, and checks the sums of a second reading while it is typed. The server names the sums, and checks them again.
+// Prints a card, and checks a second reading's sums during typing. The server supplies the sums and checks them again.
 "use strict";
 (() => {
   const printer = document.querySelector(".print button");
@@ -16,7 +16,7 @@
     input.setAttribute("aria-invalid", String(text !== ""));
   }
 
-  /** The first sum that ends in this box and does not add up, as a sentence. */
+  /** The message for the first wrong sum whose total is this box. */
   function fault(total) {
     for (const { parts, words } of sums.filter((sum) => sum.total === total)) {
       const sum = parts.map(count).reduce((left, right) => left + right, 0);
@@ -29,7 +29,7 @@
     if (!target.name?.startsWith("/")) return;
     const typing = type === "input";
     const odd = target.value.trim() !== "" && Number.isNaN(count(target.name));
-    // A number that is still being typed is not wrong yet: its marks are only removed.
+    // While the user types, error marks are only removed, never added.
     for (const { total } of sums.filter((sum) => sum.parts.includes(target.name))) {
       if (!typing || !fault(total)) mark(box(total), fault(total));
     }

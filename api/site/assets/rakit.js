@@ -1,9 +1,9 @@
-// Renews the numbers of a page in place, and sorts its table. The page is whole without it.
+// Refreshes a page's numbers in place, and sorts its table. The page works without it.
 "use strict";
 (() => {
   const news = document.getElementById("kabar");
   const table = document.querySelector("table[data-sortable]");
-  // The column the reader chose, and its direction; null is the order of the register.
+  // The sort column and direction; null means the order of region codes.
   let order = null;
 
   const keyOf = (row) => row.querySelector("a")?.getAttribute("href") ?? row.rowIndex;
@@ -12,7 +12,7 @@
     const text = row.cells[column]?.firstChild?.textContent.trim() ?? "";
     const number = text.replace(/\./g, "").replace(",", ".").match(/^-?\d+(\.\d+)?/);
     if (column === 0) return text;
-    // What is not counted yet stays at the end, whichever way.
+    // Rows without a count sort last in both directions.
     return number ? Number(number[0]) : null;
   }
 
@@ -23,7 +23,7 @@
     return way * (typeof left === "string" ? left.localeCompare(right, "id") : left - right);
   }
 
-  /** Puts rows in the chosen order; `rows` are in that of the register. */
+  /** Sorts the table. `rows` are in the order of region codes. */
   function arrange(rows) {
     const body = table.tBodies[0];
     const wanted = order ? [...rows].sort(compare) : rows;
@@ -40,7 +40,7 @@
       button.append(...head.childNodes);
       head.append(button);
       button.addEventListener("click", () => {
-        // Largest first for counts, A to Z for names; then the other way; then as registered.
+        // Clicks cycle: largest first (A to Z for names), reversed, by region code.
         const first = column > 0;
         if (order?.column !== column) order = { column, down: first };
         else if (order.down === first) order = { column, down: !first };
@@ -58,7 +58,7 @@
 
   const base = Number(document.body.dataset.pollMs);
   if (!base) return;
-  // Older answers in a row that are left aside: one node may be behind, but all of them are only after a restore.
+  // Older responses to ignore in a row. One node may lag; all of them lag only after a restore.
   const OLDER_MAX = 3;
   let older = 0;
   let shown = Number(document.body.dataset.index ?? 0);
@@ -72,11 +72,11 @@
   }
 
   function wait(factor) {
-    // Spread by a third, so that a million readers do not ask in the same second.
+    // Jitter of a third, so that a million readers do not poll in the same second.
     setTimeout(look, base * factor * (0.67 + Math.random() * 0.66));
   }
 
-  /** Puts `next` in the place of `now` if it differs; keeps the focus on the link that had it. */
+  /** Replaces `now` by `next` if they differ. A focused link keeps the focus. */
   function put(now, next) {
     if (!next || now.innerHTML === next.innerHTML) return false;
     const held = now.contains(document.activeElement) && document.activeElement.getAttribute("href");
@@ -93,7 +93,7 @@
     if (!next) return false;
     const known = new Map([...rows.rows].map((row) => [keyOf(row), row]));
     const same = next.rows.length === known.size && [...next.rows].every((row) => known.has(keyOf(row)));
-    // Other regions than before: the register changed, and the reader loads the page anew.
+    // The list of regions has changed, which needs a reload of the page.
     if (!same) return false;
     const changed = [...next.rows].map((row) => put(known.get(keyOf(row)), row)).some(Boolean);
     if (changed && order && register) arrange(register());

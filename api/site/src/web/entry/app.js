@@ -1,4 +1,4 @@
-// Starts the app and shows the screen that the address names. Screens live behind the # and never reach a server.
+// Starts the app and routes to a screen. The route is in the URL fragment, which no server sees.
 
 import { onChange } from "./bus.js";
 import { activation } from "./camera.js";
@@ -26,10 +26,10 @@ const SCREENS = [
 
 let shown = null;
 let offered = null;
-/** Whether the browser refuses to keep the app for use without signal. */
+/** Whether the browser refuses to install the app for offline use. */
 let untrusted = !("serviceWorker" in navigator);
 
-/** Takes an activation code out of the address before anything else happens. */
+/** Removes an activation code from the URL before anything else runs. */
 function takeActivation() {
   const found = activation(location.hash);
   if (!found && !location.hash.includes("kode=")) return;
@@ -45,7 +45,7 @@ async function render() {
   const alive = () => shown === turn;
   try {
     const now = await session();
-    // The paper's code is the address of the app, too: whoever is signed in has no need of it.
+    // The card's QR code is also the app's URL. A signed-in officer does not need the code.
     if (now?.token && offered?.username === now.username && (await get("/me", now.token))?.status !== 401) {
       offered = null;
       history.replaceState(null, "", "/entri/#/");
@@ -101,10 +101,10 @@ async function showRehearsal() {
 function keepOffline() {
   if (untrusted) return;
   const address = "/entri/sw.js";
-  // The browser wants to be told that this address was not put together from anything.
+  // Trusted Types requires a policy for a script URL.
   const policy = globalThis.trustedTypes?.createPolicy("entri", { createScriptURL: () => address });
   navigator.serviceWorker.register(policy ? policy.createScriptURL("") : address, { scope: "/entri/", updateViaCache: "none" }).catch((error) => {
-    // Any other error is the network's, and the next start tries again.
+    // Any other error is a network error, and the next start retries.
     untrusted = error.name === "SecurityError";
     showWarnings();
   });

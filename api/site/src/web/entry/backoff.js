@@ -1,15 +1,15 @@
-// When to try again. Full jitter: phones that failed together do not come back together.
+// Retry delays with full jitter, so phones that failed together do not retry together.
 
 const FIRST_MS = 1000;
 export const LONGEST_MS = 5 * 60 * 1000;
 
-/** How long to wait after that many failures; at least as long as the server asked for. */
+/** The delay after that many failures; at least the server's Retry-After. */
 export function waitMs(failures, retryAfterMs = 0, chance = Math.random()) {
   const ceiling = Math.min(LONGEST_MS, FIRST_MS * 2 ** Math.min(failures, 20));
   return retryAfterMs + Math.floor(chance * ceiling);
 }
 
-/** Reads Retry-After: seconds or a date; nothing where it says nothing. */
+/** Parses Retry-After, as seconds or a date. 0 if it is missing. */
 export function retryAfterMs(header, now = Date.now()) {
   if (!header) return 0;
   const seconds = Number(header);

@@ -1,4 +1,4 @@
-// Tells screens, in this tab and in others, that something on the phone changed.
+// Notifies screens in all tabs that the local data changed.
 
 const channel = "BroadcastChannel" in globalThis ? new BroadcastChannel("rakit-entri") : null;
 const listeners = new Set();
@@ -9,13 +9,13 @@ function tell() {
 
 channel?.addEventListener("message", tell);
 
-/** Says that queue, receipts, drafts or session changed. */
+/** Reports a change of queue, receipts, drafts or session. */
 export function changed() {
   tell();
   channel?.postMessage("changed");
 }
 
-/** Calls back on every change until the answered function is called. */
+/** Subscribes to changes. Returns a function that unsubscribes. */
 export function onChange(listener) {
   listeners.add(listener);
   return () => listeners.delete(listener);

@@ -1,6 +1,6 @@
 // Reads an activation code with the camera, where the browser can.
 
-/** What an activation code says: {username, code}; null for anything else. */
+/** Parses an activation code into {username, code}, or null. */
 export function activation(text) {
   const fragment = text.includes("#") ? text.slice(text.indexOf("#") + 1) : text;
   const fields = new URLSearchParams(fragment);
@@ -17,7 +17,7 @@ export async function canScan() {
   }
 }
 
-/** Shows the camera in `video` until an activation code is seen or `signal` ends it. Answers the code, or null. */
+/** Shows the camera in `video` until it finds an activation code or `signal` aborts. Returns the code, or null. */
 export async function scan(video, signal) {
   const stream = await navigator.mediaDevices.getUserMedia({ video: { facingMode: "environment" }, audio: false });
   try {

@@ -1,4 +1,4 @@
-// Canonical JSON and what is made of it: the digest of a form, and the key of a write.
+// Canonical JSON, and two hashes of it: a form's digest and a write's key.
 
 /** Keys sorted by byte, no white space. All keys that occur are ASCII, where code units sort like bytes. */
 export function canonical(value) {
@@ -22,8 +22,8 @@ export async function digestOf(form) {
 }
 
 /**
- * The Idempotency-Key of a write: a UUID (version 8) made from everything that makes the write what it is.
- * The same content has the same key for ever, after a kill, after a restore, in another tab; anything else has another.
+ * The Idempotency-Key of a write: a UUID (version 8) derived from the write's whole content.
+ * Equal content always has the same key, even after a crash or restore, or in another tab. Other content has another key.
  */
 export async function keyOf(write) {
   const bytes = (await sha256(`rakit-entri-1\n${canonical(write)}`)).slice(0, 16);

@@ -1,4 +1,4 @@
-// The rules that a phone can judge, with the server's numbers and words. A rule is asked once all its boxes are filled.
+// The rules that a phone can check, with the server's IDs and messages. A rule runs once all its boxes are filled.
 
 import { countMax, numberAt, partsOf, votePointers } from "./shape.js";
 import { grouped } from "./words.js";
@@ -13,12 +13,12 @@ const PEOPLE = [
   ["/disabled", "pemilih disabilitas"],
 ];
 const TURNOUT = ["/turnout/dpt", "/turnout/dptb", "/turnout/dpk", "/turnout/total"];
-/** From this difference on the form is held instead of asked about. */
+/** From this difference on, the form is held instead of confirmed. */
 const VOTES_DIFFERENCE_HELD = 50;
 
 const sum = (numbers) => numbers.reduce((total, number) => total + number, 0);
 
-/** What the rules see: a reader of boxes that gives up where one is empty. */
+/** Thrown when a rule reads an empty box. That rule is skipped. */
 class Empty extends Error {}
 
 function sheetOf(values) {
@@ -56,7 +56,7 @@ function totalIs(pointer, name) {
   };
 }
 
-/** The parts of a rule over several columns or rows, each judged only where it is filled. */
+/** Checks each filled column or row of a rule, and merges the findings. */
 function collected(places, judge) {
   const found = places.flatMap((place) => {
     try {
@@ -176,7 +176,7 @@ const RULES = [
   ["R21", zeros],
 ];
 
-/** What the rules say of the boxes as they are: flags in the shape of the contract, in the order of the rules. */
+/** Runs all rules in order. Returns flags in the API's format. */
 export function check(values, contest, station) {
   const sheet = sheetOf(values);
   return RULES.flatMap(([rule, judge]) => {
@@ -190,7 +190,7 @@ export function check(values, contest, station) {
   });
 }
 
-/** Boxes that hold more than the paper has room for: no such form is ever sent. */
+/** Boxes with more digits than the paper allows. Such a form is never sent. */
 export function beyondPaper(values, contest, station) {
   const most = countMax(station);
   return Object.keys(values).filter((pointer) => (numberAt(values, pointer) ?? 0) > most);

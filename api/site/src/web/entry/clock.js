@@ -1,19 +1,19 @@
-// Whether the phone's clock can be trusted, judged by the time in the server's answers.
+// Checks the phone's clock against the time in the server's responses.
 
 const KEY = "rakit-jam";
 const OFFSET_MS_MAX = 10 * 60 * 1000;
-/** Longer than any session lives: no phone is away for so long, its date has jumped. */
+/** Longer than any session. After such a gap, the phone's date must have jumped. */
 const ABSENCE_MS_MAX = 60 * 24 * 60 * 60 * 1000;
 
-/** {at, offsetMs}: the server's time at its last answer, and how far this phone was off then. */
+/** {at, offsetMs}: the server's time at its last response, and the phone's offset then. */
 let known = null;
 try {
   known = JSON.parse(localStorage.getItem(KEY));
 } catch {
-  // Without storage the first answer tells.
+  // Without storage, wait for a response.
 }
 
-/** Takes note of the `Date` header of an answer. */
+/** Records the `Date` header of a response. */
 export function noteServerTime(date) {
   const at = Date.parse(date);
   if (Number.isNaN(at)) return;
@@ -21,7 +21,7 @@ export function noteServerTime(date) {
   try {
     localStorage.setItem(KEY, JSON.stringify(known));
   } catch {
-    // It is known for the life of this page.
+    // The value stays in memory.
   }
 }
 

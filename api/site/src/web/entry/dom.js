@@ -1,6 +1,6 @@
-// Elements without markup from text, and what every screen needs: a title, a focus, a voice.
+// Builds elements without parsing markup. Also sets a screen's title and focus, and makes announcements.
 
-/** An element: `h("p", {class: "x"}, "text", child)`. Properties that are functions listen; null children are left out. */
+/** An element: `h("p", {class: "x"}, "text", child)`. Function properties become listeners; null children are skipped. */
 export function h(name, properties = {}, ...children) {
   const element = document.createElement(name);
   for (const [key, value] of Object.entries(properties)) {
@@ -12,15 +12,15 @@ export function h(name, properties = {}, ...children) {
   return element;
 }
 
-/** Says something to those who listen instead of look. */
+/** Announces a text to screen readers. */
 export function announce(text) {
   const voice = document.getElementById("kabar");
   voice.textContent = "";
-  // A new text in a later turn is read even when it is the same as before.
+  // Set in a later task, so that a repeated text is read again.
   setTimeout(() => (voice.textContent = text), 50);
 }
 
-/** Puts a screen in place: its title in the tab, its heading in focus. */
+/** Shows a screen, sets the tab's title and focuses the heading. */
 export function show(title, ...children) {
   const heading = h("h1", { tabindex: "-1" }, title);
   const main = document.getElementById("utama");
@@ -31,7 +31,7 @@ export function show(title, ...children) {
   return main;
 }
 
-/** What is on the phone's disk is all there is: whoever trusts it must hear when it takes nothing more. */
+/** The phone holds the only copy, so the officer must be warned when saving fails. */
 export const NO_ROOM = "HP tidak bisa menyimpan. Jangan tutup layar ini; kosongkan sebagian penyimpanan lalu coba lagi.";
 
 function tellTrouble(element) {
@@ -65,7 +65,7 @@ export function notice(kind, title, ...children) {
 
 /** Brings an element into view and focus. */
 export function point(element) {
-  // It may be on the page of another party.
+  // The element may be on another party's page.
   element.dispatchEvent(new Event("rakit-reveal", { bubbles: true }));
   element.scrollIntoView({ block: "center" });
   element.focus({ preventScroll: true });

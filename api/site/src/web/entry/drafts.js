@@ -1,8 +1,8 @@
-// What is typed and not yet accepted: one draft for each account, contest, station and kind of work.
+// Input that is not accepted yet: one draft per account, contest, station and kind of work.
 
 import { read, readAll, transact } from "./store.js";
 
-/** The name under which draft, queue item and receipts of one piece of work lie. */
+/** The storage key of a task's draft, queue item and receipts. */
 export function workId({ account, contest, station, kind }) {
   return [account, contest, station, kind].join("|");
 }
@@ -12,22 +12,22 @@ export function partial(form) {
   return Object.values(form ?? {}).includes(null);
 }
 
-/** The reason that the app proposes for a correction upon a form. */
+/** The reason that the app proposes for correcting a form. */
 export function reasonFor(form) {
   return partial(form) ? "Melengkapi formulir." : "";
 }
 
-/** An empty draft upon a known version: {revision, form}. */
+/** An empty draft based on a known revision: {revision, form}. */
 export function blank(work, base) {
   return { id: workId(work), ...work, values: {}, confirm: [], reason: reasonFor(base.form), photos: [], base, observed_at: null, judged: null, attempt: 0 };
 }
 
-/** Whether a draft takes the place of a form that is there. */
+/** Whether a draft replaces a stored form. */
 export function corrects({ kind, base }) {
   return kind === "report" && base.revision > 0;
 }
 
-/** Whether a draft has to say why: which corrections want a reason only the server knows, so all of them are asked for one. */
+/** Whether a draft needs a reason. Only the server knows which corrections need one, so the app asks for all. */
 export function reasonAsked(draft) {
   return draft.confirm.length > 0 || corrects(draft);
 }
@@ -57,13 +57,13 @@ export async function withPhoto(one, photo, position = one.photos.length) {
       await drafts.put(one);
     });
   } catch (error) {
-    // A phone without room has not taken it.
+    // Saving failed, so undo the change.
     one.photos = one.photos.filter((id) => id !== photo.id);
     throw error;
   }
 }
 
-/** Takes a photo out of a draft and off the disk. */
+/** Removes a photo from a draft and deletes it. */
 export async function withoutPhoto(one, id) {
   one.photos = one.photos.filter((other) => other !== id);
   await transact(["drafts", "photos"], async ({ drafts, photos }) => {
@@ -72,7 +72,7 @@ export async function withoutPhoto(one, id) {
   });
 }
 
-/** Forgets a draft and its photos. */
+/** Deletes a draft and its photos. */
 export async function discard(one) {
   await transact(["drafts", "photos"], async ({ drafts, photos }) => {
     for (const id of one.photos) await photos.remove(id);

@@ -1,4 +1,4 @@
-// Sends what waits. One tab at a time, each write until the server has proved what became of it.
+// Sends the queue from one tab at a time. Retries each write until its outcome is known.
 
 import { LONGEST_MS, waitMs } from "./backoff.js";
 import { changed, onChange } from "./bus.js";
@@ -11,22 +11,22 @@ import { get, send } from "./server.js";
 import { session, signedOut } from "./session.js";
 import { ownEntry, verdict } from "./verdict.js";
 
-/** How often photos of one write may be sent again because the server no longer knows them, in one go. */
+/** How often in a row a write uploads its photos again because the server has lost them. */
 const PHOTO_ROUNDS_MAX = 3;
 
 let timer = null;
 
-/** Runs alone among all tabs; another tab that is at it already will do it. */
+/** Runs `work` under a lock shared by all tabs. Skips it if another tab has the lock. */
 async function alone(lock, work) {
-  // Without locks two tabs may both send: with the same key, so that it still takes effect once.
+  // Without locks two tabs may both send. They use the same key, so the write takes effect once.
   if (!navigator.locks) return work();
   return navigator.locks.request(lock, { ifAvailable: true }, (held) => (held ? work() : undefined));
 }
 
-/** Makes `work(forced)` run once at a time, and once more if somebody asked meanwhile. */
+/** Runs `work(forced)` one call at a time. Calls during a run cause one more run. */
 function lane(lock, work) {
   let running = false;
-  /** Whether somebody asked while this was at work, and how firmly; null when nobody did. */
+  /** Null if no call came during the run; otherwise whether one was forced. */
   let again = null;
   return async function run(forced) {
     if (running) {
@@ -60,7 +60,7 @@ async function refused(item, problem) {
   return "done";
 }
 
-/** Another form is there, or our own, taken so long ago that its key is forgotten: the history tells. */
+/** Handles a 412. The history shows whether the stored form is another one, or this write with an expired key. */
 async function stale(item, end, problem, token) {
   const answer = await get(`/stations/${item.station}/${item.contest}`, token);
   if (!answer?.body?.history) return answer === null || end.own || answer.status >= 500 ? later(item, answer?.retryAfterMs ?? 0, "server") : refused(item, problem);
@@ -80,7 +80,7 @@ async function photosForgotten(item) {
 /** Whether a write has to upload its photos first. */
 const uploadsFirst = (item) => item.photos.length > 0 && !item.photos_follow;
 
-/** Sends one write. Answers done, later or sign-in. */
+/** Sends one write. Returns done, later or sign-in. */
 async function sendOne(item, token, rounds = 0) {
   let ready = item;
   if (uploadsFirst(item)) {
@@ -88,7 +88,7 @@ async function sendOne(item, token, rounds = 0) {
     if (result.end === "sign-in") return "sign-in";
     if (result.end === "again") return later(item, result.retryAfterMs, result.problem?.code ?? "photos");
     if (result.end === "refused") return refused(item, { ...result.problem, photo: result.photo });
-    // Other names are another content, and that has another key.
+    // The photos' hashes are part of the content, so the key is computed again.
     ready = await update(item, { ...(await sealed(item, result.names)), progress: null });
     if (!ready) return "done";
   }
@@ -106,7 +106,7 @@ async function sendOne(item, token, rounds = 0) {
   if (end.next === "sign-in") return "sign-in";
   if (end.next === "photos") {
     await photosForgotten(ready);
-    // Refused at the door, so nothing was stored and it may change again.
+    // The API refused it and stored nothing, so it may be edited again.
     const back = await update(ready, { state: "saved" });
     return back && rounds < PHOTO_ROUNDS_MAX ? sendOne(back, token, rounds + 1) : later(back ?? ready, 0, "photos");
   }
@@ -116,12 +116,12 @@ async function sendOne(item, token, rounds = 0) {
 /** Sends the writes that upload photos first, or the others. */
 async function drainForms(forced, uploads) {
   const now = await session();
-  // Another account's writes wait for that account. A phone that knows to be without network does not even try, so that
-  // what never left it is not told as sent.
+  // Another account's writes wait for that account. An offline phone does not try, so that a write which never left it
+  // is not shown as sent.
   if (!now?.token || !(forced || navigator.onLine)) return;
   const waiting = async () => (await queueOf(now.username)).filter((item) => uploadsFirst(item) === uploads);
   if (uploads && (await waiting()).length === 0) return;
-  // A second reading has no mark that the server could refuse, so the phone asks first.
+  // A second reading has no rehearsal mark for the server to refuse, so check the status first.
   const unsure = (await rehearsal()).since && !(await askRehearsal(now.token));
   for (const item of await waiting()) {
     if ((unsure && item.kind === "review") || item.state === "refused" || item.not_before > Date.now()) continue;
@@ -137,7 +137,7 @@ async function drainPhotos(forced) {
   if (!now?.token || !(forced || navigator.onLine)) return;
   const due = async () => (await waitingPhotos(now.username)).filter((record) => record.photos.not_before <= Date.now());
   if ((await due()).length === 0) return;
-  // Photos have no mark either, and their form may have entered a rehearsal that this phone has not heard of.
+  // Photos have no such mark either, and their form may belong to a rehearsal unknown to this phone.
   const answered = await askRehearsal(now.token);
   for (const record of await due()) {
     const end = answered ? await sendPhotos(record, now.token) : await postponePhotos(record);
@@ -161,7 +161,7 @@ const uploadLane = lane("rakit-entri-unggah", (forced) => drainForms(forced, tru
 const photoLane = lane("rakit-entri-foto", drainPhotos);
 const proofLane = lane("rakit-entri-bukti", drainProofs);
 
-/** Sets the timer for the next write that waits. Without a database there is none: the next event tries again. */
+/** Sets the timer for the next retry. If the database fails, the next event tries again. */
 async function plan() {
   try {
     await setTimer();
@@ -173,7 +173,7 @@ async function plan() {
 async function setTimer() {
   clearTimeout(timer);
   const now = await session();
-  // Without network there is nothing to wake up for; the browser says when there is one.
+  // Offline, no timer is needed: the `online` event starts the next attempt.
   if (!now?.token || !navigator.onLine) return;
   const waiting = (await queueOf(now.username)).filter((item) => item.state !== "refused");
   waiting.push(...(await waitingPhotos(now.username)).map((record) => record.photos));
@@ -183,24 +183,24 @@ async function setTimer() {
   timer = setTimeout(() => drain(), Math.min(Math.max(next, 1000), 5 * 60 * 1000));
 }
 
-/** Sends whatever may be sent now; `forced` by somebody who does not believe that there is no network. */
+/** Sends all that is due. With `forced`, it tries even if the browser reports no network. */
 export async function drain(forced = false) {
   await formLane(forced);
   await Promise.all([uploadLane(forced), photoLane(forced), proofLane(forced)]);
 }
 
-/** Something says that waiting may be over: only what a server asked for is still waited for. */
+/** Cancels the backoff and sends. A server's Retry-After still applies. */
 export async function hope(forced = false) {
   try {
     const now = await session();
     for (const item of now ? await queueOf(now.username) : []) {
       const asked = item.asked_until ?? 0;
-      // What lies further ahead than any server asks for was noted by a clock that has been put right since.
+      // A wait longer than any Retry-After was stored while the clock was wrong.
       if (item.not_before > Date.now()) await update(item, { not_before: asked - Date.now() > LONGEST_MS ? 0 : asked });
     }
     if (now) await hurryPhotos(now.username);
   } catch (error) {
-    // Whoever pressed a button is told.
+    // The button shows the error.
     if (forced) throw error;
     console.warn("hope", error);
   }

@@ -1,4 +1,4 @@
-// The boxes of the form on the screen: digits only, each number in words below, never changed by wheel or key.
+// The form's input boxes: digits only, with each number in words below. Wheel and arrow keys change nothing.
 
 import { pastedNumber, plainDigits } from "./digits.js";
 import { button, h, point } from "./dom.js";
@@ -11,7 +11,7 @@ export function boxId(pointer) {
   return `kotak${pointer.replaceAll("/", "-")}`;
 }
 
-/** Keeps a box to digits, however they come in. No digit is ever dropped: what is too large is marked instead. */
+/** Restricts a box to digits, typed or pasted. It never drops a digit: a number that is too large is marked. */
 export function guarded(input, typed) {
   const refusal = h("p", { class: "stop", role: "alert" }, "Yang ditempel bukan satu bilangan bulat. Ketik angkanya dari kertas.");
   input.addEventListener("beforeinput", (event) => {
@@ -74,7 +74,7 @@ export class Boxes {
     return h("fieldset", { class: "group" }, h("legend", {}, group.title), rows, subtotal);
   }
 
-  /** A party's votes added up here, to compare with the paper; it is sent nowhere. */
+  /** Shows each party's sum, to compare with the paper. It is never sent. */
   addUp() {
     for (const { node, rows } of this.subtotals) {
       const numbers = rows.map((row) => this.values[row.boxes[0].pointer]).filter(Boolean).map(Number);
@@ -114,7 +114,7 @@ export class Boxes {
     return h("div", { class: `row single${row.strong ? " strong" : ""}`, "data-words": `${row.number} ${row.label} ${row.party ?? ""}`.toLowerCase() }, h("div", { class: "line" }, label, input), words);
   }
 
-  /** `column` stands before the words where a row has several boxes. */
+  /** `column` labels the number in words if a row has several boxes. */
   box(box, name, column = null) {
     const id = boxId(box.pointer);
     const words = h("p", { id: `${id}-kata`, class: "words" });
@@ -137,7 +137,7 @@ export class Boxes {
     return { label: h("label", { for: id }, name), input, words };
   }
 
-  /** Return goes to the next box that can be seen, as on a keypad. */
+  /** Enter moves to the next visible box. */
   next(event, pointer) {
     event.preventDefault();
     const order = [...document.querySelectorAll("input.digits")].filter((input) => !input.closest("[hidden]"));
@@ -165,7 +165,7 @@ export class Boxes {
     this.addUp();
   }
 
-  /** Marks the boxes that flags complain about; each is described by its flags. */
+  /** Marks the flagged boxes, and links each to its flags for screen readers. */
   mark(flags) {
     for (const [pointer, input] of this.inputs) {
       const mine = flags.filter((flag) => flag.severity !== "note" && flag.fields.includes(pointer));

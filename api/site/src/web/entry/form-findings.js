@@ -1,6 +1,6 @@
-// What does not fit, told beside the boxes it is about: proposals one tap away, or a confirmation that the paper says so.
+// Shows each broken rule next to its boxes, with proposed repairs or a box to confirm that the paper says so.
 //
-// Invariant: nothing is applied that nobody tapped.
+// Invariant: a proposal is applied only on a tap.
 
 import { boxId } from "./form-boxes.js";
 import { announce, button, h, point } from "./dom.js";
@@ -12,14 +12,14 @@ const AFTER = {
   hold: "Kalau dikirim begini, angka TPS ini ditahan dulu dan diperiksa sebelum ikut dihitung.",
   note: "Catatan saja; formulir tetap dihitung.",
 };
-/** A second reading is taken as it was read, and only compared. */
+/** A second reading is stored as typed, and only compared. */
 const READING = "Cocokkan sekali lagi dengan kertas. Kalau di kertas memang begitu, biarkan.";
 
 function namesOf(contest) {
   return new Map(boxesOf(contest).map((box) => [box.pointer, box.name]));
 }
 
-/** The last part of the paper that a flag touches: there the sum stands. */
+/** The last section of the paper that a flag touches. It holds the sum. */
 function partOf(flag, contest) {
   const touched = partsOf(contest).filter((part) => part.groups.some((group) => group.rows.some((row) => row.boxes.some((box) => flag.fields.includes(box.pointer)))));
   return touched.at(-1)?.id ?? "V";
@@ -44,7 +44,7 @@ export class Findings {
     this.seen = "";
   }
 
-  /** Shows flags and proposals; leaves the screen alone where they are the same as before. */
+  /** Shows flags and proposals. Does nothing if they are unchanged. */
   show(flags, proposals) {
     this.boxes.mark(flags);
     const text = JSON.stringify([flags, proposals, this.draft.values]);

@@ -12,7 +12,7 @@ export const COUNT_KINDS = {
   delayed_count: "Penghitungan suara susulan",
 };
 
-/** Such a count has a new paper, so the numbers that the draft took from the former one are emptied. */
+/** Such a count has a new paper, so boxes that were copied from the old form are emptied. */
 export function kindSection(draft, contest, { boxes, parties, reason }, changed) {
   const options = Object.entries({ "": "Biasa", ...COUNT_KINDS }).map(([value, words]) => h("option", { value, selected: value === (draft.count_kind ?? "") }, words));
   const select = h("select", { id: "jenis", "aria-describedby": "jenis-ket" }, options);

@@ -64,7 +64,7 @@ export class Parties {
     });
   }
 
-  /** Shows the state of every party. The first digits of a subtotal that is being typed are no difference yet. */
+  /** Shows the state of every party. A half-typed subtotal does not count as a difference. */
   refresh(typing = null) {
     for (const page of this.pages) {
       const { sum, paper, empty, agreed, done } = partyCheck(page.list, this.draft);

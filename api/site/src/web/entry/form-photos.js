@@ -11,7 +11,7 @@ async function troubleWords(problem, file) {
   return ["Foto tidak bisa dibaca", "Ambil foto lagi dengan kamera."];
 }
 
-/** Answers the section, when the photo under way is kept, and what to do when the screen is left. */
+/** Returns {node, done, leave}. `done()` resolves once a new photo is saved; `leave()` cleans up. */
 export async function photoSection(draft, contest) {
   const addresses = [];
   const list = h("ul", { class: "photos" });

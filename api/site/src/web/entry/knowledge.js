@@ -1,19 +1,19 @@
-// What the server said last, kept for when it cannot be asked.
+// A cache of the server's responses, for offline use.
 
 import { session, signedOut } from "./session.js";
 import { get } from "./server.js";
 import { read, write } from "./store.js";
 
 const STATIONS_MAX = 1000;
-/** Pages of a list that are fetched: no district has as many stations. */
+/** Maximum pages fetched of a list; enough for any district. */
 const PAGES_MAX = 10;
 
-/** {value, at} as kept for this account, or null. */
+/** The account's cached {value, at}, or null. */
 async function kept(account, path) {
   return (await read("answers", `${account}|${path}`)) ?? null;
 }
 
-/** Asks, for all pages where there are several. */
+/** Fetches all pages of a response. */
 async function whole(path, token) {
   const answer = await get(path, token);
   for (let page = 1; answer?.body?.next && page < PAGES_MAX; page += 1) {
@@ -24,19 +24,19 @@ async function whole(path, token) {
   return answer;
 }
 
-/** Asks; keeps and answers what came, else null. */
+/** Fetches and caches; null on failure. */
 async function asked(now, path) {
   if (!now?.token) return null;
   const answer = await whole(path, now.token);
   if (answer?.status === 401) await signedOut(now.token);
   if (answer?.status !== 200 || !answer.body) return null;
   const answered = { id: `${now.username}|${path}`, value: answer.body, at: Date.now() };
-  // An answer that cannot be kept is still an answer.
+  // Use the response even if caching it fails.
   await write("answers", answered).catch((error) => console.warn("answer", error));
   return answered;
 }
 
-/** What is kept, at once, or else what the server says: for what seldom changes. */
+/** Cache first, refreshed in the background. For data that seldom changes. */
 async function settledOf(path) {
   const now = await session();
   if (!now) return null;
@@ -45,7 +45,7 @@ async function settledOf(path) {
   return (old ?? (await fresh))?.value ?? null;
 }
 
-/** What the server says, or else what is kept: {value, at, fresh}. */
+/** Network first, then the cache: {value, at, fresh}. */
 async function latestOf(path) {
   const now = await session();
   if (!now) return null;
@@ -60,7 +60,7 @@ async function keptOf(path) {
   return now && (await kept(now.username, path));
 }
 
-/** Releases before 0.3.0 kept all contests in one answer. A phone that was updated and has no signal goes on with it. */
+/** Releases before 0.3.0 cached all contests in one response. An updated phone uses that while offline. */
 async function contestsOfEarlierRelease() {
   return (await keptOf("/contests"))?.value.contests ?? [];
 }
@@ -102,12 +102,12 @@ export function numbersKept(id, station) {
   return keptOf(numbersPath(id, station));
 }
 
-/** Where and what a station is. Without an answer at least its code: the form can be filled in all the same. */
+/** A station's details. Without them it returns the code alone, which is enough to fill in the form. */
 export async function station(code) {
   return (await settledOf(`/stations/${code}`)) ?? { code, number: Number(code.slice(10)), name: null, kind: null, registered: null, path: [] };
 }
 
-/** Fetches what filling in these forms without signal will need. */
+/** Prefetches the data for filling in these forms offline. */
 export async function prepare(tasks, reads) {
   for (const id of new Set(tasks.map((task) => task.contest))) await contest(id);
   for (const { contest: id, code, state, revision } of tasks) {

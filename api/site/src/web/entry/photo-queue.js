@@ -1,6 +1,6 @@
-// Photos that follow their form. They wait on its receipt and are sent apart from forms, so that no number waits for them.
+// Photos that follow their form. They are stored with its receipt and sent separately, so they delay no numbers.
 //
-// Invariant: a photo leaves the phone's disk only when the server has attached it, or newer photos have taken its place.
+// Invariant: a photo is deleted only after the server has attached it, or newer photos have replaced it.
 
 import { LONGEST_MS, waitMs } from "./backoff.js";
 import { changed } from "./bus.js";
@@ -16,7 +16,7 @@ export async function waitingPhotos(account) {
   return (await receiptsOfAccount(account)).filter((record) => record.photos?.state === "waiting");
 }
 
-/** Changes what is known of waiting photos, and with `more` their receipt. Answers whether they still waited. */
+/** Updates waiting photos, and with `more` their receipt. Returns whether they were still waiting. */
 async function note(record, change, more = {}) {
   const waited = await transact(["receipts", "photos"], async ({ receipts, photos }) => {
     const now = await receipts.get(record.id);
@@ -43,7 +43,7 @@ function attached(record, state) {
   return note(record, { state: "attached" }, { state, flags: record.flags.filter((flag) => flag.rule !== PHOTOS_FOLLOW) });
 }
 
-/** The form has moved on. It has these photos already, or waits for them at a later revision, or wants none. */
+/** Handles a changed form: it has these photos, awaits them at a later revision, or needs none. */
 async function reconcile(record, names, token) {
   const answer = await get(`/stations/${record.station}/${record.contest}?consistency=linearizable`, token);
   if (!answer?.body?.history) return later(record, answer?.retryAfterMs ?? 0, answer?.body);
@@ -54,7 +54,7 @@ async function reconcile(record, names, token) {
   return note(record, { state: "refused" });
 }
 
-/** Sends the photos of one receipt. Answers "sign-in" when the session is over. */
+/** Sends the photos of one receipt. Returns "sign-in" if the session has ended. */
 export async function sendPhotos(record, token) {
   const { ids, revision } = record.photos;
   const result = await uploaded(ids, token, (progress) => note(record, { progress }));
@@ -73,7 +73,7 @@ export async function sendPhotos(record, token) {
   return [409, 412].includes(answer.status) ? reconcile(record, result.names, token) : note(record, { state: "refused", problem: answer.body });
 }
 
-/** Shortens the wait of an account's photos to what a server asked for. */
+/** Cancels the backoff of an account's photos, but not a Retry-After. */
 export async function hurryPhotos(account) {
   for (const record of await waitingPhotos(account)) {
     const asked = record.photos.asked_until ?? 0;

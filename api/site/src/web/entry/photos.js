@@ -14,7 +14,7 @@ function scaled(width, height) {
 
 /** `turned`: a quarter turn clockwise. */
 async function jpeg(file, turned) {
-  // By default the picture is turned as the camera says. Chrome before 112 throws at the option that asks for it.
+  // The EXIF orientation applies by default. Chrome before 112 throws if it is requested explicitly.
   const image = await createImageBitmap(file);
   try {
     const [wide, high] = scaled(image.width, image.height);
@@ -33,7 +33,7 @@ async function jpeg(file, turned) {
   }
 }
 
-/** Scales a photo and answers its record. Throws what cannot be read as a picture. */
+/** Scales a photo and returns its record. Throws if the file is not a picture. */
 export async function take(file) {
   return { id: crypto.randomUUID(), ...(await jpeg(file, false)), taken_at: Date.now() };
 }
@@ -58,7 +58,7 @@ export async function photosOf(ids) {
   return found.filter(Boolean);
 }
 
-/** Remembers under which name the server keeps a photo, so that it is not sent again; null forgets. */
+/** Stores a photo's hash after its upload, so that it is not sent again. Null clears it. */
 export async function named(id, sha256) {
   await transact(["photos"], async ({ photos }) => {
     const photo = await photos.get(id);
@@ -66,7 +66,7 @@ export async function named(id, sha256) {
   });
 }
 
-/** Uploads what the server does not have yet. Answers {names} in order, or how it ended. `progress([done, all])` is told. */
+/** Uploads the photos that the server lacks. Returns {names} in order, or the failure. Calls `progress([done, all])`. */
 export async function uploaded(ids, token, progress) {
   const photos = await photosOf(ids);
   const names = [];

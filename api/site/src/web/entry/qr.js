@@ -1,4 +1,4 @@
-// QR codes as pictures that scale, drawn without markup.
+// QR codes as SVG, built without parsing markup.
 
 import { generate } from "./lean-qr.mjs";
 
@@ -6,7 +6,7 @@ const SVG = "http://www.w3.org/2000/svg";
 const QUIET = 4;
 
 /**
- * What a receipt's QR says: the public page of the station, and behind the # (which no server sees) contest, revision and
+ * The URL in a receipt's QR code: the station's public page. Its fragment, which no server sees, has contest, revision and
  * digest, which that page compares with the stored form.
  */
 export function receiptAddress({ site, contest, station, receipt }) {
@@ -18,7 +18,7 @@ export function proofAddress({ site, receipt, digits }) {
   return `${site}/tps/${receipt.station}/${receipt.contest}#bukti=${digits}`;
 }
 
-/** An SVG of that text, named for those who cannot see it. */
+/** A QR code as SVG, with a label for screen readers. */
 export function picture(text, name) {
   const code = generate(text);
   const side = code.size + 2 * QUIET;

@@ -1,7 +1,7 @@
-// Writes that wait for the server's proof.
+// The queue of writes that the server has not confirmed.
 //
 // Invariant: a write has one key for all its content, stored in the transaction that stores the content and before the
-// first byte is sent. While nobody knows what became of it (`sent`) it can be neither changed nor taken back. A refusal ends
+// first byte is sent. While its outcome is unknown (`sent`), it cannot be changed or withdrawn. A refusal ends
 // it: the same content sent again is another write.
 
 import { changed } from "./bus.js";
@@ -10,7 +10,7 @@ import { reasonAsked, workId } from "./drafts.js";
 import { level, rehearsal, site } from "./rehearsal.js";
 import { read, readAll, transact } from "./store.js";
 
-/** From this feature level on a form goes ahead of its photos, and says so by confirming this rule. */
+/** From this feature level on, a form is sent before its photos and confirms this rule. */
 const PHOTOS_FOLLOW_LEVEL = 5;
 export const PHOTOS_FOLLOW = "R31";
 
@@ -23,18 +23,18 @@ function preconditionOf(revision) {
   return revision === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
 }
 
-/** Body and key of a write whose photos have names. */
+/** Body and key of a write, given the hashes of its photos. */
 export async function sealed(item, attachments) {
   const { form, confirm, reason, observed_at, ...mark } = item.content;
   const body = item.kind === "review" ? { form } : { form, confirm, reason, attachments, observed_at, ...mark };
   const text = canonical(body);
   const { method, path, precondition, account, attempt } = item;
-  // The server remembers a refusal under its key, and would repeat it long after the office has put right what was in the way.
+  // The server would replay a refusal for the same key, even after its cause is fixed. So each attempt has its own key.
   const again = attempt > 0 ? { attempt } : {};
   return { body: text, key: await keyOf({ account, method, path, precondition, body: text, ...again }) };
 }
 
-/** A write from a draft, with whatever can be said before its photos are there. */
+/** Builds a write from a draft. Body and key stay null if they depend on uploads. */
 async function itemOf(draft, form) {
   const { account, contest, station, kind, attempt } = draft;
   const { method, path } = PATHS[kind];
@@ -53,17 +53,17 @@ async function itemOf(draft, form) {
 
 const same = (left, right) => canonical([left.content, left.precondition, left.photos]) === canonical([right.content, right.precondition, right.photos]);
 
-/** Queues a draft as it is, together with the draft. Answers false while an earlier write of it is on its way. */
+/** Queues and saves a draft. Returns false while an earlier write of it is in flight. */
 export async function enqueue(draft, form) {
   const refused = (await queued(draft))?.state === "refused";
-  // The draft counts, so that taking the write back does not bring back the key of a refusal.
+  // The draft holds the attempt count, so a withdrawn write cannot bring back a refused key.
   const counted = { ...draft, attempt: (draft.attempt ?? 0) + (refused ? 1 : 0) };
   const item = await itemOf(counted, form);
   const taken = await transact(["queue", "drafts"], async ({ queue, drafts }) => {
     const waiting = await queue.get(item.id);
     if (waiting?.state === "sent") return false;
     await drafts.put(counted);
-    // The same content again is the same write, with whatever was found out about it.
+    // The same content is the same write, and keeps its state.
     const goesOn = waiting?.state === "saved" && same(waiting, item);
     await queue.put(goesOn ? { ...waiting, not_before: 0 } : item);
     return true;
@@ -72,7 +72,7 @@ export async function enqueue(draft, form) {
   return taken;
 }
 
-/** Takes back what was never sent, or was refused. Answers whether it could. */
+/** Withdraws an unsent or refused write. Returns whether it could. */
 export async function takeBack(id) {
   const taken = await transact(["queue"], async ({ queue }) => {
     const item = await queue.get(id);
@@ -96,7 +96,7 @@ export function queueOfAll() {
   return readAll("queue");
 }
 
-/** Changes a write in the queue, if it is still the one it was: same content, same key. */
+/** Updates a queued write, unless it was refused or replaced. */
 export async function update(item, change) {
   const after = await transact(["queue"], async ({ queue }) => {
     const now = await queue.get(item.id);
@@ -109,7 +109,7 @@ export async function update(item, change) {
   return after;
 }
 
-/** The end of a write: its receipt takes the place of queue item and draft, in one step. Photos that follow stay, on the receipt. */
+/** Replaces queue item and draft by the receipt, in one transaction. Photos that follow move to the receipt. */
 export async function accept(item, receipt, more) {
   const record = {
     id: `${item.id}|${String(receipt.revision).padStart(6, "0")}|${item.key}`, work: item.id, account: item.account, contest: item.contest,
@@ -117,7 +117,7 @@ export async function accept(item, receipt, more) {
     photos: item.photos_follow ? { ids: item.photos, state: "waiting", revision: receipt.revision, failures: 0, not_before: 0 } : null,
   };
   await transact(["queue", "receipts", "drafts", "photos"], async ({ queue, receipts, drafts, photos }) => {
-    // New photos take the place of those that still wait for an older revision.
+    // New photos replace those that still wait for an older revision.
     for (const older of item.photos.length > 0 ? await receipts.all(`${item.id}|`) : []) {
       if (!older.photos || older.photos.state === "attached") continue;
       for (const id of older.photos.ids) if (!item.photos.includes(id)) await photos.remove(id);

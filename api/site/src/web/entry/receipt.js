@@ -19,7 +19,7 @@ function differences(record, contest) {
   if (places.length === 0) return notice("good", "Kedua bacaan sama", h("p", {}, "Formulir ini sekarang sudah dibaca dua kali dengan hasil sama."));
   const names = new Map(boxesOf(contest).map((box) => [box.pointer, box.name]));
   const list = h("ul", {}, places.map((pointer) => h("li", {}, `${names.get(pointer) ?? pointer}: bacaan Anda ${grouped(numberAt(valuesOf(record.form, contest), pointer) ?? 0)}`)));
-  // A third reading that equals the second takes the form's place, as a revision of its own.
+  // A third reading that equals the second replaces the form, as a new revision.
   const decided = record.receipt.revision > record.base_revision;
   const outlook = decided ? "Bacaan Anda sama dengan bacaan kedua, jadi angka itu yang sekarang dipakai." : "Pemeriksa lain akan menentukan. Anda tidak perlu mengubah apa-apa.";
   return notice(decided ? "good" : "warn", `${places.length} angka berbeda dari bacaan pertama`, list, h("p", {}, outlook));

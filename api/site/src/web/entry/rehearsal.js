@@ -1,5 +1,5 @@
-// What the cluster's status says: its feature level, and whether a rehearsal runs.
-// Invariant: nothing typed during one is sent after it has ended.
+// The cluster's status: its feature level, and whether a rehearsal runs.
+// Invariant: input from a rehearsal is not sent after its end.
 
 import { changed } from "./bus.js";
 import { get } from "./server.js";
@@ -12,22 +12,22 @@ export async function rehearsal() {
   return (await read("meta", "rehearsal")) ?? { index: 0 };
 }
 
-/** The cluster's feature level as last heard. It only ever rises. */
+/** The last known feature level. It only rises. */
 export async function level() {
   return (await read("meta", "level"))?.level ?? 1;
 }
 
-/** Where the public reads, as last heard. */
+/** The last known URL of the public site. */
 export async function site() {
   return (await read("meta", "site"))?.url;
 }
 
-/** The notice of a demo, as last heard. */
+/** The last known demo notice. */
 export async function demo() {
   return (await read("meta", "demo"))?.notice;
 }
 
-/** Forgets receipts from before the end of a rehearsal that this phone never heard of, and the photos that wait for them. */
+/** Deletes receipts and waiting photos from a past rehearsal, even one that this phone did not notice. */
 async function forgetReceipts(endedAt) {
   const isPractice = (record) => Date.parse(record.receipt.at) < Date.parse(endedAt);
   const any = await transact(["receipts", "photos"], async ({ receipts, photos }) => {
@@ -43,7 +43,7 @@ async function forgetReceipts(endedAt) {
 
 /**
  * Deletes the work of a rehearsal. A form that was typed after `endedAt` may be real, although the phone called it practice.
- * It stays as a draft, for the officer to send again. Answers whether there is one.
+ * It stays as a draft, for the officer to send again. Returns whether there is one.
  */
 async function forgetWork(stores, endedAt) {
   const isLater = (draft) => draft.kind === "report" && Date.parse(draft.observed_at) >= Date.parse(endedAt);
@@ -51,15 +51,15 @@ async function forgetWork(stores, endedAt) {
   const photos = new Set(kept.flatMap((draft) => draft.photos));
   for (const name of WORK) for (const { id } of await stores[name].all()) if (!photos.has(id)) await stores[name].remove(id);
   for (const { id, value } of await stores.answers.all()) if (value.history) await stores.answers.remove(id);
-  // The practice form that a draft may build upon is gone.
+  // The practice form that a draft may be based on is gone.
   for (const draft of kept) await stores.drafts.put({ ...draft, base: { revision: 0, form: null } });
   return kept.length > 0;
 }
 
-/** Asks the server, and forgets the work of a rehearsal that is over. Answers whether the server answered. */
+/** Fetches the status, and deletes the work of an ended rehearsal. Returns whether the server answered. */
 export async function askRehearsal(token) {
   const answer = token && (await get("/status", token));
-  // Nothing can be sent with a dead token, and the next request leads to the sign-in.
+  // An expired token can send nothing, and the next request leads to the sign-in.
   if (answer?.status === 401) return true;
   if (answer?.status !== 200 || !answer.body?.index) return false;
   const { rehearsal: since, index } = answer.body;
@@ -73,7 +73,7 @@ export async function askRehearsal(token) {
   if (since === (await rehearsal()).since) return true;
   await transact(["meta", "answers", ...WORK], async (stores) => {
     const known = await stores.meta.get("rehearsal");
-    // A node that lags behind knows less than this phone.
+    // Ignore the status of a lagging node.
     if (known && (index < known.index || known.since === since)) return;
     const kept = known?.since && (await forgetWork(stores, since ? undefined : answer.body.rehearsal_ended_at));
     await stores.meta.put({ id: "rehearsal", since, index, ended: !since, kept });

@@ -1,13 +1,13 @@
-// Proposals that a phone can work out: one box that would make a broken sum come out. Shown, never applied by itself.
-// Invariant: one misread, extra or dropped digit explains each. A number that only makes the sum come out is no repair.
+// Proposes changes of one box that would fix a wrong sum. They are shown, never applied automatically.
+// Invariant: one misread, extra or dropped digit explains each. Merely fixing the sum is not enough.
 
 import { check } from "./checks.js";
 import { countMax, numberAt, votePointers } from "./shape.js";
 
-/** For each broken sum; more than a few are no help. */
+/** Per wrong sum; more than a few are no help. */
 const PROPOSALS_MAX = 4;
 
-/** The sums of the form: [what stands for the sum, its addends]. */
+/** The sums of the form: [the total's box, its addends]. */
 function sumsOf(contest) {
   const rows = ["/registered", "/turnout/dpt", "/turnout/dptb", "/turnout/dpk", "/turnout/total", "/disabled"];
   const columns = ["male", "female", "total"];
@@ -22,7 +22,7 @@ function sumsOf(contest) {
   ];
 }
 
-/** For one broken sum: the sum itself, or any one of a few addends, put right. */
+/** The fixes for one wrong sum: change the total, or one of a few addends. */
 function candidates(values, [whole, addends]) {
   const numbers = addends.map((pointer) => numberAt(values, pointer));
   const stands = numberAt(values, whole);
@@ -34,7 +34,7 @@ function candidates(values, [whole, addends]) {
   return found;
 }
 
-/** How much is wrong: a rule over several rows counts once for each box it complains about. */
+/** A score of the errors: 100 per broken rule, plus 1 per flagged box. */
 function weight(flags) {
   return flags.filter((flag) => flag.severity !== "note").reduce((total, flag) => total + 100 + flag.fields.length, 0);
 }
@@ -42,7 +42,7 @@ function weight(flags) {
 /** Digits that look alike in handwriting. */
 const ALIKE = ["49", "17", "38", "08", "06", "56", "68", "27"];
 
-/** How likely it is that `typed` stands for `meant`: 2 for a look-alike digit, 1 for another slip in one digit. */
+/** How likely `typed` is a typo of `meant`: 2 for a look-alike digit, 1 for another error in one digit. */
 function likelihood(typed, meant) {
   if (typed.length !== meant.length) {
     const [short, long] = [typed, meant].sort((left, right) => left.length - right.length);
@@ -57,7 +57,7 @@ function slipWords(typed, meant) {
   return `Mungkin ada satu angka yang ${typed.length > meant.length ? "berlebih" : "hilang"}.`;
 }
 
-/** Proposals in the shape of the contract, those that put most right first, then the likelier; none that puts anything wrong. */
+/** Proposals in the API's format, ordered by errors fixed, then by likelihood. None breaks another rule. */
 export function repairs(values, contest, station) {
   const before = check(values, contest, station);
   const most = countMax(station);

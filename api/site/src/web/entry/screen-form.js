@@ -1,4 +1,4 @@
-// Filling in the form as it lies on paper. Everything typed is on the phone's disk a moment later.
+// The entry screen, in the layout of the paper. All input is saved on the phone a moment later.
 
 import { beyondPaper, check } from "./checks.js";
 import { canonical } from "./canonical.js";
@@ -20,7 +20,7 @@ import { problemWords } from "./texts.js";
 import { grouped } from "./words.js";
 
 const SAVE_MS = 250;
-/** Refusals that only the form itself can answer. */
+/** Refusals that the officer resolves in the form. */
 export const FORM_ANSWERS = ["confirmation-required", "invalid-form"];
 const REASON_CHARACTERS_MAX = 1000;
 
@@ -28,13 +28,13 @@ export function nameOf(station) {
   return station.name ?? `TPS ${String(station.number).padStart(3, "0")}`;
 }
 
-/** Where a station lies, in a few words. */
+/** A station's location, in a few words. */
 export function placeOf(station, contest, named = true) {
   const names = (station.path ?? []).slice(1).reverse().map((one) => one.name);
   return h("p", { class: "place" }, named && h("b", {}, nameOf(station)), h("span", {}, names.join(", ")), h("span", { class: "code" }, `${station.code}, ${contest.name}`));
 }
 
-/** The version that the next write builds upon. A second reading is never shown what the first read. */
+/** The revision that the next write is based on. A second reading never gets the first reading's numbers. */
 async function baseOf(work) {
   if (work.kind === "review") {
     const listed = ((await stationsLatest(work.contest)) ?? (await stationsKept(work.contest)))?.value.stations.find((one) => one.code === work.station);
@@ -42,15 +42,15 @@ async function baseOf(work) {
   }
   const known = ((await numbersKept(work.contest, work.station)) ?? (await numbersLatest(work.contest, work.station)))?.value;
   const receipt = (await receiptsOf(work)).at(-1);
-  // What this phone sent last may be newer than what it asked for last.
+  // This phone's last receipt may be newer than its cached form.
   if (receipt && receipt.receipt.revision > (known?.revision ?? 0)) return { revision: receipt.receipt.revision, form: receipt.form };
   return { revision: known?.revision ?? 0, form: known?.form ?? null };
 }
 
-/** The draft of a piece of work; a correction begins with the numbers that are there. */
+/** Loads or creates a draft. A correction starts with the stored numbers. */
 async function opened(work, contest) {
   const old = await draftOf(work);
-  // A reading is of the paper: it stands beside whatever version is there now, and confirms nothing.
+  // A reading applies to the current revision, and confirms no rules.
   if (old) return work.kind === "review" ? { ...old, confirm: [], base: await baseOf(work) } : old;
   const fresh = blank(work, await baseOf(work));
   if (fresh.base.form) {
@@ -61,7 +61,7 @@ async function opened(work, contest) {
   return fresh;
 }
 
-/** What the server found, as long as the form is the one that it looked at. */
+/** The server's flags and proposals, while the form is unchanged. */
 function judgedOf(item, form) {
   const problem = item?.problem;
   if (problem?.code !== "confirmation-required" || canonical(item.content.form) !== canonical(form)) return null;
@@ -99,7 +99,7 @@ function reasonField(draft, changed) {
     h("p", { id: "alasan-ket", class: "hint" }, `${example} Alasan ini bisa dibaca umum.`), area));
 }
 
-/** What still stands in the way of reading back: {text, element} or null. */
+/** What blocks the read-back: {text, element} or null. */
 function obstacle({ draft, boxes, parties, contest, station, reason, needsPhoto }) {
   const empty = boxes.firstEmpty();
   if (empty) return { text: "Masih ada kotak kosong. Isi 0 kalau di kertas nol atau strip.", element: empty };
@@ -112,7 +112,7 @@ function obstacle({ draft, boxes, parties, contest, station, reason, needsPhoto 
   return null;
 }
 
-/** Saves soon after typing, and at once when asked; `warn(text)` says when the phone takes nothing more. */
+/** Saves soon after typing, or at once on request. Calls `warn(text)` if saving fails. */
 function saver(draft, warn) {
   let timer = null;
   let saving = Promise.resolve();
@@ -142,7 +142,7 @@ export async function formScreen(context) {
   const [contest, station, item] = await Promise.all([contestOf(work.contest), stationOf(work.station), queued(work)]);
   const here = `#/tps/${work.contest}/${work.station}`;
   if (!contest) throw new Error("contest not known");
-  // What is queued stays queued until somebody says that it shall be changed: coming back here by chance does not.
+  // A queued write is edited only on request. Returning to this screen does not withdraw it.
   if (item && item.state !== "refused") {
     location.replace(here);
     return;
@@ -169,7 +169,7 @@ export async function formScreen(context) {
       touched();
       count();
       parties?.refresh();
-      // A box that is complained about is judged while it is mended; others when they are left.
+      // A flagged box is checked on every key; other boxes when they lose the focus.
       if (boxes.inputs.get(pointer).getAttribute("aria-invalid") === "true") judge();
     },
     left: () => judge(),
@@ -199,7 +199,7 @@ export async function formScreen(context) {
   }
 
   const photos = work.kind === "review" ? null : await photoSection(draft, contest);
-  // A form has one kind, and that of a rehearsal keeps it out of the real count.
+  // A form has one kind. The rehearsal kind keeps it out of the real count.
   const kind = work.kind === "review" || (await rehearsal()).since ? null : kindSection(draft, contest, { boxes, parties, reason }, () => {
     touched();
     judge();

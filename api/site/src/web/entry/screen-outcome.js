@@ -1,4 +1,4 @@
-// What became of a station's form: waiting on the phone, on its way, refused, or accepted with a receipt.
+// The state of a station's form: queued, being sent, refused, or accepted with a receipt.
 
 import { follow } from "./bus.js";
 import { button, h, notice, show } from "./dom.js";
@@ -16,7 +16,7 @@ import { boxesOf, numberAt, valuesOf } from "./shape.js";
 import { KEEP_DATA, photoWords, problemWords, stateKind, stateWords, waitingWords } from "./texts.js";
 import { grouped } from "./words.js";
 
-/** Another version is there: what differs, and a way to send upon it. */
+/** Shows the differences from a newer revision, and offers to correct it. */
 async function conflict(work, contest, item) {
   const latest = await numbersLatest(work.contest, work.station);
   if (!latest?.fresh || !latest.value.form) return h("p", {}, "Revisi itu belum bisa dimuat; perlu sinyal.");
@@ -30,7 +30,7 @@ async function conflict(work, contest, item) {
     const draft = await draftOf(work);
     if (!draft || !(await takeBack(item.id))) return;
     await save({ ...draft, reason: draft.reason || reasonFor(latest.value.form), base: { revision: latest.value.revision, form: latest.value.form } });
-    // By way of the form: a correction has to say why.
+    // Open the form, because a correction needs a reason.
     location.hash = `#/isi/${work.contest}/${work.station}`;
   }, { class: !repeated && (completes || different.length > 0) && "main" });
   const drop = !completes && button("Pakai revisi yang sudah ada", async () => {
@@ -58,7 +58,7 @@ async function waitingCard(work, contest, item, signedIn) {
     })));
 }
 
-/** What became of the photos that follow a form. Refused ones go back into the form, as a correction. */
+/** The state of the photos that follow a form. Refused ones can be sent as a correction. */
 function photoNotice(work, contest, record, signedIn) {
   const { label, detail, kind } = photoWords(record.photos, signedIn);
   const { ids, state, problem } = record.photos;
@@ -73,7 +73,7 @@ function photoNotice(work, contest, record, signedIn) {
   return notice(kind, label, detail && h("p", {}, detail), state !== "attached" && h("div", { class: "actions" }, state === "refused" ? again : retry));
 }
 
-/** What the server knows of a station that this phone has no receipt for. */
+/** The station's state on the server, for when this phone has no receipt. */
 async function known(work) {
   const review = work.kind === "review";
   const list = review ? await stationsLatest(work.contest) : await stationsKept(work.contest);
@@ -90,7 +90,7 @@ function starting(work, there, draft, receipt) {
   const state = there?.state ?? "absent";
   if (work.kind === "review") {
     if (state === "absent") return notice("info", "Belum ada yang bisa dibaca ulang", h("p", {}, "Formulir TPS ini belum masuk."));
-    // A corrected form is read anew, but for one that a third reading decided.
+    // A corrected form needs a new reading, unless a third reading settled it.
     if (receipt && (receipt.receipt.revision >= there.revision || ["reviewed", "certified"].includes(state))) return null;
     return begin(typed ? "Lanjutkan bacaan kedua" : "Mulai bacaan kedua");
   }

@@ -32,7 +32,7 @@ function rowNodes(row, values, before) {
   })))];
 }
 
-/** A party with its sum. Of 200 boxes most are 0; those that are and were 0 take one line. */
+/** A party with its sum. Most of 200 boxes are 0; unchanged zeros share one line. */
 function partyNodes(group, values, before) {
   const number = (row, source) => numberAt(source ?? {}, row.boxes[0].pointer);
   const shown = group.rows.filter((row) => number(row, values) || number(row, before));
@@ -47,13 +47,13 @@ function partNode(part, values, before) {
     part.groups.map((group) => part.paged ? partyNodes(group, values, before) : [group.title && h("h3", {}, group.title), h("dl", {}, group.rows.flatMap((row) => rowNodes(row, values, before)))]));
 }
 
-/** What the server will say about the numbers as they stand. */
+/** The server's expected response to these numbers. */
 function outlook(flags, draft) {
   const open = flags.filter((flag) => flag.severity === "confirm" && !draft.confirm.includes(flag.rule));
   const held = flags.filter((flag) => flag.severity === "hold");
   const items = (list) => h("ul", {}, list.map((flag) => h("li", {}, flag.message)));
   if (draft.kind === "review") {
-    // Whatever was read is taken, and one account reads a form once.
+    // Any reading is accepted, and an account reads a form once.
     const odd = [...open, ...held];
     return odd.length === 0 ? [] : [notice("warn", "Ada yang belum cocok", items(odd), h("p", {}, "Cocokkan sekali lagi dengan kertas. Kalau di kertas memang begitu, kirim saja. Bacaan yang sudah dikirim tidak bisa diubah."))];
   }

@@ -1,4 +1,4 @@
-// Signing in: by activation code (typed, scanned, or brought by the address), or by password.
+// Signing in: by activation code (typed, scanned, or from the URL), or by password.
 
 import { canScan, scan } from "./camera.js";
 import { announce, button, h, notice, point, show } from "./dom.js";
@@ -19,7 +19,7 @@ async function others(username) {
   return notice("info", "Ada kiriman yang menunggu", h("p", {}, `Kiriman milik akun ${accounts.join(", ")} tetap tersimpan dan baru dikirim setelah akun itu masuk.`));
 }
 
-/** What somebody should know who signs in where another one is signed in. */
+/** The warning shown while another account is signed in. */
 async function leaving(session) {
   if (!session?.token) return null;
   const words = leavingWords((await queueOf(session.username)).length, session);
@@ -57,7 +57,7 @@ function credentialOf(way, { username, code, password, totp }) {
   return { username: name, password: password.input.value, ...(second ? { totp: second } : {}) };
 }
 
-/** Switches between the two ways; answers which one is chosen. */
+/** The switch between activation code and password. */
 function ways(nodes) {
   const choose = (way) => {
     for (const [name, node] of Object.entries(nodes)) node.hidden = name !== way;
@@ -112,7 +112,7 @@ export async function signInScreen(context) {
   if (!context.alive()) return;
   const again = session && !session.token ? notice("warn", "Sesi berakhir", h("p", {}, `Masuk lagi sebagai ${session.username}. Isian dan kiriman yang menunggu tetap tersimpan di HP.`)) : null;
   const form = h("form", { class: "card", novalidate: true, onsubmit: (event) => { event.preventDefault(); enter.click(); } }, username.node, way.node, panes.code, panes.password, error, enter);
-  // Return in a box sends; the button itself stays a plain one so that nothing is ever sent by the browser.
+  // Enter signs in. The button is not a submit button, so the browser never submits the form.
   form.addEventListener("keydown", (event) => {
     if (event.key === "Enter" && event.target.matches("input")) {
       event.preventDefault();

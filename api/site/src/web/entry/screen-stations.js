@@ -1,4 +1,4 @@
-// The account's stations with what became of each form; readable without signal from the last answer.
+// The account's stations with the state of each form. Offline, it shows the cached list.
 
 import { follow } from "./bus.js";
 import { button, h, notice, show } from "./dom.js";
@@ -13,7 +13,7 @@ import { grouped, moment } from "./words.js";
 
 const PREPARED_MAX = 12;
 const FILTER_FROM = 8;
-/** How many cards are put on the screen at once; a filter finds the others. */
+/** Maximum cards on the screen; a filter finds the others. */
 const CARDS_MAX = 100;
 
 export function kindOf(role) {
@@ -24,7 +24,7 @@ function chip(kind, text) {
   return h("span", { class: `chip ${kind}` }, text);
 }
 
-/** What is known here of one station, the most urgent first. */
+/** A station's state. Local work takes precedence. */
 function standing(station, local, signedIn) {
   const item = local.queue.get(local.id(station));
   if (item) {
@@ -111,16 +111,16 @@ export async function stationsScreen(context) {
     const stations = known?.stations ?? [];
     filterBox.hidden = stations.length < FILTER_FROM;
     const wanted = filter.value.toLowerCase().split(/\s+/);
-    // A short number means the station's own, not some digits of its code.
+    // A short number matches the station's number, not its code.
     const fits = (one, word) => (/^\d{1,3}$/.test(word) ? one.number === Number(word) || ` ${one.village} `.includes(` ${word} `) : [one.name, one.village, one.district, one.code].join(" ").toLowerCase().includes(word));
     const fitting = stations.filter(([one]) => wanted.every((word) => fits(one, word)));
-    // What waits on this phone comes first, wherever it stands in a long list.
+    // Stations with local work come first.
     const waits = (tasks) => tasks.some((task) => [local.queue, local.drafts, local.photos].some((kept) => kept.has(local.id(task))));
     fitting.sort((left, right) => waits(right) - waits(left));
     const items = fitting.slice(0, CARDS_MAX).map((one) => card(one, local, Boolean(account?.token)));
     if (fitting.length > CARDS_MAX) items.push(h("li", { class: "hint" }, `Masih ada ${grouped(fitting.length - CARDS_MAX)} TPS lain; pakai kotak cari.`));
     const text = items.map((item) => item.textContent).join("|");
-    // What did not change is left alone, so that a focus in it stays.
+    // Unchanged cards stay, so that they keep the focus.
     if (context.alive() && text !== seen) list.replaceChildren(...items);
     seen = text;
     age.textContent = known ? `Daftar per ${moment(known.at)}.` : "";

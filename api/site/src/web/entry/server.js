@@ -1,4 +1,4 @@
-// One call to the server: same host, a deadline on everything, and silence told apart from answers.
+// Calls to the server: same host, with a deadline. A missing response is distinct from an error.
 
 import { retryAfterMs } from "./backoff.js";
 import { noteServerTime } from "./clock.js";
@@ -9,7 +9,7 @@ const UPLOAD_MS_MAX = 180_000;
 
 let answered = null;
 
-/** Whether the server answered when it was asked last; null before that. */
+/** Whether the server answered the last call; null before the first. */
 export function reached() {
   return answered;
 }
@@ -25,7 +25,7 @@ async function bodyOf(response, wantsText) {
   }
 }
 
-/** Answers {status, body, retryAfterMs, replay}, or null when nobody answered in time: then nothing is known. */
+/** Returns {status, body, retryAfterMs, replay}, or null without a response. The outcome is then unknown. */
 async function ask(path, options, deadlineMs) {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), deadlineMs);
@@ -33,7 +33,7 @@ async function ask(path, options, deadlineMs) {
     const response = await fetch(path, { cache: "no-store", ...options, signal: abort.signal, credentials: "omit", redirect: "error" });
     noteServerTime(response.headers.get("Date"));
     const body = await bodyOf(response, path.startsWith("/log/"));
-    // Half an answer is none.
+    // A truncated body counts as none.
     answered = body !== undefined;
     if (!answered) return null;
     return { status: response.status, body, retryAfterMs: retryAfterMs(response.headers.get("Retry-After")), replay: response.headers.get("Idempotent-Replay") === "true" };
@@ -51,7 +51,7 @@ function bearer(token) {
 }
 
 export function get(path, token) {
-  // Asked anew each time, but what did not change does not come again over a thin line.
+  // Always revalidate; a 304 saves bandwidth on a slow network.
   return ask(`/api/v1${path}`, { headers: bearer(token), cache: "no-cache" }, READ_MS_MAX);
 }
 
@@ -60,7 +60,7 @@ export function getLog(path) {
   return ask(`/log${path}`, {}, READ_MS_MAX);
 }
 
-/** A call that may change something; `text` is the body, byte by byte. */
+/** A call that may change something. `text` is the exact body. */
 export function send(method, path, token, headers, text) {
   const all = { ...bearer(token), ...headers };
   if (text !== null) all["Content-Type"] = "application/json";

@@ -1,4 +1,4 @@
-// Who is signed in. Invariant: losing the session loses nothing else; drafts and queue stay where they are.
+// The signed-in account. Invariant: drafts and queue survive the loss of the session.
 
 import { changed } from "./bus.js";
 import { keyOf } from "./canonical.js";
@@ -9,14 +9,14 @@ const ID = "session";
 const ATTEMPT = "attempt";
 
 /**
- * {username, role, scope, token, expires_at, signed_in_by, sms}; token is null once the server no longer takes it. Null before the
+ * {username, role, scope, token, expires_at, signed_in_by, sms}; token is null once the server refuses it. Null before the
  * first sign-in.
  */
 export async function session() {
   return (await read("meta", ID)) ?? null;
 }
 
-/** This phone's key for its attempt to sign in: with it a one-time code whose answer was lost can be used again, from here only. */
+/** The idempotency key of the sign-in. If the response is lost, only this phone can use the one-time code again. */
 async function attempt() {
   const kept = await read("meta", ATTEMPT);
   if (kept) return kept.key;
@@ -25,7 +25,7 @@ async function attempt() {
   return key;
 }
 
-/** Signs in with {username, code} or {username, password[, totp]}. Answers the server's answer, or null. */
+/** Signs in with {username, code} or {username, password[, totp]}. Returns the server's response, or null. */
 export async function signIn(credential) {
   const headers = { "Idempotency-Key": await attempt() };
   const answer = await send("POST", "/api/v1/session", null, headers, JSON.stringify(credential));
@@ -38,7 +38,7 @@ export async function signIn(credential) {
   return answer;
 }
 
-/** Changes the session of a token, unless a newer one is there already. */
+/** Updates the session of a token, unless a newer session exists. */
 async function amend(token, change) {
   await transact(["meta"], async ({ meta }) => {
     const now = await meta.get(ID);
@@ -47,7 +47,7 @@ async function amend(token, change) {
   changed();
 }
 
-/** Marks a token as dead. */
+/** Clears a refused token. */
 export function signedOut(token) {
   return amend(token, { token: null });
 }
@@ -76,7 +76,7 @@ export async function smsModule() {
   return (await session())?.sms && (sms ??= await import(`./sms.js?${(loads += 1)}`).catch(() => null));
 }
 
-/** Signs out here, and at the server if it answers. Answers whether it did. */
+/** Signs out locally, then at the server. Returns whether the server's session ended. */
 export async function signOut() {
   const now = await session();
   await remove("meta", ID);

@@ -1,4 +1,4 @@
-// The form as it lies on paper: parts, rows, boxes. A box is named by its JSON pointer into the form.
+// The layout of the paper form: parts, rows, boxes. A box is named by its JSON pointer into the form.
 
 const COLUMNS = [
   ["male", "L", "laki-laki"],
@@ -138,7 +138,7 @@ function partyGroup(list) {
   return { title: `${list.order}. ${list.name}`, rows: [own, ...list.candidates.map(optionRow)] };
 }
 
-/** Options with one party each, many to a party, are legislators: they stand below their party's name. */
+/** If parties have several options each, those are legislators, grouped under their party's name. */
 function votes(contest) {
   const part = { id: "IV", title: "Data rincian perolehan suara" };
   const lists = partyLists(contest);
@@ -167,7 +167,7 @@ export function votePointers(contest) {
   return contest.options.map((option) => `/votes/${escaped(option.id)}`);
 }
 
-/** The largest number a box holds: the paper has as many boxes for digits as the kind of station needs. */
+/** The largest number in a box. The digits on the paper depend on the kind of station. */
 export function countMax(station) {
   const kind = station.kind ?? (station.code.startsWith("99") ? "pos" : "home");
   if (kind === "pos") return 99999;
@@ -180,7 +180,7 @@ export function numberAt(values, pointer) {
   return text === undefined || text === "" ? null : Number(text);
 }
 
-/** The form on the wire from what stands in the boxes; only for boxes that are all filled. */
+/** Converts the boxes to the API's form. All boxes must be filled. */
 export function formOf(values, contest) {
   const at = (pointer) => numberAt(values, pointer);
   const row = (pointer) => ({ male: at(`${pointer}/male`), female: at(`${pointer}/female`), total: at(`${pointer}/total`) });
@@ -196,7 +196,7 @@ export function formOf(values, contest) {
   };
 }
 
-/** What stands in the boxes of a form from the wire; parts that are null leave their boxes empty. */
+/** Converts the API's form to box values. Parts that are null leave their boxes empty. */
 export function valuesOf(form, contest) {
   const values = {};
   for (const { pointer } of boxesOf(contest)) {

@@ -1,4 +1,4 @@
-// The phone's own database. Invariant: what must change together changes in one transaction.
+// The phone's database. Invariant: related changes share one transaction.
 
 const NAME = "rakit-entri";
 const VERSION = 1;
@@ -6,7 +6,7 @@ const STORES = ["meta", "answers", "drafts", "queue", "receipts", "photos"];
 
 let opening = null;
 
-/** The browser gives no database at all, as some do in a private window. */
+/** The browser refuses a database, as some do in a private window. */
 export class NoDatabase extends Error {}
 
 async function opened() {
@@ -18,9 +18,9 @@ async function opened() {
     request.onblocked = () => reject(new Error("database blocked by another tab"));
     request.onerror = () => reject(request.error);
     request.onsuccess = () => {
-      // Browsers close it by themselves: after an error of the disk, or in the background.
+      // Browsers close the connection after a disk error, or in the background.
       request.result.onclose = () => (opening = null);
-      // A later release in another tab may have to change the shape: make room.
+      // Close it, so that a later release in another tab can migrate the schema.
       request.result.onversionchange = () => {
         request.result.close();
         opening = null;
@@ -55,21 +55,21 @@ function access(store) {
 }
 
 async function begun(names, mode) {
-  // Strict: an answer to the officer means that a phone without battery still has it.
+  // Strict durability: saved data must survive a dead battery.
   const begin = (base) => base.transaction(names, mode, { durability: mode === "readwrite" ? "strict" : "default" });
   const base = await database();
   try {
     return begin(base);
   } catch {
-    // Closed without a word: once more, through a new connection.
+    // The connection closed silently. Retry with a new one.
     opening = null;
     return begin(await database());
   }
 }
 
 /**
- * Runs `work` in one transaction over the named stores and answers what it answers, once everything is on the disk.
- * `work` may wait for nothing but what it asks of these stores.
+ * Runs `work` in one transaction over the named stores. Returns its result once the transaction is durable.
+ * `work` may await only requests to these stores.
  */
 export async function transact(names, work, mode = "readwrite") {
   const transaction = await begun(names, mode);
@@ -99,7 +99,7 @@ export function read(name, id) {
   return transact([name], (stores) => stores[name].get(id), "readonly");
 }
 
-/** All values whose id begins so. */
+/** All values whose id has this prefix. */
 export function readAll(name, prefix) {
   return transact([name], (stores) => stores[name].all(prefix), "readonly");
 }
@@ -109,7 +109,7 @@ export function write(name, value) {
   return transact([name], (stores) => stores[name].put(value));
 }
 
-/** Takes one value away. */
+/** Deletes one value. */
 export function remove(name, id) {
   return transact([name], (stores) => stores[name].remove(id));
 }

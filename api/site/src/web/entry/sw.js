@@ -1,4 +1,4 @@
-// Keeps the app on the phone. Invariant: what it answers from its store is one whole release; calls to /api never pass here.
+// Caches the app for offline use. Invariant: it serves one complete release, and never handles calls to /api.
 "use strict";
 
 const STORE = "entri-{{version}}";
@@ -13,11 +13,11 @@ async function usesSms() {
 
 async function keep() {
   const store = await caches.open(STORE);
-  // Addresses of files stand for their content, so what the page has just loaded is not loaded again.
+  // File URLs are versioned, so the HTTP cache may supply what the page has just loaded.
   await store.addAll(FILES);
   if (await usesSms()) await store.add("/entri/{{version}}/sms.js");
   const page = await fetch(PAGE, { cache: "no-cache" });
-  // The page may come from a node of another release: then this release is not whole and the old one stays.
+  // The page may come from a node of another release. Then installation fails, and the old release stays.
   if (!(await page.clone().text()).includes("/entri/{{version}}/")) throw new Error("the page is of another release");
   await store.put(PAGE, page);
   await self.skipWaiting();

@@ -37,7 +37,7 @@ export function roleWords(role) {
 const SCANNER_DOWN = "Pemeriksa virus di server sedang tidak menjawab.";
 export const KEEP_DATA = "Jangan hapus data peramban, dan buka aplikasi ini lagi dalam sehari: yang belum diterima hanya ada di HP ini.";
 
-/** What became of the photos that follow a form: {label, detail, kind}. */
+/** The state of the photos that follow a form: {label, detail, kind}. */
 export function photoWords({ ids, state, why, progress, problem }, signedIn) {
   if (state === "attached") return { label: `${ids.length} foto sudah diterima`, detail: null, kind: "good" };
   if (state === "refused") return { label: "Foto belum tercatat", detail: problem ? (problem.detail ?? problem.title) : "Formulir ini sudah tidak menunggu foto. Kirim sebagai koreksi kalau foto Anda perlu ikut tercatat.", kind: "bad" };
@@ -73,7 +73,7 @@ const PROBLEMS = {
   "precondition-required": ["Aplikasi perlu dimuat ulang", "Muat ulang aplikasi lalu kirim lagi. Isian tetap tersimpan di HP."],
 };
 
-/** Refusals of which the server knows more than these words. */
+/** Refusals for which the server's detail is shown too. */
 const SERVER_TEXTS = ["bad-request", "invalid-form", "gone", "infected"];
 
 /** A refusal in words: {title, action, detail}. */
@@ -96,7 +96,7 @@ export function problemWords(problem, kind = "report") {
   return { title, action, detail: detail ?? null };
 }
 
-/** What signing out means for who is signed in: one text for each paragraph. */
+/** The consequences of signing out, one text per paragraph. */
 export function leavingWords(waiting, { signed_in_by }) {
   const kept = waiting > 0 ? `Masih ada ${waiting} kiriman yang belum diterima. Kiriman tetap tersimpan di HP dan dikirim setelah akun ini masuk lagi.` : "Isian yang tersimpan di HP tetap ada.";
   if (signed_in_by === "password") return [kept];

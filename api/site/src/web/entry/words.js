@@ -25,7 +25,7 @@ export function grouped(number) {
 
 const ZONES = { 7: "WIB", 8: "WITA", 9: "WIT" };
 
-/** "14 Februari 2024 pukul 15.50 WIB" in the phone's own time zone; empty for what is no time. */
+/** "14 Februari 2024 pukul 15.50 WIB" in the phone's own time zone; empty for an invalid time. */
 export function moment(time) {
   const date = new Date(time);
   if (!time || Number.isNaN(date.getTime())) return "";

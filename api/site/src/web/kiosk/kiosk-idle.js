@@ -1,4 +1,4 @@
-// Leaves nothing of a visitor: after a minute without a touch the screen goes home.
+// Resets the kiosk to its home screen after a minute without a touch.
 // A hint comes twenty seconds before, a countdown ten seconds before; any touch ends both.
 
 import { put } from "./kiosk-view.js";
@@ -8,19 +8,19 @@ export const COUNT_MS = 50_000;
 export const HOME_MS = 60_000;
 const TICK_MS = 500;
 
-/** What is due after that long without a touch. */
+/** The stage after that long without a touch. */
 export function due(idleMs) {
   if (idleMs >= HOME_MS) return { name: "home", left: 0 };
   if (idleMs >= COUNT_MS) return { name: "count", left: Math.ceil((HOME_MS - idleMs) / 1000) };
   return { name: idleMs >= HINT_MS ? "hint" : "here", left: 0 };
 }
 
-/** Watches for touches; `atRest` tells that there is nothing to leave, `goHome` leaves it. Answers what ends a countdown. */
+/** Watches for touches. Calls `goHome` when idle; no countdown shows if `atRest`. Returns a function that cancels it. */
 export function watch({ atRest, goHome }) {
   const question = document.getElementById("diam");
   const left = document.getElementById("diam-sisa");
   const hint = document.getElementById("petunjuk");
-  // This clock never jumps, unlike that of the wall.
+  // Monotonic, unlike the wall clock.
   let last = performance.now();
 
   function stay() {
@@ -42,7 +42,7 @@ export function watch({ atRest, goHome }) {
   }
 
   function touched(event) {
-    // In the question only its buttons, and what lies around it, answer.
+    // While the dialog is open, only its buttons and backdrop count.
     if (!question.open || event.target === question) stay();
   }
 

@@ -1,5 +1,5 @@
-// The screens about results: home with its region, any region down to its stations, a station.
-// A screen loads what it shows and draws it from that alone; the name of a place is known from the tap that led there.
+// The results screens: home with its region, any region down to its stations, a station.
+// A screen draws only from the data that it loads. A place's name comes from the tile that was tapped.
 
 import { ask, contestFor } from "./kiosk-server.js";
 import { regionSheet, stationSheet } from "./kiosk-sheet.js";
@@ -69,7 +69,7 @@ function notice() {
   return h("p", { class: "banner" }, h("strong", {}, NOTICE), h("span", { class: "full" }, ". Hasil resmi ditetapkan melalui rekapitulasi berjenjang."));
 }
 
-/** What stands above every sheet: the way down, the name, the contest, the time. */
+/** The header of a sheet: breadcrumbs, name, contest and time. */
 function head(place, sheet) {
   const small = sheet ? `${sheet.contestName} \u00b7 ${sheet.level}` : level(place.code);
   return [h("nav", { class: "trail", "aria-label": "Wilayah di atasnya" }, h("ol", {}, sheet && way(sheet))), h("h1", { tabindex: "-1" }, h("small", {}, small), sheet?.name ?? place.name ?? place.code)];

@@ -1,5 +1,5 @@
-// Finds a station or a region by what is typed, on the screen or on a keyboard.
-// Invariant: what is typed lives in the place that a reset forgets, and in the question to the server, which is not kept.
+// Searches for a station or region, with on-screen keys or a keyboard.
+// Invariant: the query is only in the screen's state, which a reset clears, and in an uncached request.
 
 import { waitMs } from "./backoff.js";
 import { ask } from "./kiosk-server.js";
@@ -13,7 +13,7 @@ const SHORTEST = 2;
 const PAUSE_MS = 250;
 const AGAIN_MS_MAX = 20_000;
 
-/** Keys on the screen: they type into the one field of the screen that they are on. */
+/** On-screen keys. They type into the screen's only field. */
 function keys(rows, more) {
   const key = (text, value, name) => h("button", { type: "button", class: `key ${name ?? ""}`, "data-key": value }, text);
   const back = () => h("button", { type: "button", class: "key broad", "data-key": "back", "aria-label": "Hapus satu huruf" }, icon("erase"));
@@ -23,7 +23,7 @@ function keys(rows, more) {
 
 export const digits = () => keys(DIGITS, false);
 
-/** Does in a field what a key says. */
+/** Applies a key to a field. */
 export function press(field, key) {
   const [from, to] = [field.selectionStart, field.selectionEnd];
   if (key === "clear") field.value = "";
@@ -73,7 +73,7 @@ export const search = {
     h("label", { class: "ask" }, h("span", {}, "Nama kelurahan atau desa, boleh dengan nomor TPS"),
       h("input", { value: place.text, inputmode: "none", autocomplete: "off", autocapitalize: "off", spellcheck: "false", maxlength: "60", enterkeyhint: "search", "data-first": true })),
     h("div", { class: "found" }, results(place)), keys(LETTERS, true)],
-  /** What to do when the field changed. */
+  /** Handles a change of the field. */
   typed(turn, value, draw) {
     const { place } = turn;
     const text = value.trim();
@@ -87,7 +87,7 @@ export const search = {
     place.asking = new AbortController();
     place.timer = setTimeout(() => find(turn, text, draw), PAUSE_MS);
   },
-  /** Stops asking when the screen is left. */
+  /** Cancels the search on leaving. */
   leave({ place }) {
     clearTimeout(place.timer);
     place.asking?.abort();

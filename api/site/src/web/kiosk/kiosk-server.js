@@ -1,5 +1,5 @@
-// Questions to the server: the same host, a deadline on each, and the last answers about results for when it is away.
-// Invariant: what is kept are sums of regions and the ballots, bounded in number; never a station, never what was typed.
+// Requests to the server: same host, with a deadline. The last results are cached for offline use.
+// Invariant: the cache is bounded and holds only regions' sums and ballots, never a station or a query.
 
 import { retryAfterMs } from "./backoff.js";
 import { choose } from "./kiosk-sheet.js";
@@ -10,7 +10,7 @@ const STORE = "kios-hasil";
 const KEPT_MAX = 100;
 const BALLOTS_MS = 10 * 60 * 1000;
 
-/** What the server said of itself with its last answer. */
+/** The node's headers from its last response. */
 export const heard = { node: null, index: null, leaderAgeMs: null, at: null };
 
 function hear(headers) {
@@ -24,7 +24,7 @@ async function store() {
 
 async function keepCopy(path, response) {
   const kept = await store();
-  // What is there already is not written again: these disks are small and cheap.
+  // Skip an unchanged response, to spare the kiosk's cheap disk.
   const same = (await kept?.match(path, { ignoreVary: true }))?.headers.get("ETag") ?? null;
   if (!kept || (same !== null && same === response.headers.get("ETag"))) return;
   await kept.put(path, response);
@@ -34,7 +34,7 @@ async function keepCopy(path, response) {
   await Promise.all(others.slice(0, Math.max(0, others.length - KEPT_MAX)).map((one) => kept.delete(one)));
 }
 
-/** How many answers are kept. */
+/** The number of cached responses. */
 export async function keptCount() {
   return (await (await store())?.keys())?.length ?? 0;
 }
@@ -44,14 +44,14 @@ async function keptCopy(path) {
   return found ? found.json() : null;
 }
 
-/** Answers {status, body, lost, retryAfterMs}; status 0 is silence, `lost` says why the body is a kept one or none. */
+/** Returns {status, body, lost, retryAfterMs}. Status 0 means no response; `lost` says why no fresh body came. */
 async function call(path, keep, signal) {
   try {
     const response = await fetch(path, { cache: keep ? "no-cache" : "no-store", credentials: "omit", redirect: "error", signal });
     const copy = keep && response.ok ? response.clone() : null;
     const body = await response.json().catch(() => null);
     const busy = response.status === 429 || response.status >= 500;
-    // A page of the network's own is not the server's word.
+    // A body that is not JSON is from a captive portal.
     if (!body && !busy) return { status: 0, body: null, lost: "network", retryAfterMs: 0 };
     hear(response.headers);
     // A full disk loses a copy and nothing else.
@@ -62,7 +62,7 @@ async function call(path, keep, signal) {
   }
 }
 
-/** Asks for a path below /api/v1. With `keep`, the last answer stands in for one that does not come. */
+/** Fetches a path below /api/v1. With `keep`, it falls back to the cached response. */
 export async function ask(path, { keep = false, signal } = {}) {
   const abort = new AbortController();
   const stop = () => abort.abort();
@@ -76,7 +76,7 @@ export async function ask(path, { keep = false, signal } = {}) {
   return body ? { ...answer, status: 200, body } : answer;
 }
 
-/** Answers that seldom change, so that a screen which renews itself asks only for its results. */
+/** Responses that seldom change, so that a refresh fetches only the results. */
 const recent = new Map();
 
 async function askSeldom(path, options) {

@@ -1,5 +1,5 @@
-// What belongs to this device and to no visitor: its home region, contest and paper. Nothing else is written to local storage.
-// Invariant: a home set by staff goes before the one in the address, so that it outlives a restart at that address.
+// The device's settings: home region, contest and paper. Nothing else is written to local storage.
+// Invariant: a home set by staff overrides the one in the URL, so it survives a restart at that URL.
 
 const REGION = /^(0|\d{2}|\d{4}|\d{6}|\d{10})$/;
 const HOME = "kios-wilayah";
@@ -19,11 +19,11 @@ function keep(name, value) {
     if (value === "") localStorage.removeItem(name);
     else localStorage.setItem(name, value);
   } catch {
-    // Storage may be closed by policy: then the setting lasts until the address is opened again.
+    // A browser policy may forbid storage. The setting is then not saved.
   }
 }
 
-/** Whether that is the code of a region, by its looks. */
+/** Whether a text has the format of a region code. */
 export function isRegion(code) {
   return REGION.test(code ?? "");
 }

@@ -1,5 +1,5 @@
-// What a screen and a slip say of a region or a station, worked out once from the server's answers.
-// Invariant: rows stand in the order of the ballot, and their shares are of the sum of votes, not of the valid ones,
+// Builds a sheet, the data that both screen and slip show of a region or station.
+// Invariant: rows are in ballot order. Shares are of the sum of votes, not of the valid votes,
 // which older feeds lack.
 
 import { grouped, level, moment, part, progress } from "./kiosk-text.js";
@@ -12,13 +12,13 @@ const COUNT_KINDS = {
 };
 const POLL_MS = 15_000;
 
-/** Of a place's ballots the wanted one, or else the first. `wanted` names a contest or an election. */
+/** Picks the wanted ballot, or else the first. `wanted` names a contest or an election. */
 export function choose(ballots, wanted) {
   const chosen = ballots.find(({ id, election }) => wanted && [id, election].includes(wanted)) ?? ballots[0];
   return { ...chosen, choices: ballots.length > 1 ? ballots.map(({ id, election, label }) => ({ id: election ?? id, name: label })) : [] };
 }
 
-/** Options in the order of the ballot with their numbers: a party's own line, then its candidates, who are numbered anew in each. */
+/** Options in ballot order with their numbers: a party's own line, then its candidates, numbered from 1. */
 function ballot(options) {
   const parties = new Map(options.filter(({ name, party }) => party === name).map(({ name, order }) => [name, order]));
   const numbered = options.map((option) => {

@@ -1,5 +1,5 @@
-// The slip of paper: what was on the screen, black on white, as wide as the roll and as long as the text.
-// Invariant: it is a picture of one sheet; nothing is asked anew, so paper and screen say the same.
+// The printed slip: the screen's data, as wide as the paper roll and as long as the text.
+// Invariant: it prints the sheet on the screen without a new request, so both agree.
 
 import { paper } from "./kiosk-settings.js";
 import { NOTICE, stateWords } from "./kiosk-text.js";
@@ -9,7 +9,7 @@ import { picture } from "./qr.js";
 /** Left blank below the text so that the cutter does not take the last line. */
 const TAIL_MM = 6;
 
-/** What staff print to see whether the paper fits. */
+/** The test print, for checking the paper width. */
 export const TEST = {
   kind: "test", name: "Uji cetak", path: [], contestName: "Kios Rakit", address: "/kios", state: null, sums: [["Jumlah contoh", "2.469.134"]], version: "", index: "",
   rows: ["1", "2"].map((number) => ({ number, name: "Baris contoh dengan nama yang panjang", votes: "1.234.567", share: { text: "50,00%" } })),
@@ -34,7 +34,7 @@ function slip(sheet) {
 
 let rule = null;
 
-/** Tells the printer how long the slip is: the page has its very length, so that a roll is cut once. */
+/** Sets the page size to the slip's length, so that the printer cuts the roll once. */
 function setPage() {
   const shown = document.querySelector(".slip");
   const width = paper();

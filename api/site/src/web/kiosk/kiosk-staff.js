@@ -1,4 +1,4 @@
-// The screen for staff, behind a long press: what this device is set to, and what the server says of itself.
+// The staff screen, opened by a long press: the device's settings and the server's status.
 // Invariant: it shows no secret and changes nothing but this device's own settings.
 
 import { digits } from "./kiosk-search.js";
@@ -29,7 +29,7 @@ function facts({ body, shell, kept }) {
   ];
 }
 
-/** Takes the code that was entered as this device's home region, if the server knows it; says what came of it. */
+/** Saves the entered code as the home region if the server knows it. Returns a message. */
 export async function takeHome(code) {
   if (code === "") {
     setDeviceHome("");

@@ -2,23 +2,23 @@
 
 const MONTHS = ["Januari", "Februari", "Maret", "April", "Mei", "Juni", "Juli", "Agustus", "September", "Oktober", "November", "Desember"];
 const WHOLE = 10_000;
-/** A leader that was not heard of for longer makes the site say that its data may be old. */
+/** After this long without leader contact, the data is marked as stale. */
 const LEADER_AGE_MS_MAX = 10_000;
 
 export const NOTICE = "Hasil sementara, bukan hasil resmi";
 export const NOTHING = "\u2013";
 
-/** 1234567 is "1.234.567"; what is not known is a dash. */
+/** 1234567 is "1.234.567"; an unknown value is a dash. */
 export function grouped(count) {
   return count === null || count === undefined ? NOTHING : String(count).replace(/\B(?=(\d{3})+$)/g, ".");
 }
 
-/** Hundredths of a percent in integers, rounded half up; null of nothing. */
+/** Hundredths of a percent, rounded half up; null if the whole is 0. */
 function share(part, whole) {
   return whole > 0 ? Math.floor((part * WHOLE * 2 + whole) / (whole * 2)) : null;
 }
 
-/** As progress: 100 % only when nothing is missing, and more than 0 % as soon as something is there. */
+/** As progress: 100 % only when complete, and 0 % only when the part is 0. */
 function progressShare(part, whole) {
   const rounded = share(part, whole);
   if (rounded === null) return null;
@@ -39,13 +39,13 @@ export function part(count, whole) {
   return { text: written(points), length: length(points) };
 }
 
-/** The same for stations that are in. */
+/** The same for stations that have reported. */
 export function progress(count, whole) {
   const points = progressShare(count, whole);
   return { text: written(points), length: length(points) };
 }
 
-/** The zone of a region or station by its province: that of the capital for the nation and abroad. */
+/** The time zone of a region or station; the capital's for the nation and abroad. */
 export function zone(code) {
   const province = Number(code.slice(0, 2));
   if ((province >= 51 && province <= 53) || (province >= 63 && province <= 65) || (province >= 71 && province <= 76)) return { name: "WITA", hours: 8 };
@@ -60,7 +60,7 @@ function local(time, code) {
   return { name, date, clock: `${two(date.getUTCHours())}.${two(date.getUTCMinutes())}`, seconds: two(date.getUTCSeconds()) };
 }
 
-/** "14 Februari 2024 15.50.03 WIB" where that region is; null for what is no time. */
+/** "14 Februari 2024 15.50.03 WIB" in the region's zone; null for an invalid time. */
 export function moment(time, code) {
   if (!time || Number.isNaN(new Date(time).getTime())) return null;
   const { name, date, clock, seconds } = local(time, code);
@@ -76,12 +76,12 @@ export function clock(time, code) {
 const LEVELS = { 1: "Nasional", 2: "Provinsi", 4: "Kabupaten/Kota", 6: "Kecamatan", 10: "Kelurahan/Desa", 13: "TPS" };
 const BELOW = { 1: 2, 2: 4, 4: 6, 6: 10, 10: 13 };
 
-/** What a place with that code is called. */
+/** The name of a code's level. */
 export function level(code) {
   return LEVELS[code.length] ?? "Wilayah";
 }
 
-/** What lies right below it. */
+/** The name of the next level. */
 export function levelBelow(code) {
   return LEVELS[BELOW[code.length]] ?? "TPS";
 }
@@ -109,7 +109,7 @@ export function severityWords(severity) {
   return SEVERITIES[severity] ?? "Ditandai";
 }
 
-/** What the band over a screen says of the age of its data; empty when there is nothing to say. */
+/** The banner that warns of stale data; empty if the data is current. */
 export function bandWords({ lost, leaderAgeMs, at }) {
   const per = at ? `Data per ${at}` : "";
   if (lost === "network") return `Tidak ada jaringan. ${per}`.trim();
@@ -118,7 +118,7 @@ export function bandWords({ lost, leaderAgeMs, at }) {
   return late && per ? `Data tertunda, mungkin bukan yang terbaru. ${per}` : "";
 }
 
-/** What to say where there is nothing to show: a heading and what to do next. */
+/** The heading and advice for a screen that failed to load. */
 export function troubleWords({ status, lost }) {
   if (status === 404) return ["Data tidak ditemukan", "Wilayah, TPS, atau pemilihan itu tidak terdaftar. Tekan Kembali, atau mulai lagi dari Beranda."];
   if (lost === "network") return ["Tidak ada jaringan", "Layar ini belum pernah tersimpan di kios. Dicoba lagi sendiri; Anda boleh menunggu atau kembali ke Beranda. Jika lama, beri tahu petugas."];

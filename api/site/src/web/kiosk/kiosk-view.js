@@ -1,4 +1,4 @@
-// Elements made without markup, and renewed in place: what stays the same keeps its node, its focus and its place on the screen.
+// Builds elements without parsing markup, and updates them in place. Unchanged nodes keep their focus and position.
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -9,7 +9,7 @@ function made(element, properties, children) {
   return element;
 }
 
-/** An element: `h("p", { class: "x" }, "text", child)`; what is null, undefined or false is left out. */
+/** An element: `h("p", { class: "x" }, "text", child)`. Null, undefined and false are skipped. */
 export function h(name, properties, ...children) {
   return made(document.createElement(name), properties, children);
 }
@@ -18,19 +18,19 @@ export function svg(name, properties, ...children) {
   return made(document.createElementNS(SVG, name), properties, children);
 }
 
-/** One of the pictures that the page defines. */
+/** One of the icons that the page defines. */
 export function icon(name) {
   return svg("svg", { class: "icon", "aria-hidden": "true" }, svg("use", { href: `#i-${name}` }));
 }
 
-/** A bar that long, of its own colour and hatching where a row has them. */
+/** A bar of that length, in the row's colour if there is a row. */
 export function bar(length, row) {
   const rect = (more) => svg("rect", { height: "100%", rx: "4", ...more });
   const done = row ? rect({ class: "edge", width: length, fill: row.color }) : rect({ class: "done", width: length });
   return svg("svg", { class: row ? "bar" : "meter", width: "100%", "aria-hidden": "true" }, rect({ class: "track", width: "100%" }), done);
 }
 
-/** Makes `now` like `next` by touching only what differs; tells whether anything did. */
+/** Updates `now` to equal `next` with minimal changes. Returns whether they differed. */
 export function renew(now, next) {
   if (now.isEqualNode(next)) return false;
   if (now.nodeName !== next.nodeName || now.nodeType !== Node.ELEMENT_NODE) {
@@ -45,15 +45,15 @@ export function renew(now, next) {
   return true;
 }
 
-/** Puts a text where another one stands; the same text is no news. */
+/** Sets an element's text only if it differs. */
 export function put(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** Says something to those who listen instead of look. */
+/** Announces a text to screen readers. */
 export function announce(text) {
   const voice = document.getElementById("kabar");
   voice.textContent = "";
-  // A new text in a later turn is read even when it is the same as before.
+  // Set in a later task, so that a repeated text is read again.
   setTimeout(() => (voice.textContent = text), 50);
 }

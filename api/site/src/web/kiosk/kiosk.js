@@ -1,6 +1,6 @@
-// Starts the kiosk and leads from screen to screen.
-// Invariant: where a visitor went and what was typed is one list in memory, which a reset empties; no address, history or
-// storage knows of it.
+// Starts the kiosk and navigates between screens.
+// Invariant: a visitor's path and input are one list in memory, which a reset empties. They never reach the URL, the
+// history or storage.
 
 import { waitMs } from "./backoff.js";
 import { watch } from "./kiosk-idle.js";
@@ -18,7 +18,7 @@ const HOLD_MS = 5_000;
 const POLL_MS = 15_000;
 const AGAIN_MS_MAX = 60_000;
 const UPDATE_MS = 60 * 60 * 1000;
-/** Older answers in a row that are left aside: one node may be behind, but all of them are only after a restore. */
+/** Older responses to ignore in a row. One node may lag; all of them lag only after a restore. */
 const OLDER_MAX = 3;
 
 const main = document.getElementById("utama");
@@ -32,7 +32,7 @@ function here() {
   return way.at(-1);
 }
 
-/** Puts on the screen what the turn has; the first time with the focus at its start. */
+/** Draws the current screen. The first drawing also sets the focus. */
 function draw(first = false) {
   const { place, screen, found } = turn;
   const fresh = h("main", { id: main.id, class: place.screen }, screen.view(place, found));
@@ -52,7 +52,7 @@ function draw(first = false) {
   return changed;
 }
 
-/** When to look again: spread by a third, so that kiosks switched on together do not ask together. */
+/** The delay before the next poll, with jitter so that kiosks do not poll together. */
 function pauseMs({ found, failures }) {
   if (failures > 0) return found.retryAfterMs + Math.min(AGAIN_MS_MAX, 1000 + waitMs(failures));
   return (found.sheet?.pollMs ?? POLL_MS) * (0.67 + Math.random() * 0.66);
@@ -68,18 +68,18 @@ async function look() {
   now.failures = failed ? now.failures + 1 : 0;
   const older = before?.sheet && found.sheet?.contest === before.sheet.contest && found.sheet.changed < before.sheet.changed && now.older < OLDER_MAX;
   now.older = older ? now.older + 1 : 0;
-  // What is on the screen stays there, with its time in the band, when nothing newer comes.
+  // If nothing newer arrives, keep the data on screen; the banner shows its time.
   const stays = older || (!found.sheet && before?.sheet && found.lost);
   now.found = stays ? { ...before, lost: found.lost, retryAfterMs: found.retryAfterMs } : found;
   const renewed = before?.sheet && now.found.sheet && now.found.sheet.version !== before.sheet.version;
   if (draw() && renewed) announce("Data diperbarui");
   if (now.place.screen === "home") homeFound = now.found;
-  // Asked twice at once, as when the network comes back: one clock goes on.
+  // Two polls may overlap when the network returns. Keep one timer.
   clearTimeout(now.timer);
   now.timer = setTimeout(look, pauseMs(now));
 }
 
-/** Leaves what is shown and opens the last place of the way. */
+/** Closes the current screen and opens the last place in `way`. */
 function open() {
   if (turn) {
     turn.abort.abort();
@@ -87,7 +87,7 @@ function open() {
     turn.screen.leave?.(turn);
   }
   const place = here();
-  // The home screen comes back at once, and is then looked after.
+  // Show the cached home screen at once, then refresh it.
   const found = place.screen === "home" && homeFound?.sheet?.code === place.code && homeFound.sheet.contest === (place.contest ?? homeFound.sheet.contest) ? homeFound : null;
   turn = { place, screen: SCREENS[place.screen], found, failures: 0, older: 0, abort: new AbortController(), timer: null };
   draw(true);
@@ -95,7 +95,7 @@ function open() {
 }
 
 function go(place) {
-  // The ballot that is shown is also that of the next place, if it is held there.
+  // The next place keeps the current contest, if it is held there.
   way.push({ contest: turn.found?.sheet?.election ?? turn.found?.sheet?.contest ?? here().contest, ...place });
   open();
 }
@@ -105,12 +105,12 @@ function back() {
   open();
 }
 
-/** Whether nobody has left a trace. */
+/** Whether the kiosk is in its start state. */
 function atRest() {
   return way.length === 1 && here().contest === homeContest() && !document.documentElement.classList.contains("large");
 }
 
-/** Home again, with nothing left of who was here. */
+/** Returns home and clears the visitor's state. */
 function reset() {
   document.documentElement.classList.remove("large");
   put(document.getElementById("kabar"), "");
@@ -119,7 +119,7 @@ function reset() {
   showSize();
 }
 
-/** When nobody touched for a while: a new release starts, or the screen goes home. */
+/** When idle: starts a new release, or returns to the home screen. */
 function leave() {
   if (released) location.reload();
   else if (atRest()) scrollTo(0, 0);
@@ -172,7 +172,7 @@ function clicked({ target }) {
   else ACTIONS[act]?.(more);
 }
 
-/** A short press of the brand leads home, a long one to the screen for staff. */
+/** A short press of the logo leads home, a long one to the staff screen. */
 function listenToBrand() {
   const brand = document.getElementById("merek");
   let timer = null;
@@ -186,7 +186,7 @@ function listenToBrand() {
       go({ screen: "staff" });
     }, HOLD_MS);
   };
-  // A key would click before it is known how long it is held.
+  // Suppress the key's click, which would fire before the press has ended.
   const byKey = (act) => (event) => {
     if (!["Enter", " "].includes(event.key)) return;
     event.preventDefault();
@@ -199,13 +199,13 @@ function listenToBrand() {
   brand.addEventListener("click", () => held || reset());
 }
 
-/** Keeps the kiosk on this device; a new release waits until nobody is here. */
+/** Installs the service worker. A new release starts once the kiosk is idle. */
 async function keepOffline() {
   const workers = navigator.serviceWorker;
   if (!workers) return;
   let controlled = Boolean(workers.controller);
   workers.addEventListener("controllerchange", () => {
-    // The first worker brings what runs already.
+    // The first worker has the running release.
     released = controlled;
     controlled = true;
   });

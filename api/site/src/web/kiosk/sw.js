@@ -1,5 +1,5 @@
-// Keeps the kiosk on the device. Invariant: what it answers from its store is one whole release, file by file with the digest
-// that this release has; questions to the server never pass here.
+// Caches the kiosk for offline use. Invariant: it serves one complete release, with each file checked against that
+// release's digest. It never handles API requests.
 "use strict";
 
 const STORE = "kios-rilis-{{version}}";
