@@ -16,7 +16,7 @@ use tally::account::Role;
 
 use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
-use super::frame::{self, Frame};
+use super::frame::Frame;
 use super::session::FormPost;
 use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
@@ -56,28 +56,24 @@ async fn with_names(visitor: &Visitor, mut table: Table) -> Block {
     Block::Table(table)
 }
 
-fn path(visitor: &Visitor, limit: usize, next: Option<&str>) -> String {
-    let query = [
-        parameter("q", visitor.query_value("nama")),
-        parameter("role", visitor.query_value("peran")),
-        parameter("next", next.unwrap_or_default()),
-    ];
-    format!("/api/v1/accounts?limit={limit}{}", query.concat())
+fn path(visitor: &Visitor, limit: usize, next: &str) -> String {
+    let name = parameter("q", visitor.query_value("nama"));
+    let role = parameter("role", visitor.query_value("peran"));
+    format!("/api/v1/accounts?limit={limit}{name}{role}{}", parameter("next", next))
 }
 
 /// `GET /meja/akun`.
 pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = exports::requested(&visitor).await? {
-        let entries =
-            exports::read_all::<Accounts>(&visitor, |limit, next| path(&visitor, limit, next)).await?;
+        let split = |page: Accounts| (page.accounts, page.next);
+        let entries = exports::read_all(&visitor, |limit, next| path(&visitor, limit, next), split).await?;
         return file.write(&table(&entries.rows), "akun", entries.index, entries.cut).await;
     }
-    let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
-    let answer = visitor.client.read::<Accounts>(path(&visitor, PAGE, next)).await?;
+    let answer = visitor.client.read::<Accounts>(path(&visitor, PAGE, visitor.query_value("lanjut"))).await?;
     let mut roles = vec![("", "Semua peran")];
     roles.extend(ROLES);
     let fields = vec![
-        Field::new("nama", "Awal nama", Kind::Text).optional().with_value(visitor.query_value("nama")),
+        visitor.query_field("nama", "Awal nama").optional(),
         Field::choice("peran", "Peran", &roles, visitor.query_value("peran")),
     ];
     let mut blocks = vec![
@@ -96,10 +92,9 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
         let text = "Akun baru mendapat kartu siap cetak dengan kode aktivasi sekali pakai. Untuk banyak akun \
                     sekaligus: perintah rakit import accounts.";
         let form = Form { inline: true, ..Form::post("/meja/akun", "Buat akun", fields) };
-        sections.push(Section::new("Buat akun", vec![Block::Text(text.to_owned()), Block::Form(form)]));
+        sections.push(Section::new("Buat akun", vec![Block::text(text), Block::Form(form)]));
     }
-    let frame = Frame::signed_in("Akun", &visitor).read_at(answer.node, answer.index);
-    Ok(frame::page(frame, "Akun", sections))
+    Ok(Frame::signed_in("Akun", &visitor).read_at(answer.node, answer.index).page(sections))
 }
 
 fn table(accounts: &[AccountEntry]) -> Table {
@@ -114,7 +109,7 @@ fn table(accounts: &[AccountEntry]) -> Table {
             yes(account.password),
             yes(account.second_factor),
         ],
-        address: Some(format!("/meja/akun/{}", escaped(&account.username))),
+        address: Some(urls::account(&account.username)),
         pick: None,
     });
     Table {
@@ -169,8 +164,7 @@ async fn choose_scope(posted: &FormPost, kept: &[&str]) -> Result<Option<Respons
     let mut fields: Vec<Field> = kept.iter().map(|name| Field::hidden(name, posted.text(name))).collect();
     fields.push(Field::new("lingkup", "Lingkup", Kind::Choice(found)));
     let form = Block::Form(Form::with_key(posted.key()?, visitor.here.clone(), "Lanjutkan", fields));
-    let title = "Pilih lingkup akun";
-    Ok(Some(frame::page(Frame::signed_in(title, visitor), title, vec![Section::new("", vec![form])])))
+    Ok(Some(Frame::signed_in("Pilih lingkup akun", visitor).page(vec![Section::new("", vec![form])])))
 }
 
 pub(super) async fn named(visitor: &Visitor, name: &str) -> Result<AccountEntry, Failure> {
@@ -182,19 +176,18 @@ pub(super) async fn named(visitor: &Visitor, name: &str) -> Result<AccountEntry,
 /// `GET /meja/akun/{name}`.
 pub(super) async fn one(Path(name): Path<String>, visitor: Visitor) -> Result<Response, Failure> {
     let account = named(&visitor, &name).await?;
-    let heading = format!("Akun {name}");
     let mut sections =
         vec![Section::new("", vec![with_names(&visitor, table(std::slice::from_ref(&account))).await])];
     let roles = manageable_roles(&visitor);
     if roles.iter().any(|(role, _)| *role == account.role) && visitor.covers(&account.scope) {
         sections.extend(changes(&account, &roles));
     }
-    Ok(frame::page(Frame::signed_in(&heading, &visitor), &heading, sections))
+    Ok(Frame::signed_in(&format!("Akun {name}"), &visitor).page(sections))
 }
 
 fn changes(account: &AccountEntry, roles: &[(&str, &str)]) -> Vec<Section> {
     const ACTIVE: [(&str, &str); 2] = [("true", "aktif"), ("false", "tidak aktif")];
-    let address = format!("/meja/akun/{}", escaped(&account.username));
+    let address = urls::account(&account.username);
     let step_form = |what: &str, button: &str, fields: Vec<Field>, is_dangerous: bool| {
         let fields = fields.into_iter().chain([Field::hidden("langkah", what)]).collect();
         Block::Form(Form { inline: true, is_dangerous, ..Form::post(address.clone(), button, fields) })
@@ -208,25 +201,20 @@ fn changes(account: &AccountEntry, roles: &[(&str, &str)]) -> Vec<Section> {
         Field::hidden("lingkup-tampil", &account.scope),
         Field::hidden("aktif-tampil", active),
     ];
-    let text = |text: &str| Block::Text(text.to_owned());
+    let reset = vec![
+        Block::text(
+            "Kata sandi, kode lama, dan semua sesi tidak berlaku lagi. Pemilik masuk dengan kode baru.",
+        ),
+        step_form("atur-ulang", "Beri kode baru", Vec::new(), true),
+    ];
+    let end_sessions = vec![
+        Block::text("Semua perangkat yang masuk dengan akun ini harus masuk lagi."),
+        step_form("akhiri", "Akhiri semua sesi", Vec::new(), true),
+    ];
     vec![
         Section::new("Ubah", vec![step_form("ubah", "Simpan", fields, false)]),
-        Section::new(
-            "Atur ulang",
-            vec![
-                text(
-                    "Kata sandi, kode lama, dan semua sesi tidak berlaku lagi. Pemilik masuk dengan kode baru.",
-                ),
-                step_form("atur-ulang", "Beri kode baru", Vec::new(), true),
-            ],
-        ),
-        Section::new(
-            "Akhiri sesi",
-            vec![
-                text("Semua perangkat yang masuk dengan akun ini harus masuk lagi."),
-                step_form("akhiri", "Akhiri semua sesi", Vec::new(), true),
-            ],
-        ),
+        Section::new("Atur ulang", reset),
+        Section::new("Akhiri sesi", end_sessions),
     ]
 }
 
@@ -268,25 +256,24 @@ pub(super) async fn change(Path(name): Path<String>, posted: FormPost) -> Result
         }
         _ => return Err(Failure::unreadable()),
     };
-    Ok(Redirect::to(&format!("/meja/akun/{}?pesan={message}", escaped(&name))).into_response())
+    Ok(Redirect::to(&format!("{}?pesan={message}", urls::account(&name))).into_response())
 }
 
 /// `GET /meja/sesi`.
 pub(super) async fn sessions(visitor: Visitor) -> Result<Response, Failure> {
-    let path = |limit: usize, next: Option<&str>| {
-        format!("/api/v1/accounts/sessions?limit={limit}{}", parameter("next", next.unwrap_or_default()))
+    let path = |limit: usize, next: &str| {
+        format!("/api/v1/accounts/sessions?limit={limit}{}", parameter("next", next))
     };
     if let Some(file) = exports::requested(&visitor).await? {
-        let entries = exports::read_all::<Sessions>(&visitor, path).await?;
+        let entries = exports::read_all(&visitor, path, |page: Sessions| (page.sessions, page.next)).await?;
         return file.write(&session_table(&entries.rows), "pengguna-aktif", entries.index, entries.cut).await;
     }
-    let next = Some(visitor.query_value("lanjut")).filter(|next| !next.is_empty());
-    let answer = visitor.client.read::<Sessions>(path(PAGE, next)).await?;
+    let answer = visitor.client.read::<Sessions>(path(PAGE, visitor.query_value("lanjut"))).await?;
     let mut blocks = vec![with_names(&visitor, session_table(&answer.value.sessions)).await];
     blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     blocks.push(exports::links(&visitor));
     let frame = Frame::signed_in("Pengguna aktif", &visitor).read_at(answer.node, answer.index);
-    Ok(frame::page(frame, "Pengguna aktif", vec![Section::new("", blocks)]))
+    Ok(frame.page(vec![Section::new("", blocks)]))
 }
 
 fn session_table(sessions: &[SessionEntry]) -> Table {
@@ -295,11 +282,11 @@ fn session_table(sessions: &[SessionEntry]) -> Table {
             session.username.as_str().into(),
             role_label(&session.role).into(),
             session.scope.as_str().into(),
-            session.address.as_deref().map_or(Value::Unknown, Value::from),
+            session.address.as_deref().into(),
             when(&session.opened_at, &session.scope).into(),
             when(&session.seen_at, &session.scope).into(),
         ],
-        address: Some(format!("/meja/akun/{}", escaped(&session.username))),
+        address: Some(urls::account(&session.username)),
         pick: None,
     });
     Table {

@@ -11,9 +11,9 @@ use api_site::export::Value;
 use api_site::web::{event_words, when};
 use axum::response::Response;
 
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Row, Section, Table, columns};
 use super::failure::Failure;
-use super::frame::{self, Frame};
+use super::frame::Frame;
 use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 use super::{audit_labels, exports};
@@ -31,10 +31,9 @@ const PAGE: usize = 1_000;
 
 /// The matching lines in the index range `(after, upto]`, and whether the result was truncated.
 async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLine>, bool), Failure> {
-    let (account, event) =
-        (visitor.query_value("akun").to_owned(), visitor.query_value("kejadian").to_owned());
+    let (account, event) = (visitor.query_value("akun"), visitor.query_value("kejadian"));
     let fits = |line: &AuditLine| {
-        let about = line.actor == account || line.subject.as_deref() == Some(account.as_str());
+        let about = line.actor == account || line.subject.as_deref() == Some(account);
         (account.is_empty() || about) && (event.is_empty() || line.event == event)
     };
     let mut next = Some(AuditPosition { index: after, item: u16::MAX, number: u32::MAX }.to_string());
@@ -99,9 +98,8 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     if let Some(file) = exports::requested(&visitor).await? {
         let after = floor.unwrap_or(upto.saturating_sub(WINDOW));
         let (records, cut) = lines(&visitor, after, upto).await?;
-        return file
-            .write(&table(records.iter().rev().map(file_row), after, upto), "log-audit", newest, cut)
-            .await;
+        let table = table(records.iter().rev().map(file_row), after, upto);
+        return file.write(&table, "log-audit", newest, cut).await;
     }
     // The cursor is `INDEX-COUNT`: a log index, and how many lines of that index earlier pages have shown.
     let cursor = visitor.query_value("lanjut").split_once('-');
@@ -119,39 +117,35 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     };
     let events: Vec<_> = [("", "Semua kejadian")].into_iter().chain(audit_labels::EVENTS).collect();
     let fields = vec![
-        Field::new("akun", "Akun", Kind::Text).optional().with_value(visitor.query_value("akun")),
+        visitor.query_field("akun", "Akun").optional(),
         Field::choice("kejadian", "Kejadian", &events, visitor.query_value("kejadian")),
-        Field::new("dari", "Dari indeks", Kind::Text).optional().with_value(visitor.query_value("dari")),
-        Field::new("sampai", "Sampai indeks", Kind::Text)
-            .optional()
-            .with_value(visitor.query_value("sampai")),
+        visitor.query_field("dari", "Dari indeks").optional(),
+        visitor.query_field("sampai", "Sampai indeks").optional(),
     ];
     let mut blocks = vec![Block::Form(Form::query("/meja/catatan", fields))];
     if cut {
         let text = "Satu indeks memuat terlalu banyak baris; sebagian tidak terbaca di sini.";
-        blocks.push(Block::Warning(text.to_owned()));
+        blocks.push(Block::warning(text));
     }
     blocks.push(Block::Table(table(records.iter().take(wanted).skip(skipped).map(page_row), after, upto)));
     if let Some(next) = next {
-        let address = urls::with_parameter(&visitor, "lanjut", &next);
-        blocks.push(Block::Links(vec![Link::new(address, "Yang lebih lama")]));
+        blocks.push(Block::link(urls::with_parameter(&visitor, "lanjut", &next), "Yang lebih lama"));
     }
     blocks.push(exports::links(&visitor));
     let frame = Frame::signed_in("Log audit", &visitor).read_at(me.node, me.index);
-    Ok(frame::page(frame, "Log audit", vec![Section::new("", blocks)]))
+    Ok(frame.page(vec![Section::new("", blocks)]))
 }
 
 fn row(line: &AuditLine, actor: &str, event: &str, detail: fn(&str, &str) -> String) -> Row {
     let details: Vec<String> = line.details.iter().map(|(name, value)| detail(name, value)).collect();
-    let cells = vec![
+    Row::new(vec![
         Value::Text(when(&line.at, "0")),
         actor.into(),
         event.into(),
         line.subject.clone().unwrap_or_default().into(),
         details.join(", ").into(),
         line.index.into(),
-    ];
-    Row { cells, ..Row::default() }
+    ])
 }
 
 /// A row for export. It keeps the API's untranslated names, because programs read them.
@@ -174,17 +168,10 @@ fn table(rows: impl Iterator<Item = Row>, after: u64, upto: u64) -> Table {
 
 /// `GET /meja/transaksi`.
 pub(super) async fn transaction(visitor: Visitor) -> Result<Response, Failure> {
-    let by_index = vec![
-        Field::new("indeks", "Nomor indeks pada tanda terima", Kind::Text)
-            .with_value(visitor.query_value("indeks")),
-    ];
+    let by_index = vec![visitor.query_field("indeks", "Nomor indeks pada tanda terima")];
     let by_key = vec![
-        Field::new("kunci-lama", "Kunci permintaan (UUID)", Kind::Text)
-            .with_value(visitor.query_value("kunci-lama")),
-        Field::new("akun", "Akun", Kind::Text)
-            .optional()
-            .with_value(visitor.query_value("akun"))
-            .with_hint("kosong = akun ini"),
+        visitor.query_field("kunci-lama", "Kunci permintaan (UUID)"),
+        visitor.query_field("akun", "Akun").optional().with_hint("kosong = akun ini"),
     ];
     let forms = vec![
         Block::Form(Form::query("/meja/transaksi", by_index)),
@@ -197,7 +184,7 @@ pub(super) async fn transaction(visitor: Visitor) -> Result<Response, Failure> {
     if !visitor.query_value("kunci-lama").is_empty() {
         sections.push(by_key_section(&visitor).await?);
     }
-    Ok(frame::page(Frame::signed_in("Cek kiriman", &visitor), "Cek kiriman", sections))
+    Ok(Frame::signed_in("Cek kiriman", &visitor).page(sections))
 }
 
 async fn by_index_section(visitor: &Visitor, index: u64) -> Result<Section, Failure> {
@@ -208,7 +195,7 @@ async fn by_index_section(visitor: &Visitor, index: u64) -> Result<Section, Fail
             change.station.as_str().into(),
             change.contest.as_str().into(),
             event_words(&change.kind).into(),
-            u64::from(change.revision).into(),
+            change.revision.into(),
             when(&change.at, &change.station).into(),
             change.digest.as_str().into(),
         ],
@@ -234,17 +221,13 @@ async fn by_key_section(visitor: &Visitor) -> Result<Section, Failure> {
         "defined" => "Data induk disimpan",
         _ => "Dikerjakan",
     };
-    let mut pairs = vec![
-        ("Akun".to_owned(), request.username),
-        ("Kunci".to_owned(), request.key),
-        ("Jawaban".to_owned(), outcome.to_owned()),
-    ];
-    let more = [("Kode penolakan", request.code), ("Indeks", request.index.map(|index| index.to_string()))];
-    pairs.extend(more.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))));
-    let mut blocks = vec![Block::Pairs(pairs)];
+    let mut pairs = vec![("Akun", request.username), ("Kunci", request.key), ("Jawaban", outcome.to_owned())];
+    pairs.extend(request.code.map(|code| ("Kode penolakan", code)));
+    pairs.extend(request.index.map(|index| ("Indeks", index.to_string())));
+    let mut blocks = vec![Block::pairs(pairs)];
     if let Some((contest, station)) = request.contest.zip(request.station) {
         let address = format!("/meja/formulir/{contest}/{station}");
-        blocks.push(Block::Links(vec![Link::new(address, format!("Formulir TPS {station}"))]));
+        blocks.push(Block::link(address, format!("Formulir TPS {station}")));
     }
     Ok(Section::new("Hasil", blocks))
 }

@@ -68,7 +68,7 @@ pub(super) struct Table {
     pub(super) empty: String,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct Row {
     pub(super) cells: Vec<Value>,
     /// The link target of the first cell.
@@ -153,6 +153,22 @@ impl Section {
 }
 
 impl Block {
+    pub(super) fn text(text: &str) -> Self {
+        Self::Text(text.to_owned())
+    }
+
+    pub(super) fn warning(text: &str) -> Self {
+        Self::Warning(text.to_owned())
+    }
+
+    pub(super) fn link(address: impl Into<String>, label: impl Into<String>) -> Self {
+        Self::Links(vec![Link::new(address, label)])
+    }
+
+    pub(super) fn pairs<V: Into<String>>(pairs: impl IntoIterator<Item = (&'static str, V)>) -> Self {
+        Self::Pairs(pairs.into_iter().map(|(label, value)| (label.to_owned(), value.into())).collect())
+    }
+
     /// Encodes text as a QR code. `None` if it is too long.
     pub(super) fn qr_code(text: &str, label: &str) -> Option<Self> {
         let code = QrCode::with_error_correction_level(text, EcLevel::M).ok()?;
@@ -169,6 +185,16 @@ impl Block {
 impl Link {
     pub(super) fn new(address: impl Into<String>, label: impl Into<String>) -> Self {
         Self { address: address.into(), label: label.into(), opens_new_tab: false }
+    }
+}
+
+impl Row {
+    pub(super) const fn new(cells: Vec<Value>) -> Self {
+        Self { cells, address: None, pick: None }
+    }
+
+    pub(super) const fn linked(address: String, cells: Vec<Value>) -> Self {
+        Self { cells, address: Some(address), pick: None }
     }
 }
 
@@ -196,24 +222,20 @@ impl Field {
         Self { value: chosen.to_owned(), ..Self::new(name, label, Kind::Choice(options)) }
     }
 
-    pub(super) fn with_value(mut self, value: impl Into<String>) -> Self {
-        self.value = value.into();
-        self
+    pub(super) fn with_value(self, value: impl Into<String>) -> Self {
+        Self { value: value.into(), ..self }
     }
 
-    pub(super) fn with_hint(mut self, hint: &str) -> Self {
-        hint.clone_into(&mut self.hint);
-        self
+    pub(super) fn with_hint(self, hint: &str) -> Self {
+        Self { hint: hint.to_owned(), ..self }
     }
 
-    pub(super) fn optional(mut self) -> Self {
-        self.required = false;
-        self
+    pub(super) fn optional(self) -> Self {
+        Self { required: false, ..self }
     }
 
-    pub(super) const fn with_autocomplete(mut self, autocomplete: &'static str) -> Self {
-        self.autocomplete = autocomplete;
-        self
+    pub(super) fn with_autocomplete(self, autocomplete: &'static str) -> Self {
+        Self { autocomplete, ..self }
     }
 }
 

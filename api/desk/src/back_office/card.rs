@@ -9,9 +9,8 @@ use super::blocks::{Block, Link, Section};
 use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::places::scope_name;
-use super::sms_codes;
-use super::urls::escaped;
 use super::visitor::Visitor;
+use super::{sms_codes, urls};
 
 /// Makes a call that issues an activation code, and shows the card.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
@@ -19,14 +18,15 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
     let numbers = sms_codes::numbers(visitor).await?;
     let CodeIssued { account, code } = visitor.client.call::<CodeIssued>(call).await?.value;
     let note = match code {
-        Some(_) => Block::Text("Kode ini hanya ditampilkan sekali. Cetak kartunya, dan berikan langsung kepada pemiliknya.".to_owned()),
-        None => Block::Warning(
-            "Permintaan ini sudah dikerjakan tadi dan kodenya tidak ditampilkan lagi. Atur ulang akun untuk kode baru."
-                .to_owned(),
+        Some(_) => Block::text(
+            "Kode ini hanya ditampilkan sekali. Cetak kartunya, dan berikan langsung kepada pemiliknya.",
+        ),
+        None => Block::warning(
+            "Permintaan ini sudah dikerjakan tadi dan kodenya tidak ditampilkan lagi. Atur ulang akun untuk kode baru.",
         ),
     };
     let links = Block::Links(vec![
-        Link::new(format!("/meja/akun/{}", escaped(&account.username)), "Buka akun ini"),
+        Link::new(urls::account(&account.username), "Buka akun ini"),
         Link::new("/meja/akun", "Daftar akun"),
     ]);
     let mut sections = vec![Section::new("", vec![note, links])];
@@ -49,10 +49,9 @@ async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers
         ("Lingkup", &scope),
         ("Alamat", &address),
     ];
-    let mut blocks =
-        vec![Block::Pairs(pairs.map(|(label, value)| (label.to_owned(), value.to_owned())).into())];
+    let mut blocks = vec![Block::pairs(pairs)];
     blocks.extend(Block::qr_code(&link, "Kode QR untuk masuk"));
-    blocks.extend([Block::Text("Kode aktivasi, sekali pakai:".to_owned()), Block::Secret(code.to_owned())]);
+    blocks.extend([Block::text("Kode aktivasi, sekali pakai:"), Block::Secret(code.to_owned())]);
     if let Some(code) = sms_codes::of(account, code).filter(|_| !sms_numbers.is_empty()) {
         let text =
             format!("Kode SMS, untuk mengirim hasil tanpa internet ke {}:", sms_numbers.join(" atau "));

@@ -8,11 +8,11 @@ use api_site::web::level_words;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use sha2::{Digest as _, Sha256};
 
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::failure::Failure;
 use super::form::{Target, take_step};
-use super::frame::{self, Frame};
+use super::frame::Frame;
 use super::places::Place;
 use super::session::FormPost;
 use super::steps;
@@ -28,7 +28,6 @@ const STATES: [(&str, &str); 2] =
 
 /// `GET /meja/sahkan`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
-    let title = "Pengesahan";
     let place = Place::read(&visitor).await?;
     let contests = Menu::read(&visitor, &place.code).await?;
     let contest = &contests.chosen;
@@ -36,7 +35,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let [region, search] = place.fields();
     let fields = vec![contests.field(), region, search, Field::choice("keadaan", "Status", &STATES, state)];
     let mut sections = vec![Section::new("Saring", vec![Block::Form(Form::query("/meja/sahkan", fields))])];
-    let mut frame = Frame::signed_in(title, &visitor);
+    let mut frame = Frame::signed_in("Pengesahan", &visitor);
     if !contest.is_empty() {
         let next = parameter("next", visitor.query_value("lanjut"));
         let path = format!(
@@ -55,7 +54,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
         sections.push(Section::new("Formulir", blocks));
     }
-    Ok(frame::page(frame, title, sections))
+    Ok(frame.page(sections))
 }
 
 /// Offers only the forms that the account can certify.
@@ -70,7 +69,7 @@ fn selection_form(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[Fo
             form.station.as_str().into(),
             form.name.as_str().into(),
             form.village.as_str().into(),
-            u64::from(form.revision).into(),
+            form.revision.into(),
             form.rules.join(" ").into(),
             form.certified_level.as_deref().map_or("", level_words).into(),
         ],
@@ -117,26 +116,17 @@ pub(super) async fn send(posted: FormPost) -> Result<Response, Failure> {
         }
     }
     if results.is_empty() {
-        let region = posted.text("wilayah");
-        let address = format!(
-            "/meja/sahkan?pemilihan={}&wilayah={}&pesan=disahkan",
-            escaped(&contest),
-            escaped(region)
-        );
+        let (contest, region) = (escaped(&contest), escaped(posted.text("wilayah")));
+        let address = format!("/meja/sahkan?pemilihan={contest}&wilayah={region}&pesan=disahkan");
         return Ok(Redirect::to(&address).into_response());
     }
     let text = format!(
         "{done} formulir disahkan; {} tidak. Yang tidak disahkan tetap seperti semula.",
         results.len()
     );
-    let blocks = vec![
-        Block::Warning(text),
-        Block::Pairs(results),
-        Block::Links(vec![Link::new("/meja/sahkan", "Kembali")]),
-    ];
+    let blocks = vec![Block::Warning(text), Block::Pairs(results), Block::link("/meja/sahkan", "Kembali")];
     let frame = Frame::signed_in("Pengesahan", &posted.visitor);
-    Ok((http::StatusCode::CONFLICT, frame::page(frame, "Pengesahan", vec![Section::new("", blocks)]))
-        .into_response())
+    Ok((http::StatusCode::CONFLICT, frame.page(vec![Section::new("", blocks)])).into_response())
 }
 
 /// Derives an idempotency key from the page's key and a station, so that a resubmit certifies nothing twice.

@@ -9,14 +9,13 @@ use api_contract::dto::complaints::{
 };
 use api_contract::dto::contests::Contest;
 use api_contract::words::role_label;
-use api_site::export::Value;
 use api_site::web::{complaint_label, verdict_label, when};
 use axum::extract::Path;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use http::Method;
 use tally::complaint::ComplaintVerdict;
 
-use super::blocks::{Block, Field, Form, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::places::Place;
@@ -37,7 +36,6 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     let next = parameter("next", visitor.query_value("lanjut"));
     let path = format!("/api/v1/complaints?limit={PAGE}{}{next}", parameter("region", &region.code));
     let answer = visitor.client.read::<WaitingComplaints>(path).await?;
-    let (node, index) = (answer.node, answer.index);
     let filter = Form::query("/meja/laporan", region.fields().into());
     let mut contests: Vec<Contest> = Vec::new();
     for WaitingComplaint { complaint, .. } in &answer.value.complaints {
@@ -55,24 +53,23 @@ pub(super) async fn list(visitor: Visitor) -> Result<Response, Failure> {
     let mut blocks = vec![Block::Table(table)];
     blocks.extend(urls::next_page_link(&visitor, answer.value.next.as_deref()));
     let sections = vec![Section::new("Saring", vec![Block::Form(filter)]), Section::new("", blocks)];
-    let title = "Laporan warga";
-    Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))
+    Ok(Frame::signed_in("Laporan warga", &visitor).read_at(answer.node, answer.index).page(sections))
 }
 
 fn row(waiting: WaitingComplaint, contests: &[Contest]) -> Row {
     let WaitingComplaint { station, name, complaint } = waiting;
     let contest = contests.iter().find(|contest| contest.id == complaint.contest);
-    let address = Some(format!("/meja/laporan/{}/{station}/{}", complaint.contest, complaint.number));
+    let address = format!("/meja/laporan/{}/{station}/{}", complaint.contest, complaint.number);
     let cells = vec![
         format!("{station} nomor {}", complaint.number).into(),
         name.into(),
         complaint_label(&complaint.kind).into(),
         contest.map_or_else(String::new, |contest| place(&complaint, contest)).into(),
         complaint.text.into(),
-        u64::from(complaint.revision).into(),
-        Value::from(when(&complaint.at, &station)),
+        complaint.revision.into(),
+        when(&complaint.at, &station).into(),
     ];
-    Row { cells, address, pick: None }
+    Row::linked(address, cells)
 }
 
 /// The box that the complaint refers to, and the value that the complainant read.
@@ -93,10 +90,8 @@ async fn load(
     let path = format!("/api/v1/stations/{}/complaints", escaped(station));
     let answer = visitor.client.read::<StationComplaints>(path).await?;
     let frame = Frame::signed_in("Laporan warga", visitor).read_at(answer.node, answer.index);
-    let complaint = answer
-        .value
-        .complaints
-        .into_iter()
+    let mut complaints = answer.value.complaints.into_iter();
+    let complaint = complaints
         .find(|complaint| complaint.contest == contest.id && complaint.number.to_string() == number);
     Ok((contest, complaint.ok_or_else(Failure::not_found)?, frame))
 }
@@ -108,30 +103,30 @@ pub(super) async fn one(
 ) -> Result<Response, Failure> {
     let (contest, complaint, frame) = load(&visitor, &contest, &station, &number).await?;
     let mut pairs = vec![
-        ("Kode TPS".to_owned(), station.clone()),
-        ("Pemilihan".to_owned(), contest.name.clone()),
-        ("Jenis".to_owned(), complaint_label(&complaint.kind).to_owned()),
-        ("Tentang revisi".to_owned(), complaint.revision.to_string()),
-        ("Waktu".to_owned(), when(&complaint.at, &station)),
+        ("Kode TPS", station.clone()),
+        ("Pemilihan", contest.name.clone()),
+        ("Jenis", complaint_label(&complaint.kind).to_owned()),
+        ("Tentang revisi", complaint.revision.to_string()),
+        ("Waktu", when(&complaint.at, &station)),
     ];
     let place = place(&complaint, &contest);
     if !place.is_empty() {
-        pairs.push(("Kotak".to_owned(), place));
+        pairs.push(("Kotak", place));
     }
     if !complaint.text.is_empty() {
-        pairs.push(("Keterangan pelapor".to_owned(), complaint.text.clone()));
+        pairs.push(("Keterangan pelapor", complaint.text.clone()));
     }
     let form = format!("/meja/formulir/{}/{station}", contest.id);
-    let blocks = vec![Block::Pairs(pairs), Block::Links(vec![Link::new(form, "Lihat formulirnya")])];
+    let blocks = vec![Block::pairs(pairs), Block::link(form, "Lihat formulirnya")];
     let mut sections = vec![Section::new("", blocks)];
     if let Some(answer) = &complaint.answer {
-        let pairs = vec![
-            ("Keputusan".to_owned(), verdict_label(&answer.verdict).to_owned()),
-            ("Alasan".to_owned(), answer.text.clone()),
-            ("Oleh".to_owned(), role_label(&answer.role).to_owned()),
-            ("Waktu".to_owned(), when(&answer.at, &station)),
+        let pairs = [
+            ("Keputusan", verdict_label(&answer.verdict).to_owned()),
+            ("Alasan", answer.text.clone()),
+            ("Oleh", role_label(&answer.role).to_owned()),
+            ("Waktu", when(&answer.at, &station)),
         ];
-        sections.push(Section::new("Jawaban", vec![Block::Pairs(pairs)]));
+        sections.push(Section::new("Jawaban", vec![Block::pairs(pairs)]));
     } else if visitor.is(&ANSWERING_ROLES) {
         let action = format!("/meja/laporan/{}/{station}/{}", contest.id, complaint.number);
         let verdicts = ComplaintVerdict::ALL.map(|verdict| (verdict.name(), verdict_label(verdict.name())));

@@ -4,8 +4,8 @@ use api_contract::dto::catalog::{BallotChoice, BallotChoices, CatalogPage};
 use api_contract::dto::contests::Contest;
 use serde::de::DeserializeOwned;
 
-use super::blocks::Field;
-use super::failure::Failure;
+use super::blocks::{Field, Kind};
+use super::failure::{Failure, optional};
 use super::places::region_of;
 use super::urls::escaped;
 use super::visitor::Visitor;
@@ -21,12 +21,8 @@ pub(super) struct Menu {
     pub(super) chosen: String,
 }
 
-async fn optional<T: DeserializeOwned>(visitor: &Visitor, path: String) -> Result<Option<T>, Failure> {
-    match visitor.client.read::<T>(path).await {
-        Ok(answer) => Ok(Some(answer.value)),
-        Err(error) if error.code() == Some("not-found") => Ok(None),
-        Err(error) => Err(error.into()),
-    }
+async fn find<T: DeserializeOwned>(visitor: &Visitor, path: String) -> Result<Option<T>, Failure> {
+    Ok(optional(visitor.client.read::<T>(path).await)?.map(|answer| answer.value))
 }
 
 /// One contest with its options, or an election with its parties.
@@ -34,13 +30,12 @@ pub(super) async fn one(visitor: &Visitor, id: &str) -> Result<Option<Contest>, 
     if id.is_empty() {
         return Ok(None);
     }
-    optional(visitor, format!("/api/v1/contests/{}", escaped(id))).await
+    find(visitor, format!("/api/v1/contests/{}", escaped(id))).await
 }
 
 /// The ballots of a region; none if the region is unknown.
 pub(super) async fn ballots(visitor: &Visitor, region: &str) -> Result<Vec<BallotChoice>, Failure> {
-    let answer: Option<BallotChoices> =
-        optional(visitor, format!("/api/v1/ballots/{}", escaped(region))).await?;
+    let answer: Option<BallotChoices> = find(visitor, format!("/api/v1/ballots/{}", escaped(region))).await?;
     Ok(answer.map(|answer| answer.ballots).unwrap_or_default())
 }
 
@@ -55,7 +50,7 @@ impl Menu {
     pub(super) async fn read(visitor: &Visitor, region: &str) -> Result<Self, Failure> {
         let ballots = ballots(visitor, region).await?;
         let path = format!("/api/v1/catalog/{}?limit={MENU_MAX}", escaped(region));
-        let page: Option<CatalogPage> = optional(visitor, path).await?;
+        let page: Option<CatalogPage> = find(visitor, path).await?;
         let complete = page.as_ref().is_none_or(|page| page.next.is_none());
         let page = page.filter(|_| complete);
         let selected =
@@ -78,9 +73,8 @@ impl Menu {
     }
 
     pub(super) fn field(&self) -> Field {
-        let options: Vec<(&str, &str)> =
-            self.entries.iter().map(|(id, name)| (id.as_str(), name.as_str())).collect();
-        let field = Field::choice("pemilihan", "Pemilihan", &options, &self.chosen);
+        let field =
+            Field::new("pemilihan", "Pemilihan", Kind::Choice(self.entries.clone())).with_value(&self.chosen);
         if self.complete { field } else { field.with_hint("Dapil muncul setelah kabupaten/kota dipilih") }
     }
 }

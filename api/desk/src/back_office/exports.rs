@@ -5,10 +5,8 @@
 use std::sync::Arc;
 
 use api_contract::demo;
-use api_contract::dto::accounts::{AccountEntry, Accounts, SessionEntry, Sessions};
-use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::limits::LIST_MAX;
-use api_site::export::{Shape, Sheet};
+use api_site::export::Shape;
 use axum::response::Response;
 use serde::de::DeserializeOwned;
 use tokio::sync::OwnedSemaphorePermit;
@@ -56,38 +54,6 @@ pub(super) async fn requested(visitor: &Visitor) -> Result<Option<File>, Failure
     Ok(Some(File { shape, is_rehearsal, is_demo: visitor.is_demo, _slot: slot }))
 }
 
-/// One page of an API list.
-pub(super) trait Page: DeserializeOwned {
-    type Entry;
-
-    /// Returns the page's entries and the cursor for the next page.
-    fn into_parts(self) -> (Vec<Self::Entry>, Option<String>);
-}
-
-impl Page for Forms {
-    type Entry = FormEntry;
-
-    fn into_parts(self) -> (Vec<FormEntry>, Option<String>) {
-        (self.forms, self.next)
-    }
-}
-
-impl Page for Accounts {
-    type Entry = AccountEntry;
-
-    fn into_parts(self) -> (Vec<AccountEntry>, Option<String>) {
-        (self.accounts, self.next)
-    }
-}
-
-impl Page for Sessions {
-    type Entry = SessionEntry;
-
-    fn into_parts(self) -> (Vec<SessionEntry>, Option<String>) {
-        (self.sessions, self.next)
-    }
-}
-
 pub(super) struct ExportRows<R> {
     pub(super) rows: Vec<R>,
     /// Whether the list was truncated.
@@ -96,17 +62,19 @@ pub(super) struct ExportRows<R> {
     pub(super) index: u64,
 }
 
-/// Fetches a list page by page, building each path from a page size and a cursor.
-pub(super) async fn read_all<P: Page>(
+/// Fetches a list page by page. `path` takes a page size and a cursor, which is empty for the first page. `split`
+/// returns a page's entries and the next cursor.
+pub(super) async fn read_all<P: DeserializeOwned, R>(
     visitor: &Visitor,
-    path: impl Fn(usize, Option<&str>) -> String,
-) -> Result<ExportRows<P::Entry>, Failure> {
+    path: impl Fn(usize, &str) -> String,
+    split: fn(P) -> (Vec<R>, Option<String>),
+) -> Result<ExportRows<R>, Failure> {
     let mut export = ExportRows { rows: Vec::new(), cut: false, index: 0 };
     let mut next = None::<String>;
     for _ in 0..CALLS_MAX {
-        let answer = visitor.client.read::<P>(path(LIST_MAX, next.as_deref())).await?;
+        let answer = visitor.client.read::<P>(path(LIST_MAX, next.as_deref().unwrap_or_default())).await?;
         export.index = answer.index.unwrap_or(export.index);
-        let (rows, more) = answer.value.into_parts();
+        let (rows, more) = split(answer.value);
         export.rows.extend(rows);
         next = more;
         if next.is_none() || export.rows.len() >= ROWS_MAX {
@@ -127,7 +95,7 @@ impl File {
         cut: bool,
     ) -> Result<Response, Failure> {
         let source = format!("Sumber: Rakit, indeks log {index}. Hasil sementara, bukan hasil resmi.");
-        let mut sheet: Sheet = table.sheet(name, source, cut);
+        let mut sheet = table.sheet(name, source, cut);
         if self.is_rehearsal {
             // A CSV file has no title, so a column also marks each row as a rehearsal.
             sheet.title.insert_str(0, "LATIHAN: ");

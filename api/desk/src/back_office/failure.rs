@@ -5,22 +5,23 @@ use api_contract::error::Code;
 use axum::response::{IntoResponse, Redirect, Response};
 use http::StatusCode;
 
-use super::blocks::{Block, Link, Section};
-use super::frame::{Frame, page};
+use super::blocks::{Block, Section};
+use super::frame::Frame;
 
 /// An error to show instead of a page.
 #[derive(Debug)]
 pub(super) struct Failure {
-    status: StatusCode,
+    pub(super) status: StatusCode,
     title: String,
     detail: String,
     /// Error messages for individual fields.
     places: Vec<String>,
     /// The JSON pointers of those fields.
-    pointers: Vec<String>,
-    signed_out: bool,
-    /// Whether the outcome is unknown: the submission may have been applied, or may still be.
-    outcome_unknown: bool,
+    pub(super) pointers: Vec<String>,
+    /// Whether the user must leave this page to sign in.
+    pub(super) needs_sign_in: bool,
+    /// Whether the submission may have been applied, or may still be. A retry must then reuse the idempotency key.
+    pub(super) is_outcome_unknown: bool,
 }
 
 impl Failure {
@@ -31,13 +32,13 @@ impl Failure {
             detail: detail.to_owned(),
             places: Vec::new(),
             pointers: Vec::new(),
-            signed_out: false,
-            outcome_unknown: code.retryable(),
+            needs_sign_in: false,
+            is_outcome_unknown: code.retryable(),
         }
     }
 
     pub(super) fn signed_out() -> Self {
-        Self { signed_out: true, ..Self::new(Code::Unauthenticated, "") }
+        Self { needs_sign_in: true, ..Self::new(Code::Unauthenticated, "") }
     }
 
     /// The CSRF check failed.
@@ -98,8 +99,8 @@ impl Failure {
                     detail: problem.detail,
                     places: places.chain(flags).collect(),
                     pointers,
-                    signed_out: false,
-                    outcome_unknown: problem.retryable,
+                    needs_sign_in: false,
+                    is_outcome_unknown: problem.retryable,
                 }
             }
             ClientError::Unavailable { last, .. } => {
@@ -125,23 +126,14 @@ impl Failure {
             format!("{} {}", self.detail, self.places.join(" "))
         }
     }
+}
 
-    pub(super) fn pointers(&self) -> &[String] {
-        &self.pointers
-    }
-
-    /// Whether the user must leave this page to sign in.
-    pub(super) const fn needs_sign_in(&self) -> bool {
-        self.signed_out
-    }
-
-    /// Whether the outcome is unknown, so that a retry must reuse the idempotency key.
-    pub(super) const fn is_outcome_unknown(&self) -> bool {
-        self.outcome_unknown
-    }
-
-    pub(super) const fn status(&self) -> StatusCode {
-        self.status
+/// Turns the API's "not found" into `None`.
+pub(super) fn optional<T>(answer: Result<T, ClientError>) -> Result<Option<T>, Failure> {
+    match answer {
+        Ok(answer) => Ok(Some(answer)),
+        Err(error) if error.code() == Some("not-found") => Ok(None),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -155,13 +147,13 @@ impl From<ClientError> for Failure {
 
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
-        if self.signed_out {
+        if self.needs_sign_in {
             return Redirect::to("/meja/masuk").into_response();
         }
         let mut blocks = vec![Block::Warning(self.detail)];
         blocks.extend(self.places.into_iter().map(Block::Text));
-        blocks.push(Block::Links(vec![Link::new("/meja/", "Ke ringkasan")]));
+        blocks.push(Block::link("/meja/", "Ke ringkasan"));
         let frame = Frame::signed_out(&self.title, String::new());
-        (self.status, page(frame, &self.title, vec![Section::new("", blocks)])).into_response()
+        (self.status, frame.page(vec![Section::new("", blocks)])).into_response()
     }
 }

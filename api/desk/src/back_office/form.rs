@@ -10,7 +10,6 @@ use api_contract::dto::steps::StepBody;
 use api_contract::error::ProblemBody;
 use api_contract::limits::JSON_BYTES_MAX;
 use api_contract::words::{count_kind_label, role_label};
-use api_site::export::Value;
 use api_site::web::{event_words, level_words, state_words, when};
 use axum::body::Body;
 use axum::extract::{Path, State};
@@ -23,7 +22,6 @@ use tower::ServiceExt as _;
 use super::blocks::{Block, Row, Section, Side, Table, columns};
 use super::failure::Failure;
 use super::form_details::{FormDetails, is_unread, load, photos};
-use super::frame;
 use super::paper;
 use super::session::FormPost;
 use super::state::BackOffice;
@@ -73,8 +71,7 @@ pub(super) async fn page(
         });
     }
     sections.push(Section::new("Riwayat", vec![Block::Table(history(&contest, &tally))]));
-    let heading = frame.title.clone();
-    Ok(frame::page(frame, &heading, sections))
+    Ok(frame.page(sections))
 }
 
 /// The reading that disputes the current revision. `None` if there is no dispute, or a third reading has settled it.
@@ -93,24 +90,24 @@ fn is_partial(form: &api_contract::dto::form::Form) -> bool {
 fn state(contest: &Contest, station: &StationPage, tally: &TallyPage) -> Section {
     let place: Vec<&str> = station.path.iter().skip(1).map(|step| step.name.as_str()).collect();
     let mut pairs = vec![
-        ("Status".to_owned(), state_words(&tally.state).to_owned()),
-        ("Revisi".to_owned(), tally.revision.to_string()),
-        ("Kode TPS".to_owned(), station.code.clone()),
-        ("Letak".to_owned(), place.join(" \u{203a} ")),
+        ("Status", state_words(&tally.state).to_owned()),
+        ("Revisi", tally.revision.to_string()),
+        ("Kode TPS", station.code.clone()),
+        ("Letak", place.join(" \u{203a} ")),
     ];
     if let Some(kind) = &tally.count_kind {
-        pairs.push(("Jenis".to_owned(), count_kind_label(Some(kind)).to_owned()));
+        pairs.push(("Jenis", count_kind_label(Some(kind)).to_owned()));
     }
     if let Some(level) = &tally.certified_level {
-        pairs.push(("Disahkan di tingkat".to_owned(), level_words(level).to_owned()));
+        pairs.push(("Disahkan di tingkat", level_words(level).to_owned()));
     }
-    let mut blocks = vec![Block::Pairs(pairs)];
+    let mut blocks = vec![Block::pairs(pairs)];
     if tally.form.as_ref().is_some_and(is_partial) {
         let text = "Formulir baru terisi sebagian, misalnya karena dikirim lewat SMS. Petugas melengkapinya dengan koreksi.";
-        blocks.push(Block::Warning(text.to_owned()));
+        blocks.push(Block::warning(text));
     }
     if tally.approval_pending {
-        blocks.push(Block::Warning("Koreksi besar menunggu persetujuan orang kedua (R27).".to_owned()));
+        blocks.push(Block::warning("Koreksi besar menunggu persetujuan orang kedua (R27)."));
     }
     if let Some(event) = dispute(tally) {
         let names = paper::names(contest, &event.differences).join("; ");
@@ -132,16 +129,15 @@ fn history(contest: &Contest, tally: &TallyPage) -> Table {
         counts.take(12).collect::<Vec<_>>().join(" / ")
     };
     let rows = tally.history.iter().rev().take(HISTORY_MAX).map(|entry| {
-        let cells = vec![
-            Value::Text(event_words(&entry.kind).to_owned()),
-            u64::from(entry.revision).into(),
+        Row::new(vec![
+            event_words(&entry.kind).into(),
+            entry.revision.into(),
             when(&entry.at, &tally.station).into(),
             role_label(&entry.role).into(),
             entry.reason.clone().unwrap_or_default().into(),
             votes(entry).into(),
             entry.index.into(),
-        ];
-        Row { cells, ..Row::default() }
+        ])
     });
     Table {
         caption: "Yang terbaru di atas".to_owned(),
@@ -174,18 +170,15 @@ pub(super) async fn step(
     Path((contest, station)): Path<(String, String)>,
     posted: FormPost,
 ) -> Result<Response, Failure> {
-    const STEPS: [(&str, &str); 4] = [
-        ("holds", "ditahan"),
-        ("releases", "dilepas"),
-        ("certifications", "disahkan"),
-        ("approvals", "disetujui"),
-    ];
-    let (step, message) = STEPS
-        .into_iter()
-        .find(|(step, _)| *step == posted.text("langkah"))
-        .ok_or_else(Failure::unreadable)?;
-    let revision = posted.text("revisi").parse().map_err(|_| Failure::unreadable())?;
-    let target = Target { contest: &contest, station: &station, revision };
+    let step = posted.text("langkah");
+    let message = match step {
+        "holds" => "ditahan",
+        "releases" => "dilepas",
+        "certifications" => "disahkan",
+        "approvals" => "disetujui",
+        _ => return Err(Failure::unreadable()),
+    };
+    let target = Target { contest: &contest, station: &station, revision: posted.revision()? };
     take_step(&posted, step, target, posted.key()?).await?;
     let address = format!("/meja/formulir/{}/{}?pesan={message}", escaped(&contest), escaped(&station));
     Ok(Redirect::to(&address).into_response())
@@ -207,11 +200,7 @@ pub(super) async fn attachment(
     if !response.status().is_success() {
         return Err(failure_of(response).await);
     }
-    let picture = response
-        .headers()
-        .get(CONTENT_TYPE)
-        .is_some_and(|kind| kind.to_str().is_ok_and(|kind| kind.starts_with("image/")));
-    if picture {
+    if response.headers().get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"image/")) {
         // Display it instead of downloading it. Its content security policy stops it from acting as a page.
         response.headers_mut().insert(CONTENT_DISPOSITION, HeaderValue::from_static("inline"));
     }

@@ -40,16 +40,15 @@ pub(super) fn is_unread(tally: &TallyPage) -> bool {
 
 /// Photos as pictures, documents as links.
 pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
-    let named = (1_u32..).zip(&tally.attachments).map(|(number, attachment)| {
-        let picture = attachment.media_type.as_deref().is_some_and(|kind| kind.starts_with("image/"));
-        let note =
-            if attachment.media_type.is_none() { " (hilang, atau simpulnya tidak menjawab)" } else { "" };
-        (
-            picture,
-            Link::new(format!("/meja/lampiran/{}", attachment.sha256), format!("Lampiran {number}{note}")),
-        )
-    });
-    let (pictures, documents): (Vec<_>, Vec<_>) = named.partition(|(picture, _)| *picture);
-    let pictures = pictures.into_iter().map(|(_, link)| link.address).collect();
-    vec![Block::Pictures(pictures), Block::Links(documents.into_iter().map(|(_, link)| link).collect())]
+    let (mut pictures, mut documents) = (Vec::new(), Vec::new());
+    for (number, attachment) in (1_u32..).zip(&tally.attachments) {
+        let address = format!("/meja/lampiran/{}", attachment.sha256);
+        let label = format!("Lampiran {number}");
+        match &attachment.media_type {
+            Some(kind) if kind.starts_with("image/") => pictures.push(address),
+            Some(_) => documents.push(Link::new(address, label)),
+            None => documents.push(Link::new(address, label + " (hilang, atau simpulnya tidak menjawab)")),
+        }
+    }
+    vec![Block::Pictures(pictures), Block::Links(documents)]
 }

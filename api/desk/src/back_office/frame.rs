@@ -28,9 +28,7 @@ const HEADERS: [(HeaderName, &str); 7] = [
 pub fn with_security_headers(mut response: Response) -> Response {
     let headers = response.headers_mut();
     for (name, value) in HEADERS {
-        if !headers.contains_key(&name) {
-            headers.insert(name, HeaderValue::from_static(value));
-        }
+        headers.entry(name).or_insert(HeaderValue::from_static(value));
     }
     response
 }
@@ -93,6 +91,10 @@ const MESSAGES: [(&str, &str); 16] = [
 ];
 
 impl Notice {
+    pub(super) fn error(text: impl Into<String>) -> Self {
+        Self { text: text.into(), is_error: true }
+    }
+
     /// Looks up a message by its name in the URL.
     pub(super) fn named(name: &str) -> Option<Self> {
         let (_, text) = MESSAGES.iter().find(|(known, _)| *known == name)?;
@@ -139,6 +141,12 @@ impl Frame {
         self.origin = node.zip(index).map(|(node, index)| Origin { node, index });
         self
     }
+
+    /// Renders a page whose heading is the frame's title.
+    pub(super) fn page(self, sections: Vec<Section>) -> Response {
+        let heading = self.title.clone();
+        page(self, &heading, sections)
+    }
 }
 
 /// The navigation for an account. It only hides links that would be refused; the API enforces permissions.
@@ -174,16 +182,7 @@ struct SectionsPage {
 }
 
 pub(super) fn page(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
-    rendered(&SectionsPage { frame, heading: heading.to_owned(), sections })
-}
-
-/// Like [`page`], with the script.
-pub(super) fn page_with_script(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
-    let page = page(Frame { runs_script: true, ..frame }, heading, sections);
-    ([(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; script-src 'self'"))], page).into_response()
-}
-
-pub(super) fn rendered(page: &impl Template) -> Response {
+    let page = SectionsPage { frame, heading: heading.to_owned(), sections };
     match page.render() {
         Ok(text) => Html(text).into_response(),
         Err(error) => {
@@ -191,4 +190,10 @@ pub(super) fn rendered(page: &impl Template) -> Response {
             Problem::new(Code::Internal).into_response()
         }
     }
+}
+
+/// Like [`page`], with the script.
+pub(super) fn page_with_script(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
+    let page = page(Frame { runs_script: true, ..frame }, heading, sections);
+    ([(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; script-src 'self'"))], page).into_response()
 }

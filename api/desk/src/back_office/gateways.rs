@@ -10,7 +10,7 @@ use api_site::export::Value;
 use api_site::web::when;
 use axum::response::Response;
 
-use super::blocks::{Block, Field, Form, Kind, Row, Section, Table, columns};
+use super::blocks::{Block, Form, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::visitor::Visitor;
@@ -32,7 +32,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let Gateways { numbers, gateways } = &answer.value;
     let mut sections = Vec::new();
     if numbers.is_empty() {
-        sections.push(Section::new("SMS belum aktif", OFF.map(|text| Block::Text(text.to_owned())).into()));
+        sections.push(Section::new("SMS belum aktif", OFF.map(Block::text).into()));
     }
     if !numbers.is_empty() || !gateways.is_empty() {
         sections.extend([counters(numbers, gateways), rejections(&visitor, gateways)]);
@@ -66,7 +66,7 @@ fn counters(numbers: &[String], gateways: &[GatewayEntry]) -> Section {
             report.answers_waiting,
         ];
         cells.extend(counts.map(Value::Count));
-        Row { cells, ..Row::default() }
+        Row::new(cells)
     });
     blocks.push(Block::Table(Table {
         caption: "Jumlah SMS di setiap gerbang".to_owned(),
@@ -88,7 +88,7 @@ fn counters(numbers: &[String], gateways: &[GatewayEntry]) -> Section {
     if !gateways.is_empty() {
         let text = "Diabaikan: bukan formulir, atau melewati batas kiriman. Menunggu: belum dijawab klaster, atau bagian \
                     lainnya belum sampai.";
-        blocks.push(Block::Text(text.to_owned()));
+        blocks.push(Block::text(text));
     }
     Section::new("Gerbang", blocks)
 }
@@ -112,19 +112,18 @@ fn rejections(visitor: &Visitor, gateways: &[GatewayEntry]) -> Section {
     fitting.sort_by_cached_key(|(_, rejection)| Reverse(parse_time(&rejection.at)));
     let rows = fitting.iter().take(REJECTIONS_MAX).map(|(gateway, rejection)| {
         let SmsRejection { at, sender, text, cause, answer, station } = rejection;
-        let cells = vec![
+        Row::new(vec![
             when(at, "0").into(),
             sender.as_str().into(),
-            station.as_deref().map_or(Value::Unknown, Value::from),
+            station.as_deref().into(),
             text.as_str().into(),
             if answer.is_empty() { cause } else { answer }.as_str().into(),
             gateway.username.as_str().into(),
-        ];
-        Row { cells, ..Row::default() }
+        ])
     });
     let fields = vec![
-        Field::new("pengirim", "Nomor pengirim", Kind::Text).optional().with_value(sender),
-        Field::new("tps", "Kode TPS atau wilayah", Kind::Text).optional().with_value(place),
+        visitor.query_field("pengirim", "Nomor pengirim").optional(),
+        visitor.query_field("tps", "Kode TPS atau wilayah").optional(),
     ];
     let table = Table {
         caption: "SMS yang ditolak, yang terbaru di atas".to_owned(),

@@ -6,16 +6,15 @@ use api_contract::dto::catalog::BallotChoice;
 use api_contract::dto::forms::Forms;
 use api_contract::dto::results::{Progress, ResultsPage};
 use api_contract::dto::text::grouped;
-use api_site::export::Value;
 use axum::response::Response;
 use tally::region::Level;
 
 use super::blocks::{Block, Link, Row, Section, Table, columns};
-use super::failure::Failure;
-use super::frame::{self, Frame};
+use super::failure::{Failure, optional};
+use super::frame::Frame;
 use super::places::region_of;
 use super::visitor::Visitor;
-use super::{contests, reading};
+use super::{contests, reading, recap};
 
 /// Maximum contests on the home page. The others are in the recapitulation reports.
 const CONTESTS_MAX: usize = 8;
@@ -96,21 +95,13 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let mut waiting = PendingWork::default();
     for contest in ballots.iter().take(CONTESTS_MAX) {
         let path = format!("/api/v1/results/{}/{region}", contest.id);
-        let results = match visitor.client.read::<ResultsPage>(path).await {
-            Ok(results) => results,
-            // The region is not loaded.
-            Err(error) if error.code() == Some("not-found") => continue,
-            Err(error) => return Err(error.into()),
-        };
+        // Skip a region that is not loaded.
+        let Some(results) = optional(visitor.client.read::<ResultsPage>(path).await)? else { continue };
         (node, index) = (results.node, results.index);
         let progress = results.value.progress;
         waiting.add(&visitor, contest, &progress).await?;
-        let counts =
-            [progress.stations, progress.reported, progress.flagged, progress.held, progress.certified];
-        let mut cells = vec![Value::Text(contest.name.clone())];
-        cells.extend(counts.map(Value::Count));
-        let address = Some(format!("/meja/rekap?pemilihan={}&wilayah={region}", contest.id));
-        rows.push(Row { cells, address, pick: None });
+        let address = format!("/meja/rekap?pemilihan={}&wilayah={region}", contest.id);
+        rows.push(Row::linked(address, recap::progress_cells(contest.name.clone(), &progress)));
     }
     let table = Table {
         caption: visitor.scope_name.clone(),
@@ -120,30 +111,25 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     };
     let mut blocks = vec![Block::Table(table)];
     if ballots.len() > CONTESTS_MAX {
-        blocks.push(Block::Links(vec![Link::new("/meja/rekap", "Pemilihan lainnya ada di Rekap")]));
+        blocks.push(Block::link("/meja/rekap", "Pemilihan lainnya ada di Rekap"));
     }
     let mut waiting = waiting.section();
     if visitor.is(&["certifier", "super_admin"]) {
-        waiting.blocks.push(Block::Links(vec![Link::new("/meja/sahkan", "Cari formulir untuk disahkan")]));
+        waiting.blocks.push(Block::link("/meja/sahkan", "Cari formulir untuk disahkan"));
     }
     let mut sections = vec![waiting, Section::new("Kemajuan", blocks)];
     if visitor.is(&["officer"]) {
-        let text = "Mengisi dan mengoreksi formulir dilakukan di aplikasi entri.".to_owned();
-        let links = Block::Links(vec![Link::new("/entri/", "Buka aplikasi entri")]);
-        sections.insert(0, Section::new("", vec![Block::Text(text), links]));
+        let text = Block::text("Mengisi dan mengoreksi formulir dilakukan di aplikasi entri.");
+        let links = Block::link("/entri/", "Buka aplikasi entri");
+        sections.insert(0, Section::new("", vec![text, links]));
     }
-    let frame = Frame::signed_in("Ringkasan", &visitor).read_at(node, index);
-    Ok(frame::page(frame, "Ringkasan", sections))
+    Ok(Frame::signed_in("Ringkasan", &visitor).read_at(node, index).page(sections))
 }
 
 fn gateway_page(visitor: &Visitor) -> Response {
-    let text = Block::Text("Akun ini hanya untuk gerbang SMS (perintah rakit sms).".to_owned());
-    let links = Block::Links(vec![Link::new("/meja/profil", "Atur kata sandinya")]);
-    frame::page(
-        Frame::signed_in("Ringkasan", visitor),
-        "Ringkasan",
-        vec![Section::new("", vec![text, links])],
-    )
+    let text = Block::text("Akun ini hanya untuk gerbang SMS (perintah rakit sms).");
+    let links = Block::link("/meja/profil", "Atur kata sandinya");
+    Frame::signed_in("Ringkasan", visitor).page(vec![Section::new("", vec![text, links])])
 }
 
 impl PendingWork {
@@ -183,12 +169,9 @@ impl PendingWork {
                 let page = if reads { "/baca" } else { "" };
                 self.next = Some(format!("/meja/formulir/{id}/{}{page}", form.station));
             }
-            let address = Some(format!("/meja/{}&pemilihan={id}&wilayah={region}", queue.page));
-            self.rows.push(Row {
-                cells: vec![queue.name.into(), contest.label.as_str().into(), length.into()],
-                address,
-                pick: None,
-            });
+            let address = format!("/meja/{}&pemilihan={id}&wilayah={region}", queue.page);
+            let cells = vec![queue.name.into(), contest.label.as_str().into(), length.into()];
+            self.rows.push(Row::linked(address, cells));
         }
         Ok(())
     }

@@ -15,8 +15,8 @@ use http::Method;
 use tally::units::to_u64;
 
 use super::blocks::{Block, Field, Form, Row, Section, Table, columns};
-use super::failure::Failure;
-use super::frame::{self, Frame};
+use super::failure::{Failure, optional};
+use super::frame::Frame;
 use super::places::Place;
 use super::session::FormPost;
 use super::urls;
@@ -27,26 +27,18 @@ const CONTESTS_MAX: usize = 50;
 
 /// `GET /meja/perawatan`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
-    let title = "Data dan perawatan";
     let rescanned = visitor.client.read::<Rescanned>("/api/v1/attachments/rescan").await?;
-    let mut sections = vec![contests(&visitor).await?];
-    sections.push(regions(&visitor).await?);
+    let mut sections = vec![contests(&visitor).await?, regions(&visitor).await?];
     if visitor.is(&["super_admin"]) {
-        sections.push(super::master::section());
+        sections.push(super::master::upload_section(uuid::Uuid::new_v4()));
     }
     let node = rescanned.node.unwrap_or_default();
-    sections.push(Section::new(
-        "Halaman yang sudah dibuat",
-        vec![
-            Block::Text(format!(
-                "Simpul {node} membuat ulang semua halaman publiknya. Pembaca tetap dilayani."
-            )),
-            step_form("halaman", "Buat ulang halaman"),
-        ],
-    ));
+    let text = format!("Simpul {node} membuat ulang semua halaman publiknya. Pembaca tetap dilayani.");
+    let reload = vec![Block::Text(text), step_form("halaman", "Buat ulang halaman")];
+    sections.push(Section::new("Halaman yang sudah dibuat", reload));
     sections.push(rescan_section(node, &rescanned.value));
-    let frame = Frame::signed_in(title, &visitor).read_at(rescanned.node, rescanned.index);
-    Ok(frame::page(frame, title, sections))
+    let frame = Frame::signed_in("Data dan perawatan", &visitor);
+    Ok(frame.read_at(rescanned.node, rescanned.index).page(sections))
 }
 
 fn step_form(what: &str, button: &str) -> Block {
@@ -54,10 +46,8 @@ fn step_form(what: &str, button: &str) -> Block {
 }
 
 async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
-    let path = format!(
-        "/api/v1/catalog/0?limit={CONTESTS_MAX}{}",
-        urls::parameter("next", visitor.query_value("lanjut"))
-    );
+    let cursor = urls::parameter("next", visitor.query_value("lanjut"));
+    let path = format!("/api/v1/catalog/0?limit={CONTESTS_MAX}{cursor}");
     let CatalogPage { contests, next } = visitor.client.read(path).await?.value;
     let rows = contests.iter().map(|contest| Row {
         cells: vec![
@@ -66,7 +56,7 @@ async fn contests(visitor: &Visitor) -> Result<Section, Failure> {
             contest.kind.as_str().into(),
             contest.region.as_str().into(),
             to_u64(contest.option_count).into(),
-            contest.poll_day.clone().map_or(Value::Unknown, Value::Text),
+            contest.poll_day.as_deref().into(),
         ],
         address: Some(format!("/meja/rekap?pemilihan={}&wilayah={}", contest.id, contest.region)),
         pick: None,
@@ -85,35 +75,20 @@ async fn regions(visitor: &Visitor) -> Result<Section, Failure> {
     let place = Place::read(visitor).await?;
     let mut blocks = vec![Block::Form(Form::query("/meja/perawatan", place.fields().into()))];
     let path = format!("/api/v1/regions/{}", urls::escaped(&place.code));
-    let page = match visitor.client.read::<RegionPage>(path).await {
-        Ok(answer) => answer.value,
+    let Some(answer) = optional(visitor.client.read::<RegionPage>(path).await)? else {
         // No master data is loaded yet, or no region has this code.
-        Err(error) if error.code() == Some("not-found") => {
-            blocks.push(Block::Text("Wilayah ini belum dimuat.".to_owned()));
-            return Ok(Section::new("Wilayah dan TPS", blocks));
-        }
-        Err(error) => return Err(error.into()),
+        blocks.push(Block::text("Wilayah ini belum dimuat."));
+        return Ok(Section::new("Wilayah dan TPS", blocks));
     };
-    let rows = page.children.iter().map(|child| match child {
-        RegionChild::Region(line) => Row {
-            cells: vec![
-                line.code.as_str().into(),
-                line.name.as_str().into(),
-                line.stations.into(),
-                Value::Unknown,
-            ],
-            address: Some(format!("/meja/perawatan?wilayah={}", line.code)),
-            pick: None,
-        },
-        RegionChild::Station(line) => Row {
-            cells: vec![
-                line.code.as_str().into(),
-                line.name.as_str().into(),
-                Value::Count(1),
-                line.registered.map_or(Value::Unknown, |voters| Value::Count(u64::from(voters))),
-            ],
-            ..Row::default()
-        },
+    let page = answer.value;
+    let rows = page.children.into_iter().map(|child| match child {
+        RegionChild::Region(line) => Row::linked(
+            format!("/meja/perawatan?wilayah={}", line.code),
+            vec![line.code.into(), line.name.into(), line.stations.into(), Value::Unknown],
+        ),
+        RegionChild::Station(line) => {
+            Row::new(vec![line.code.into(), line.name.into(), Value::Count(1), line.registered.into()])
+        }
     });
     blocks.push(Block::Table(Table {
         caption: format!("{}: {} TPS", page.name, grouped(page.stations)),
@@ -131,17 +106,17 @@ fn rescan_section(node: u64, progress: &Rescanned) -> Section {
         "failed" => "gagal",
         _ => "belum pernah sejak simpul ini dijalankan",
     };
-    let mut pairs = vec![("Status".to_owned(), state.to_owned())];
+    let mut pairs = vec![("Status", state.to_owned())];
     if progress.state != "never" {
-        pairs.push(("Diperiksa".to_owned(), grouped(progress.scanned)));
-        pairs.push(("Terinfeksi, tidak disajikan lagi".to_owned(), grouped(progress.infected)));
+        pairs.push(("Diperiksa", grouped(progress.scanned)));
+        pairs.push(("Terinfeksi, tidak disajikan lagi", grouped(progress.infected)));
     }
-    let times = [("Dimulai", progress.began_at.as_deref()), ("Selesai", progress.ended_at.as_deref())];
-    pairs.extend(times.into_iter().filter_map(|(name, at)| Some((name.to_owned(), when(at?, "0")))));
-    let words = [("Mesin", progress.engine.clone()), ("Sebab gagal", progress.failure.clone())];
-    pairs.extend(words.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))));
+    pairs.extend(progress.began_at.as_deref().map(|at| ("Dimulai", when(at, "0"))));
+    pairs.extend(progress.ended_at.as_deref().map(|at| ("Selesai", when(at, "0"))));
+    pairs.extend(progress.engine.clone().map(|engine| ("Mesin", engine)));
+    pairs.extend(progress.failure.clone().map(|failure| ("Sebab gagal", failure)));
     let text = format!("Semua lampiran di simpul {node} diperiksa lagi dengan tanda virus terbaru.");
-    let blocks = vec![Block::Text(text), Block::Pairs(pairs), step_form("virus", "Periksa ulang lampiran")];
+    let blocks = vec![Block::Text(text), Block::pairs(pairs), step_form("virus", "Periksa ulang lampiran")];
     Section::new("Periksa virus", blocks)
 }
 

@@ -8,6 +8,7 @@ use api_contract::credentials::code;
 use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};
 use api_contract::dto::regions::RegionPage;
 use api_contract::dto::status::Status;
+use api_contract::dto::text::grouped;
 use api_contract::loading::Comparison;
 use api_contract::loading::register::Register;
 use axum::extract::{FromRequest as _, FromRequestParts as _, Multipart, Request, State};
@@ -16,7 +17,7 @@ use bytes::Bytes;
 use table::Fault;
 use tally::ids::hex;
 
-use super::blocks::{Block, Field, Form, FormMethod, Kind, Link, Row, Section, Table, columns};
+use super::blocks::{Block, Field, Form, FormMethod, Kind, Row, Section, Table, columns};
 use super::failure::Failure;
 use super::frame::{self, Frame, Notice};
 use super::session::{FormPost, with_body_timeout};
@@ -41,11 +42,7 @@ const KINDS: [(&str, &str); 4] = [
 ];
 
 /// The page section with the upload form.
-pub(super) fn section() -> Section {
-    upload_section(uuid::Uuid::new_v4())
-}
-
-fn upload_section(key: uuid::Uuid) -> Section {
+pub(super) fn upload_section(key: uuid::Uuid) -> Section {
     let fields = vec![
         Field::choice("jenis", "Isi berkas", &KINDS, "wilayah"),
         Field::new("berkas", "Berkas CSV, XLSX, ODS, atau JSON, paling besar 4 MB", Kind::File),
@@ -53,7 +50,7 @@ fn upload_section(key: uuid::Uuid) -> Section {
     let form = Form::with_key(key, "/meja/unggah", "Unggah", fields);
     let form = Form { method: FormMethod::Multipart, inline: true, ..form };
     let text = "Sel kosong tidak menghapus apa pun. Untuk data seluruh negeri pakai perintah rakit import.";
-    Section::new("Unggah berkas", vec![Block::Text(text.to_owned()), Block::Form(form)])
+    Section::new("Unggah berkas", vec![Block::text(text), Block::Form(form)])
 }
 
 /// Parses a multipart form into its fields and its file.
@@ -85,7 +82,7 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
     let key = posted.key()?;
     match load(&posted, key, file).await {
         Ok((defined, issued)) => Ok(result_page(&posted.visitor, &defined, &issued)),
-        Err(failure) if failure.is_outcome_unknown() => Ok(retry_page(&posted.visitor, &failure, key)),
+        Err(failure) if failure.is_outcome_unknown => Ok(retry_page(&posted.visitor, &failure, key)),
         Err(failure) => Err(failure),
     }
 }
@@ -99,7 +96,7 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
     }
     let (kind, slot) = (posted.text("jenis").to_owned(), exports::take_slot(&posted.visitor)?);
     let read = tokio::task::spawn_blocking(move || (uploads::read(&kind, file), slot)).await;
-    let (upload, _place) = read.map_err(|_| Failure::unreadable())?;
+    let (upload, _slot) = read.map_err(|_| Failure::unreadable())?;
     let mut issued = Vec::new();
     let defined = match upload? {
         Upload::Register(register) => store(&posted.visitor, register).await?,
@@ -133,19 +130,16 @@ async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<D
     let index =
         client.read::<Status>("/api/v1/status?consistency=linearizable").await?.index.unwrap_or_default();
     let fetch = move |code| async move {
-        match client
-            .read::<RegionPage>(format!("/api/v1/regions/{code}?consistency=local&min_index={index}"))
-            .await
-        {
+        let path = format!("/api/v1/regions/{code}?consistency=local&min_index={index}");
+        match client.read::<RegionPage>(path).await {
             Err(ClientError::Refused(problem)) if problem.status == 404 => Ok(None),
             answer => answer.map(|page| Some(page.value)),
         }
     };
     let comparison = Comparison::of(register, fetch).await?;
     if !comparison.orphans.is_empty() {
-        return Err(uploads::failure(
-            comparison.orphans.into_iter().map(|(line, cause)| Fault::of_line(line, cause)),
-        ));
+        let faults = comparison.orphans.into_iter().map(|(line, cause)| Fault::of_line(line, cause));
+        return Err(uploads::failure(faults));
     }
     let mut defined = Defined { unchanged: comparison.counts.unchanged, ..Defined::default() };
     for body in comparison.bodies() {
@@ -158,8 +152,8 @@ async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<D
 fn retry_page(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response {
     let text = format!("{} Pilih lagi berkas yang sama.", failure.text());
     let mut frame = Frame::signed_in("Unggah berkas", visitor);
-    frame.notice = Some(Notice { text, is_error: true });
-    (failure.status(), frame::page(frame, "Unggah berkas lagi", vec![upload_section(key)])).into_response()
+    frame.notice = Some(Notice::error(text));
+    (failure.status, frame::page(frame, "Unggah berkas lagi", vec![upload_section(key)])).into_response()
 }
 
 fn no_code() -> Failure {
@@ -177,18 +171,17 @@ fn multipart_failure(error: &axum::extract::multipart::MultipartError) -> Failur
 
 fn result_page(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Response {
     let counts = [("Baru", defined.created), ("Berubah", defined.changed), ("Tetap", defined.unchanged)];
-    let pairs = counts.map(|(name, count)| (name.to_owned(), api_contract::dto::text::grouped(count))).into();
-    let mut blocks = vec![Block::Pairs(pairs)];
+    let mut blocks = vec![Block::pairs(counts.map(|(name, count)| (name, grouped(count))))];
     let fresh = issued.iter().filter(|codes| !defined.kept.contains(&codes.username));
     let width = if issued.iter().any(|codes| codes.sms.is_some()) { 4 } else { 3 };
     let row = |NewCodes { username, scope, activation, sms }: &NewCodes| {
         let cells = [username, scope, activation, sms.as_deref().unwrap_or_default()];
-        Row { cells: cells.into_iter().take(width).map(Into::into).collect(), ..Row::default() }
+        Row::new(cells.into_iter().take(width).map(Into::into).collect())
     };
     let rows: Vec<Row> = fresh.map(row).collect();
     if !issued.is_empty() {
         let text = "Kode hanya ditampilkan sekali, di halaman ini. Cetak atau simpan sekarang.";
-        blocks.push(Block::Warning(text.to_owned()));
+        blocks.push(Block::warning(text));
         blocks.push(Block::Table(Table {
             caption: "Kode aktivasi".to_owned(),
             columns: columns(&["Akun", "Lingkup", "Kode", "Kode SMS"]).into_iter().take(width).collect(),
@@ -196,6 +189,6 @@ fn result_page(visitor: &Visitor, defined: &Defined, issued: &[NewCodes]) -> Res
             empty: "Semua akun itu sudah ada dan tetap memakai yang dimilikinya.".to_owned(),
         }));
     }
-    blocks.push(Block::Links(vec![Link::new("/meja/perawatan", "Kembali ke data")]));
-    frame::page(Frame::signed_in("Berkas dimuat", visitor), "Berkas dimuat", vec![Section::new("", blocks)])
+    blocks.push(Block::link("/meja/perawatan", "Kembali ke data"));
+    Frame::signed_in("Berkas dimuat", visitor).page(vec![Section::new("", blocks)])
 }

@@ -53,9 +53,8 @@ pub(super) async fn page(
     let (tally, kind) = (&details.tally, visitor.query_value("jenis"));
     let unmarks = kind == CountKind::Unmarked.name();
     if unmarks && tally.count_kind.is_none() {
-        return Ok(
-            Redirect::to(&format!("/meja/formulir/{}/{}", tally.contest, tally.station)).into_response()
-        );
+        let address = format!("/meja/formulir/{}/{}", tally.contest, tally.station);
+        return Ok(Redirect::to(&address).into_response());
     }
     let stored = if unmarks { json!(tally.form) } else { Value::Null };
     let attempt = Attempt {
@@ -101,11 +100,11 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
         (tally.state == "certified")
             .then_some("Formulir lama sudah disahkan. Pengesah harus menahannya lebih dahulu.")
     };
-    let mut blocks = vec![Block::Text(text.to_owned())];
-    blocks.extend(warning.map(|text| Block::Warning(text.to_owned())));
+    let mut blocks = vec![Block::text(text)];
+    blocks.extend(warning.map(Block::warning));
     let photos =
         "Halaman ini tidak menerima foto. Formulir yang dikonfirmasi menunggu fotonya dari aplikasi entri.";
-    blocks.extend(contest.photo_required.then(|| Block::Text(photos.to_owned())));
+    blocks.extend(contest.photo_required.then(|| Block::text(photos)));
     blocks.push(Block::Form(form));
     let heading = format!("Pemungutan ulang atau susulan: {}", frame.title);
     frame::page_with_script(frame, &heading, vec![Section::new("", blocks)])
@@ -126,7 +125,7 @@ pub(super) async fn send(
     let mut details = load(&posted.visitor, &contest, &station).await?;
     let typed = |name: &str| posted.text(name).to_owned();
     let form = paper::filled(&details.contest, typed);
-    let revision: u32 = posted.text("revisi").parse().map_err(|_| Failure::unreadable())?;
+    let revision = posted.revision()?;
     let (key, is_rehearsal) = (posted.key()?, !posted.text("latihan").is_empty());
     let digest = hex(&Sha256::digest(form.to_string()));
     let confirmed = posted.text(CONFIRMATION).strip_prefix(&digest).unwrap_or_default();
@@ -150,24 +149,19 @@ pub(super) async fn send(
     let rules = Some(to_confirm(&error)).filter(|rules| !rules.is_empty());
     let confirmation = rules.map(|rules| format!("{digest} {}", rules.join(" ")));
     let failure = Failure::from(error);
-    if failure.needs_sign_in() {
+    if failure.needs_sign_in {
         return Err(failure);
     }
     let faults = paper::box_faults(&failure, typed);
     let text = if faults.is_empty() { failure.text() } else { "Perbaiki kotak yang ditandai.".to_owned() };
-    details.frame.notice = Some(Notice { text, is_error: true });
+    details.frame.notice = Some(Notice::error(text));
     // If the outcome is unknown, the retry must repeat the same request.
-    let attempt = if failure.is_outcome_unknown() {
+    let attempt = if failure.is_outcome_unknown {
         let confirmation = (!confirmed.is_empty()).then(|| typed(CONFIRMATION));
         Attempt { key, revision, is_rehearsal, faults, confirmation }
     } else {
-        Attempt {
-            key: uuid::Uuid::new_v4(),
-            revision: details.tally.revision,
-            is_rehearsal,
-            faults,
-            confirmation,
-        }
+        let (key, revision) = (uuid::Uuid::new_v4(), details.tally.revision);
+        Attempt { key, revision, is_rehearsal, faults, confirmation }
     };
-    Ok((failure.status(), render(details, attempt, typed)).into_response())
+    Ok((failure.status, render(details, attempt, typed)).into_response())
 }

@@ -27,17 +27,16 @@ fn owned(lines: &[(&str, &str)]) -> Vec<(String, String)> {
 
 /// The value of the box at `pointer`.
 fn at(form: &Json, pointer: &str) -> Value {
-    form.pointer(pointer).and_then(Json::as_u64).map_or(Value::Unknown, Value::Count)
+    form.pointer(pointer).and_then(Json::as_u64).into()
 }
 
 /// The form as tables.
 pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
     let form = serde_json::to_value(form).unwrap_or_default();
-    let mut tables: Vec<Table> = Vec::new();
     let table = |caption: &str, names: &[&str], rows: Vec<Vec<Value>>| Table {
         caption: caption.to_owned(),
         columns: columns(names),
-        rows: rows.into_iter().map(|cells| Row { cells, ..Row::default() }).collect(),
+        rows: rows.into_iter().map(Row::new).collect(),
         empty: String::new(),
     };
     let people = |heading: &str| {
@@ -52,12 +51,13 @@ pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
     let counts = |lines: Vec<(String, String)>| {
         lines.into_iter().map(|(pointer, name)| vec![name.into(), at(&form, &pointer)]).collect::<Vec<_>>()
     };
-    tables.push(table(VOTERS, &PEOPLE_COLUMNS, people(VOTERS)));
-    tables.push(table(USE_OF_BALLOTS, &["Uraian", "#Jumlah"], counts(owned(&BALLOTS))));
-    tables.push(table(DISABLED, &PEOPLE_COLUMNS, people(DISABLED)));
-    tables.push(table(VOTES, &["Nomor urut dan nama", "#Suara"], counts(options(contest))));
-    tables.push(table(VALID, &["Uraian", "#Jumlah"], counts(owned(&SUMS))));
-    tables
+    vec![
+        table(VOTERS, &PEOPLE_COLUMNS, people(VOTERS)),
+        table(USE_OF_BALLOTS, &["Uraian", "#Jumlah"], counts(owned(&BALLOTS))),
+        table(DISABLED, &PEOPLE_COLUMNS, people(DISABLED)),
+        table(VOTES, &["Nomor urut dan nama", "#Suara"], counts(options(contest))),
+        table(VALID, &["Uraian", "#Jumlah"], counts(owned(&SUMS))),
+    ]
 }
 
 /// The input fields, prefilled with the values from `typed`.
@@ -88,12 +88,9 @@ pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<G
 /// Converts the input to the API's JSON. A section left blank is unknown. A value that is not a number is passed on as
 /// text, so that the API reports the error.
 pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json {
-    let number = |pointer: &str| {
-        let text = typed(pointer);
-        match text.as_str() {
-            "" => None,
-            text => Some(text.parse::<u32>().map_or_else(|_| Json::String(text.to_owned()), Json::from)),
-        }
+    let number = |pointer: &str| match typed(pointer).as_str() {
+        "" => None,
+        text => Some(text.parse::<u32>().map_or_else(|_| Json::from(text), Json::from)),
     };
     let part = |names: &[(String, &str)]| {
         let filled: Map<String, Json> =
@@ -131,9 +128,8 @@ pub(super) fn differences(contest: &Contest, readings: [&Form; 2]) -> Table {
     let [first, second] = readings.map(|form| serde_json::to_value(form).unwrap_or_default());
     let differing =
         boxes(contest).into_iter().filter(|(pointer, _)| first.pointer(pointer) != second.pointer(pointer));
-    let row = |(pointer, name): (String, String)| Row {
-        cells: vec![name.into(), at(&first, &pointer), at(&second, &pointer)],
-        ..Row::default()
+    let row = |(pointer, name): (String, String)| {
+        Row::new(vec![name.into(), at(&first, &pointer), at(&second, &pointer)])
     };
     Table {
         caption: "Kotak yang dibaca berbeda".to_owned(),
@@ -154,12 +150,10 @@ fn boxes(contest: &Contest) -> Vec<(String, String)> {
 /// The labels of the boxes at these pointers.
 pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
     let all = boxes(contest);
-    let named = pointers.iter().map(|pointer| {
-        all.iter()
-            .find(|(other, _)| other == pointer)
-            .map_or_else(|| pointer.clone(), |(_, name)| name.clone())
-    });
-    named.collect()
+    let name = |pointer: &String| {
+        all.iter().find(|(other, _)| other == pointer).map_or(pointer, |(_, name)| name).clone()
+    };
+    pointers.iter().map(name).collect()
 }
 
 /// Sets each box's error to the first fault that points to the box or to its section.
@@ -184,5 +178,5 @@ pub(super) fn box_faults(failure: &Failure, typed: impl Fn(&str) -> String) -> V
         };
         Some((pointer.to_owned(), text.to_owned()))
     };
-    failure.pointers().iter().filter_map(fault).collect()
+    failure.pointers.iter().filter_map(fault).collect()
 }

@@ -10,7 +10,7 @@ use http::Method;
 
 use super::blocks::{Block, Field, Form, Kind, Section};
 use super::failure::Failure;
-use super::frame::{self, Frame, Notice};
+use super::frame::{Frame, Notice};
 use super::places::scope_name;
 use super::session::FormPost;
 use super::sign_in::signed_out_with;
@@ -18,8 +18,8 @@ use super::visitor::Visitor;
 
 /// `GET /meja/profil`.
 pub(super) async fn page(visitor: Visitor) -> Response {
-    let frame = Frame::signed_in("Profil", &visitor);
-    frame::page(frame, "Profil", sections(&visitor).await)
+    let sections = sections(&visitor).await;
+    Frame::signed_in("Profil", &visitor).page(sections)
 }
 
 async fn sections(visitor: &Visitor) -> Vec<Section> {
@@ -30,7 +30,6 @@ async fn sections(visitor: &Visitor) -> Vec<Section> {
         ("Peran", role_label(&account.role)),
         ("Lingkup", scope.as_str()),
     ];
-    let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
     let password = vec![
         Field::hidden("langkah", "sandi"),
         Field::new("lama", "Kata sandi sekarang", Kind::Password)
@@ -45,26 +44,15 @@ async fn sections(visitor: &Visitor) -> Vec<Section> {
     let remove =
         vec![Field::hidden("langkah", "totp-cabut"), Field::new("totp", "Kode autentikator", Kind::Text)];
     let form = |button: &str, fields| Block::Form(Form::post("/meja/profil", button, fields));
+    let password_note =
+        Block::text("Semua sesi akun ini berakhir, juga yang ini; masuk lagi dengan yang baru.");
+    let totp_note = Block::text("Dengan aplikasi autentikator, kata sandi saja tidak cukup untuk masuk.");
     vec![
-        Section::new("", vec![Block::Pairs(pairs)]),
-        Section::new(
-            "Ganti kata sandi",
-            vec![
-                Block::Text(
-                    "Semua sesi akun ini berakhir, juga yang ini; masuk lagi dengan yang baru.".to_owned(),
-                ),
-                form("Ganti", password),
-            ],
-        ),
+        Section::new("", vec![Block::pairs(pairs)]),
+        Section::new("Ganti kata sandi", vec![password_note, form("Ganti", password)]),
         Section::new(
             "Kode autentikator (TOTP)",
-            vec![
-                Block::Text(
-                    "Dengan aplikasi autentikator, kata sandi saja tidak cukup untuk masuk.".to_owned(),
-                ),
-                form("Pasang", offer),
-                form("Cabut", remove),
-            ],
+            vec![totp_note, form("Pasang", offer), form("Cabut", remove)],
         ),
     ]
 }
@@ -73,7 +61,7 @@ async fn sections(visitor: &Visitor) -> Vec<Section> {
 pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
     let key = posted.key()?;
     let text = |name: &str| posted.text(name).to_owned();
-    let call = match posted.text("langkah") {
+    let (call, message) = match posted.text("langkah") {
         "sandi" => {
             let current = Some(text("lama")).filter(|current| !current.is_empty());
             let body = PasswordBody { current, password: text("baru") };
@@ -90,20 +78,19 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
         }
         _ => return Err(Failure::unreadable()),
     };
-    let (call, message) = call;
     match posted.visitor.client.call_without_result(&call.with_key(key)?).await {
         // A new password ends all sessions, this one too.
         Ok(_) if message == "sandi-diganti" => Ok(signed_out_with(message)),
         Ok(_) => Ok(Redirect::to(&format!("/meja/profil?pesan={message}")).into_response()),
         Err(error) => {
             let failure = Failure::from(error);
-            if failure.needs_sign_in() {
+            if failure.needs_sign_in {
                 return Err(failure);
             }
             let mut frame = Frame::signed_in("Profil", &posted.visitor);
-            frame.notice = Some(Notice { text: failure.text(), is_error: true });
-            Ok((failure.status(), frame::page(frame, "Profil", sections(&posted.visitor).await))
-                .into_response())
+            frame.notice = Some(Notice::error(failure.text()));
+            let sections = sections(&posted.visitor).await;
+            Ok((failure.status, frame.page(sections)).into_response())
         }
     }
 }
@@ -117,11 +104,9 @@ async fn totp_setup_page(visitor: &Visitor) -> Result<Response, Failure> {
         Field::hidden("rahasia", &offer.secret),
         Field::new("totp", "Kode dari aplikasi autentikator", Kind::Text).with_autocomplete("one-time-code"),
     ];
-    let mut blocks =
-        vec![Block::Text("Pindai dengan aplikasi autentikator, atau ketik rahasianya.".to_owned())];
+    let mut blocks = vec![Block::text("Pindai dengan aplikasi autentikator, atau ketik rahasianya.")];
     blocks.extend(Block::qr_code(&offer.uri, "Kode QR untuk aplikasi autentikator"));
     blocks.push(Block::Secret(offer.secret));
     blocks.push(Block::Form(Form::post("/meja/profil", "Pasang", fields)));
-    let frame = Frame::signed_in("Pasang kode autentikator", visitor);
-    Ok(frame::page(frame, "Pasang kode autentikator", vec![Section::new("", blocks)]))
+    Ok(Frame::signed_in("Pasang kode autentikator", visitor).page(vec![Section::new("", blocks)]))
 }

@@ -43,7 +43,8 @@ pub(super) async fn page(
         let address = format!("/meja/formulir/{}/{}?pesan=terbaca", details.contest.id, details.station.code);
         return Ok(Redirect::to(&address).into_response());
     }
-    let attempt = Attempt::first(details.tally.revision);
+    let (key, revision) = (uuid::Uuid::new_v4(), details.tally.revision);
+    let attempt = Attempt { key, revision, notice: None, faults: Vec::new(), confirmation: None };
     Ok(render(details, attempt, |_| String::new()))
 }
 
@@ -56,12 +57,6 @@ struct Attempt {
     /// Pointers of boxes or sections, each with its error message.
     faults: Vec<(String, String)>,
     confirmation: Option<Field>,
-}
-
-impl Attempt {
-    fn first(revision: u32) -> Self {
-        Self { key: uuid::Uuid::new_v4(), revision, notice: None, faults: Vec::new(), confirmation: None }
-    }
 }
 
 fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String) -> Response {
@@ -87,20 +82,16 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     let source = if !tally.attachments.is_empty() {
         photos(&tally)
     } else if tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string()) {
-        vec![Block::Warning(
-            "Foto formulir ini masih menyusul. Lewati dulu, atau baca dari kertas.".to_owned(),
-        )]
+        vec![Block::warning("Foto formulir ini masih menyusul. Lewati dulu, atau baca dari kertas.")]
     } else {
-        vec![Block::Warning(
-            "Formulir ini tidak punya foto. Baca dari formulir kertas atau salinan saksi.".to_owned(),
-        )]
+        vec![Block::warning("Formulir ini tidak punya foto. Baca dari formulir kertas atau salinan saksi.")]
     };
     let sections = vec![
         Section::new("Foto formulir", source).on(Side::Photo),
         Section::new("Bacaan kedua", vec![Block::Text(text), Block::Form(form), Block::Links(links)])
             .on(Side::Numbers),
     ];
-    frame.notice = notice.map(|text| Notice { text, is_error: true }).or(frame.notice);
+    frame.notice = notice.map(Notice::error).or(frame.notice);
     let heading = format!("Bacaan kedua: {}", frame.title);
     frame::page_with_script(frame, &heading, sections)
 }
@@ -119,7 +110,7 @@ pub(super) async fn send(
     let details = load(&posted.visitor, &contest, &station).await?;
     let typed = |pointer: &str| posted.text(pointer).to_owned();
     let form = paper::filled(&details.contest, typed);
-    let revision: u32 = posted.text("revisi").parse().map_err(|_| Failure::unreadable())?;
+    let revision = posted.revision()?;
     let key = posted.key()?;
     let faults = sums::faults(&sums::of(&details.contest), typed);
     let confirmation = (!faults.is_empty()).then(|| confirmation(&form));
@@ -141,10 +132,10 @@ pub(super) async fn send(
         }
         Err(error) => Failure::from(error),
     };
-    if failure.needs_sign_in() {
+    if failure.needs_sign_in {
         return Err(failure);
     }
-    if !failure.is_outcome_unknown() {
+    if !failure.is_outcome_unknown {
         (attempt.key, attempt.revision) = (uuid::Uuid::new_v4(), details.tally.revision);
     }
     let mut faults = paper::box_faults(&failure, typed);
@@ -154,7 +145,7 @@ pub(super) async fn send(
         "Belum dikirim: perbaiki kotak yang ditandai.".to_owned()
     };
     faults.append(&mut attempt.faults);
-    Ok((failure.status(), render(details, Attempt { notice: Some(text), faults, ..attempt }, typed))
+    Ok((failure.status, render(details, Attempt { notice: Some(text), faults, ..attempt }, typed))
         .into_response())
 }
 
@@ -186,10 +177,8 @@ async fn next_address(visitor: &Visitor, contest: &str, station: &str, message: 
     let mut after = Some(station.to_owned());
     for _ in 0..LIST_PAGES_MAX {
         let Some(cursor) = after else { break };
-        let path = format!(
-            "/api/v1/tallies/{contest}?region={region}&state=reported&limit=20{}",
-            parameter("next", &cursor)
-        );
+        let cursor = parameter("next", &cursor);
+        let path = format!("/api/v1/tallies/{contest}?region={region}&state=reported&limit=20{cursor}");
         // The reading is already stored. Ignore a list error, or the reviewer would think that the reading failed.
         let Ok(page) = visitor.client.read::<Forms>(path).await else { break };
         if let Some(form) = page.value.forms.iter().find(|form| can_be_read(form)) {

@@ -4,7 +4,7 @@
 
 use api_contract::ballot::ballot;
 use api_contract::dto::contests::Contest;
-use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
+use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 use api_site::export::{Column, Value};
 use api_site::web::state_words;
 use axum::response::{IntoResponse as _, Response};
@@ -12,15 +12,15 @@ use axum::response::{IntoResponse as _, Response};
 use super::blocks::{Block, Form, Link, Row, Section, Table, columns};
 use super::contests::{self, Menu};
 use super::exports;
-use super::failure::Failure;
-use super::frame::{self, Frame};
+use super::failure::{Failure, optional};
+use super::frame::Frame;
 use super::places::Place;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
 /// `GET /meja/rekap`.
 pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
-    let title = "Rekap";
+    let frame = Frame::signed_in("Rekap", &visitor);
     let place = Place::read(&visitor).await?;
     let (menu, region) = (Menu::read(&visitor, &place.code).await?, &place.code);
     let fields = [menu.field()].into_iter().chain(place.fields()).collect();
@@ -29,31 +29,22 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         vec![Block::Form(Form::query("/meja/rekap", fields)), other_reports(&visitor)],
     );
     let Some(contest) = &contests::one(&visitor, &menu.chosen).await? else {
-        return Ok(frame::page(Frame::signed_in(title, &visitor), title, vec![filter]));
+        return Ok(frame.page(vec![filter]));
     };
     let path = format!("/api/v1/results/{}/{}", escaped(&contest.id), escaped(region));
-    let answer = match visitor.client.read::<ResultsPage>(path).await {
-        Ok(answer) => answer,
-        Err(error) if error.code() == Some("not-found") => {
-            let text = "Wilayah itu tidak ada, atau pemilihan itu tidak diadakan di sana.".to_owned();
-            let sections = vec![filter, Section::new("", vec![Block::Warning(text)])];
-            return Ok((
-                http::StatusCode::NOT_FOUND,
-                frame::page(Frame::signed_in(title, &visitor), title, sections),
-            )
-                .into_response());
-        }
-        Err(error) => return Err(error.into()),
+    let Some(answer) = optional(visitor.client.read::<ResultsPage>(path).await)? else {
+        let warning = Block::warning("Wilayah itu tidak ada, atau pemilihan itu tidak diadakan di sana.");
+        let sections = vec![filter, Section::new("", vec![warning])];
+        return Ok((http::StatusCode::NOT_FOUND, frame.page(sections)).into_response());
     };
-    let (node, index) = (answer.node, answer.index);
     let table = table(contest, &answer.value);
     if let Some(file) = exports::requested(&visitor).await? {
         let name = format!("rekap-{}-{region}", contest.id);
-        return file.write(&table, &name, index.unwrap_or_default(), false).await;
+        return file.write(&table, &name, answer.index.unwrap_or_default(), false).await;
     }
     let blocks = vec![Block::Table(table), exports::links(&visitor)];
     let sections = vec![filter, Section::new(&answer.value.region.name, blocks)];
-    Ok(frame::page(Frame::signed_in(title, &visitor).read_at(node, index), title, sections))
+    Ok(frame.read_at(answer.node, answer.index).page(sections))
 }
 
 fn other_reports(visitor: &Visitor) -> Block {
@@ -95,48 +86,39 @@ fn table(contest: &Contest, results: &ResultsPage) -> Table {
 fn row(contest: &Contest, child: &ResultChild) -> Row {
     match child {
         ResultChild::Region(line) => {
-            let progress = &line.progress;
-            let mut cells = vec![Value::Text(format!("{} {}", line.code, line.name))];
-            let counts =
-                [progress.stations, progress.reported, progress.flagged, progress.held, progress.certified];
-            cells.extend(counts.map(Value::Count));
+            let mut cells = progress_cells(format!("{} {}", line.code, line.name), &line.progress);
             cells.extend(sums(contest, Some(&line.totals)));
-            let address = Some(format!("/meja/rekap?pemilihan={}&wilayah={}", contest.id, line.code));
-            Row { cells, address, pick: None }
+            Row::linked(format!("/meja/rekap?pemilihan={}&wilayah={}", contest.id, line.code), cells)
         }
         ResultChild::Station(line) => {
             let mut cells =
                 vec![Value::Text(format!("{} {}", line.code, line.label())), state_words(&line.state).into()];
             cells.extend([u64::from(line.revision), line.flags].map(Value::Count));
             cells.extend(sums(contest, line.totals.as_ref()));
-            let address = Some(format!("/meja/formulir/{}/{}", contest.id, line.code));
-            Row { cells, address, pick: None }
+            Row::linked(format!("/meja/formulir/{}/{}", contest.id, line.code), cells)
         }
     }
 }
 
+/// A name, followed by the counts of a region's stations.
+pub(super) fn progress_cells(name: String, progress: &Progress) -> Vec<Value> {
+    let counts = [progress.stations, progress.reported, progress.flagged, progress.held, progress.certified];
+    [Value::Text(name)].into_iter().chain(counts.map(Value::Count)).collect()
+}
+
 fn total(contest: &Contest, results: &ResultsPage, stations: bool) -> Row {
-    let progress = &results.progress;
-    let mut cells = vec![Value::Text("Jumlah".to_owned())];
-    if stations {
-        cells.extend([Value::Unknown, Value::Unknown, Value::Count(progress.flagged)]);
+    let mut cells = if stations {
+        vec!["Jumlah".into(), Value::Unknown, Value::Unknown, results.progress.flagged.into()]
     } else {
-        let counts =
-            [progress.stations, progress.reported, progress.flagged, progress.held, progress.certified];
-        cells.extend(counts.map(Value::Count));
-    }
+        progress_cells("Jumlah".to_owned(), &results.progress)
+    };
     cells.extend(sums(contest, Some(&results.totals)));
-    Row { cells, address: None, pick: None }
+    Row::new(cells)
 }
 
 fn sums(contest: &Contest, totals: Option<&Totals>) -> Vec<Value> {
-    let known = |count: Option<u64>| count.map_or(Value::Unknown, Value::Count);
     let choices = ballot(&contest.options).into_iter();
-    let votes = choices.map(|choice| known(totals.and_then(|totals| totals.votes.of(&choice.option.id))));
-    let rest = [
-        known(totals.map(|totals| totals.valid)),
-        known(totals.map(|totals| totals.invalid)),
-        known(totals.map(|totals| totals.turnout)),
-    ];
-    votes.chain(rest).collect()
+    let votes = choices.map(|choice| totals?.votes.of(&choice.option.id));
+    let rest = totals.map_or([None; 3], |totals| [totals.valid, totals.invalid, totals.turnout].map(Some));
+    votes.chain(rest).map(Value::from).collect()
 }

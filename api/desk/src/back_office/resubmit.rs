@@ -7,7 +7,7 @@ use axum::response::{IntoResponse as _, Response};
 use http::StatusCode;
 
 use super::blocks::{Block, Field, Form, Link, Section};
-use super::frame::{Frame, page};
+use super::frame::Frame;
 use super::visitor::Visitor;
 
 /// Fields that the pages add themselves. A form with only these has no input worth preserving.
@@ -54,11 +54,9 @@ pub(super) fn confirmation_page(
     };
     let mut blocks = vec![Block::Warning(text)];
     if visitor.is_none() {
-        blocks.push(Block::Links(vec![Link {
-            opens_new_tab: true,
-            ..Link::new("/meja/masuk", "Masuk di tab baru")
-        }]));
+        let sign_in = Link { opens_new_tab: true, ..Link::new("/meja/masuk", "Masuk di tab baru") };
+        blocks.push(Block::Links(vec![sign_in]));
     }
     blocks.push(Block::Form(Form::with_key(key, action, button, hidden)));
-    Some((status, page(frame, title, vec![Section::new("", blocks)])).into_response())
+    Some((status, frame.page(vec![Section::new("", blocks)])).into_response())
 }

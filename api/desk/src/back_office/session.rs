@@ -19,6 +19,7 @@ use crate::forgery::{cookie, foreign, proof_of, same};
 
 /// The cookie that holds the session's token.
 pub(super) const SESSION_COOKIE: &str = "__Host-rakit";
+
 /// Refuses a request that a page of another site sent.
 pub(super) fn refuse_foreign(parts: &Parts) -> Result<(), Failure> {
     if foreign(&parts.headers, &parts.uri) { Err(Failure::forged()) } else { Ok(()) }
@@ -64,7 +65,7 @@ impl FromRequest<BackOffice> for FormPost {
         refuse_foreign(&parts).map_err(Failure::into_response)?;
         let visitor = match Visitor::from_request_parts(&mut parts, desk).await {
             Ok(visitor) => Some(visitor),
-            Err(failure) if failure.needs_sign_in() => None,
+            Err(failure) if failure.needs_sign_in => None,
             Err(failure) => return Err(failure.into_response()),
         };
         let action = parts.uri.path().to_owned();
@@ -115,6 +116,11 @@ impl FormPost {
 
     pub(super) fn all(&self, name: &str) -> Vec<&str> {
         self.fields.iter().filter(|(key, _)| key == name).map(|(_, value)| value.as_str()).collect()
+    }
+
+    /// The revision that the page showed.
+    pub(super) fn revision(&self) -> Result<u32, Failure> {
+        self.text("revisi").parse().map_err(|_| Failure::unreadable())
     }
 
     /// The form's idempotency key.

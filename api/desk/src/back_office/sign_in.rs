@@ -32,8 +32,8 @@ fn render_sign_in(
     headers: &HeaderMap,
     key: uuid::Uuid,
 ) -> Response {
-    let before = cookie(headers, SIGN_IN_COOKIE).filter(|token| token.len() >= 32).map(str::to_owned);
-    let before = before.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
+    let secret = cookie(headers, SIGN_IN_COOKIE).filter(|token| token.len() >= 32).map(str::to_owned);
+    let secret = secret.unwrap_or_else(|| uuid::Uuid::new_v4().simple().to_string());
     let fields = vec![
         Field::new("akun", "Nama akun", Kind::Text).with_autocomplete("username"),
         Field::new("sandi", "Kata sandi", Kind::Password)
@@ -51,10 +51,10 @@ fn render_sign_in(
     ];
     let form = Form::with_key(key, "/meja/masuk", "Masuk", fields);
     let section = Section::new("", vec![Block::Form(form)]);
-    let mut frame = Frame::signed_out("Masuk", proof_of(&before));
+    let mut frame = Frame::signed_out("Masuk", proof_of(&secret));
     (frame.notice, frame.is_demo) = (notice, (desk.is_demo)());
     let mut response = frame::page(frame, "Masuk ke meja petugas", vec![section]);
-    set_cookie(&mut response, SIGN_IN_COOKIE, &before);
+    set_cookie(&mut response, SIGN_IN_COOKIE, &secret);
     response
 }
 
@@ -65,15 +65,10 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let client = transport::client(&desk.routes, &parts.extensions, None);
     let fields = fields(Request::from_parts(parts, body)).await?;
     let text = |name: &str| fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim());
-    let known = cookie(&headers, SIGN_IN_COOKIE).is_some_and(|before| same(text("csrf"), &proof_of(before)));
+    let known = cookie(&headers, SIGN_IN_COOKIE).is_some_and(|secret| same(text("csrf"), &proof_of(secret)));
     if foreign(&headers, &uri) || !known {
-        let text = "Halaman ini sudah lama terbuka. Isi sekali lagi.".to_owned();
-        return Ok(render_sign_in(
-            &desk,
-            Some(Notice { text, is_error: true }),
-            &headers,
-            uuid::Uuid::new_v4(),
-        ));
+        let notice = Notice::error("Halaman ini sudah lama terbuka. Isi sekali lagi.");
+        return Ok(render_sign_in(&desk, Some(notice), &headers, uuid::Uuid::new_v4()));
     }
     let filled = |name: &str| Some(text(name)).filter(|text| !text.is_empty()).map(str::to_owned);
     let body = SignInBody {
@@ -96,11 +91,8 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
         Err(error) => {
             let failure = Failure::from_api(error);
             // Keep the key, so that a one-time code whose response was lost is accepted again, even after a typo.
-            Ok((
-                failure.status(),
-                render_sign_in(&desk, Some(Notice { text: failure.text(), is_error: true }), &headers, key),
-            )
-                .into_response())
+            let page = render_sign_in(&desk, Some(Notice::error(failure.text())), &headers, key);
+            Ok((failure.status, page).into_response())
         }
     }
 }

@@ -112,11 +112,8 @@ impl Rights {
             && !self.lacks_photo
             && !levels.is_empty()
         {
-            blocks.push(step(
-                "certifications",
-                "Sahkan",
-                Some(Field::choice("tingkat", "Tingkat", &levels, "")),
-            ));
+            let level = Field::choice("tingkat", "Tingkat", &levels, "");
+            blocks.push(step("certifications", "Sahkan", Some(level)));
         }
         let (name, button) =
             if tally.state == "held" { ("releases", "Cabut penahanan") } else { ("holds", "Tahan") };

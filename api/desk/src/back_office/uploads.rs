@@ -89,10 +89,8 @@ fn contests(input: &Input) -> Result<serde_json::Value, Failure> {
     // The API accepts no more than this, and parsed JSON takes many times the memory of its text.
     let text = input.text().take(to_u64(BULK_BYTES_MAX));
     let value: serde_json::Value = serde_json::from_reader(text).map_err(|error| {
-        failure([Fault::of_line(
-            to_u64(error.line()),
-            cause!("bukan JSON yang sah, atau lebih dari 4 MB", "not valid JSON, or more than 4 MB"),
-        )])
+        let cause = cause!("bukan JSON yang sah, atau lebih dari 4 MB", "not valid JSON, or more than 4 MB");
+        failure([Fault::of_line(to_u64(error.line()), cause)])
     })?;
     if value.get("contests").is_some() {
         return Ok(value);

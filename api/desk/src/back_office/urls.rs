@@ -4,7 +4,7 @@
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::blocks::{Block, Link};
+use super::blocks::Block;
 use super::visitor::Visitor;
 
 /// Escapes everything except the unreserved characters of RFC 3986.
@@ -13,6 +13,10 @@ const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'
 /// Percent-encodes a URL component.
 pub(super) fn escaped(text: &str) -> String {
     utf8_percent_encode(text, ESCAPED).to_string()
+}
+
+pub(super) fn account(name: &str) -> String {
+    format!("/meja/akun/{}", escaped(name))
 }
 
 /// `&name=value`, or nothing for an empty value.
@@ -30,5 +34,5 @@ pub(super) fn with_parameter(visitor: &Visitor, name: &str, value: &str) -> Stri
 
 /// The link to the next page of a list, if the API returned a cursor.
 pub(super) fn next_page_link(visitor: &Visitor, cursor: Option<&str>) -> Option<Block> {
-    Some(Block::Links(vec![Link::new(with_parameter(visitor, "lanjut", cursor?), "Lanjutkan daftar")]))
+    Some(Block::link(with_parameter(visitor, "lanjut", cursor?), "Lanjutkan daftar"))
 }

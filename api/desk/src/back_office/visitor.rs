@@ -7,6 +7,7 @@ use api_contract::dto::session::Account;
 use tally::account::Scope;
 use tokio::sync::Semaphore;
 
+use super::blocks::{Field, Kind};
 use super::transport::InProcessTransport;
 
 pub(super) struct Visitor {
@@ -28,6 +29,11 @@ impl Visitor {
     /// A parameter of the query; empty when there is none.
     pub(super) fn query_value(&self, name: &str) -> &str {
         self.query.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.as_str())
+    }
+
+    /// A text field that shows the query parameter of the same name.
+    pub(super) fn query_field(&self, name: &str, label: &str) -> Field {
+        Field::new(name, label, Kind::Text).with_value(self.query_value(name))
     }
 
     pub(super) fn is(&self, roles: &[&str]) -> bool {

@@ -62,10 +62,6 @@ fn too_slow() -> Problem {
     Problem::invalid_field("", texts::upload_late())
 }
 
-fn cut_off() -> Problem {
-    Problem::invalid_field("", texts::upload_cut())
-}
-
 /// Receives the whole body and returns its size in bytes.
 pub(super) async fn receive(
     mut body: Body,
@@ -81,7 +77,7 @@ pub(super) async fn receive(
             continue;
         };
         let Some(frame) = frame else { break };
-        let frame = frame.map_err(|_| cut_off())?;
+        let frame = frame.map_err(|_| Problem::invalid_field("", texts::upload_cut()))?;
         let Ok(data) = frame.into_data() else { continue };
         let length = units::to_u64(data.len());
         size = slot.grow(length)?;
@@ -125,8 +121,10 @@ mod tests {
         }
     }
 
-    fn slot() -> UploadSlot {
-        super::super::slots::UploadSlots::new(1).take(tally::ids::AccountId(1)).unwrap()
+    /// Receives a body with a slot of its own.
+    async fn receive_into(memory: &mut Memory, body: Body) -> Result<u64, Problem> {
+        let mut slot = super::super::slots::UploadSlots::new(1).take(tally::ids::AccountId(1)).unwrap();
+        receive(body, &mut slot, memory).await
     }
 
     /// A body that yields `bytes` every `every_ms` milliseconds.
@@ -142,9 +140,8 @@ mod tests {
     async fn slow_or_stalled_upload_is_refused() {
         for (bytes, every_ms) in [(1, 100), (500, 1_000), (1_000_000, 40_000)] {
             let began = Instant::now();
-            let problem = receive(trickling_body(bytes, every_ms), &mut slot(), &mut Memory::default())
-                .await
-                .unwrap_err();
+            let problem =
+                receive_into(&mut Memory::default(), trickling_body(bytes, every_ms)).await.unwrap_err();
             assert_eq!(problem.code, Code::BadRequest);
             assert!(began.elapsed() <= Duration::from_millis(UPLOAD_PACE_MS + 1), "{:?}", began.elapsed());
         }
@@ -153,12 +150,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn endless_upload_hits_deadline_or_size_limit() {
         let began = Instant::now();
-        let problem =
-            receive(trickling_body(2_000, 1_000), &mut slot(), &mut Memory::default()).await.unwrap_err();
+        let problem = receive_into(&mut Memory::default(), trickling_body(2_000, 1_000)).await.unwrap_err();
         assert_eq!(problem.code, Code::BadRequest);
         assert!(began.elapsed() <= Duration::from_millis(UPLOAD_MS_MAX + 1), "{:?}", began.elapsed());
-        let problem =
-            receive(trickling_body(1_000_000, 1), &mut slot(), &mut Memory::default()).await.unwrap_err();
+        let problem = receive_into(&mut Memory::default(), trickling_body(1_000_000, 1)).await.unwrap_err();
         assert_eq!(problem.code, Code::TooLarge);
     }
 
@@ -166,7 +161,7 @@ mod tests {
     async fn received_file_equals_the_request_body() {
         let bytes: Vec<u8> = (0..700_000_u32).map(|place| place.to_le_bytes()[1]).collect();
         let mut memory = Memory::default();
-        assert_eq!(receive(Body::from(bytes.clone()), &mut slot(), &mut memory).await.unwrap(), 700_000);
+        assert_eq!(receive_into(&mut memory, Body::from(bytes.clone())).await.unwrap(), 700_000);
         assert_eq!(memory.0, bytes);
     }
 }

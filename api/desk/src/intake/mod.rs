@@ -33,7 +33,6 @@ use slots::UploadSlots;
 use tally::ids::AccountId;
 use tally::units;
 use tokio::sync::Semaphore;
-use virus_scan::{clean_scan, scan};
 
 /// Chunk size for reads from quarantine.
 const PART_BYTES: usize = 256 * 1024;
@@ -107,8 +106,7 @@ pub async fn receive(
         check_whole_file(intake, file.as_ref(), size, unpacked, move |bytes| measure(found, &bytes));
     let memory = measured.await?.map_err(|fault| fault.problem())?.max(unpacked);
     // Scan before checking the type, so that malware is logged whatever type it claims.
-    let finding = scan(ports.scanner.as_ref(), file.as_ref()).await?;
-    let scan = clean_scan(finding, ports.queries.now())?;
+    let scan = virus_scan::scan(ports, file.as_ref()).await?;
     let matches = |found: &MediaType| announced.media_type.is_none_or(|announced| announced == *found);
     let media_type = found.filter(matches).ok_or_else(wrong_type)?;
     let cleaned =

@@ -1,34 +1,29 @@
 //! Runs the virus scanner on an upload, and builds the stored record of a scan.
 
 use api_contract::error::{Code, Problem};
-use api_reads::ports::{AttachmentScan, Content, Finding, Scanner};
+use api_reads::ports::{AttachmentScan, Content, Finding, Ports};
 use tally::ids::LogTime;
 
 /// Maximum stored length of the scanner's name and signature version, in bytes.
 const ENGINE_BYTES_MAX: usize = 100;
 
-/// Runs the virus scanner. If it gives no result, the upload is refused.
-pub(super) async fn scan(scanner: &dyn Scanner, content: &dyn Content) -> Result<Finding, Problem> {
-    scanner.scan(content).await.map_err(|error| {
+/// Scans an upload. It is refused if it is infected, or if the scanner gives no result.
+pub(super) async fn scan(ports: &Ports, content: &dyn Content) -> Result<AttachmentScan, Problem> {
+    let finding = ports.scanner.scan(content).await.map_err(|error| {
         tracing::error!(%error, "virus scan failed; uploads are refused until the scanner works");
         Problem::new(Code::ScannerUnavailable)
-    })
-}
-
-pub(super) fn clean_scan(finding: Finding, at: LogTime) -> Result<AttachmentScan, Problem> {
+    })?;
     if let Some(found) = &finding.found {
         tracing::warn!(found, engine = finding.engine, "upload refused: the virus scanner found malware");
         return Err(Problem::new(Code::Infected));
     }
-    Ok(scan_of(finding, at))
+    Ok(scan_of(finding, ports.queries.now()))
 }
 
 /// The stored record of a virus scan.
 pub(super) fn scan_of(finding: Finding, at: LogTime) -> AttachmentScan {
     let mut engine = finding.engine;
-    while engine.len() > ENGINE_BYTES_MAX {
-        engine.pop();
-    }
+    engine.truncate(engine.floor_char_boundary(ENGINE_BYTES_MAX));
     AttachmentScan { at, engine, clean: finding.found.is_none() }
 }
 
