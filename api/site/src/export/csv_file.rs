@@ -2,22 +2,18 @@
 //!
 //! Text that a spreadsheet could take for a formula is prefixed with an apostrophe.
 
-use super::sheet::{ExportError, Sheet, Value};
+use super::sheet::{ExportError, Sheet, Value, failed};
 
 pub(super) const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 pub(super) fn bytes(sheet: &Sheet) -> Result<Vec<u8>, ExportError> {
-    let failed = |error: csv::Error| ExportError(error.to_string());
-    let mut writer = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(Vec::new());
-    writer
-        .write_record(sheet.columns.iter().map(|column| cell(&Value::from(column.name.as_str()))))
-        .map_err(failed)?;
+    let mut writer =
+        csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(BYTE_ORDER_MARK.to_vec());
+    writer.write_record(sheet.headings().iter().map(cell)).map_err(failed)?;
     for row in &sheet.rows {
         writer.write_record(row.iter().map(cell)).map_err(failed)?;
     }
-    let rows = writer.into_inner().map_err(|error| ExportError(error.to_string()))?;
-    let mut bytes = BYTE_ORDER_MARK.to_vec();
-    bytes.extend_from_slice(&rows);
+    let mut bytes = writer.into_inner().map_err(failed)?;
     if let Some(line) = sheet.cut_line() {
         bytes.extend_from_slice(line.as_bytes());
         bytes.extend_from_slice(b"\r\n");

@@ -67,6 +67,13 @@ impl Sheet {
 mod tests {
     use super::*;
 
+    /// The number of pages of a PDF, and its text.
+    pub(super) fn pdf_text(bytes: &[u8]) -> (usize, String) {
+        let document = lopdf::Document::load_mem(bytes).unwrap();
+        let pages: Vec<u32> = document.get_pages().keys().copied().collect();
+        (pages.len(), document.extract_text(&pages).unwrap())
+    }
+
     fn sheet(rows: usize) -> Sheet {
         let column = |name: &str, numeric| Column { name: name.to_owned(), numeric };
         let row = |number: usize| {
@@ -104,13 +111,7 @@ mod tests {
 
     #[test]
     fn pdf_paginates_rows_as_extractable_text() {
-        let pages = |rows| {
-            let bytes = sheet(rows).bytes(Shape::Pdf).unwrap();
-            let document = lopdf::Document::load_mem(&bytes).unwrap();
-            let numbers: Vec<u32> = document.get_pages().keys().copied().collect();
-            let text = document.extract_text(&numbers).unwrap();
-            (numbers.len(), text)
-        };
+        let pages = |rows| pdf_text(&sheet(rows).bytes(Shape::Pdf).unwrap());
         let (few, text) = pages(3);
         assert_eq!(few, 1);
         assert!(text.contains("Formulir ditahan") && text.contains("Rakit, indeks 7"), "{text}");

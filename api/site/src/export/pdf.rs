@@ -10,7 +10,7 @@ use flate2::Compression;
 use flate2::write::ZlibEncoder;
 use pdf_writer::{Content, Filter, Name, Pdf, Rect, Ref, Str};
 
-use super::sheet::{ExportError, Sheet, Value};
+use super::sheet::{ExportError, Sheet, Value, failed};
 
 /// A4 landscape, in points.
 const PAGE_WIDTH: f32 = 842.0;
@@ -46,14 +46,14 @@ const BOLD: Name<'static> = Name(b"B");
 /// One page: some rows of a sheet, and whether they are the sheet's last rows.
 struct Page<'a> {
     sheet: &'a Sheet,
-    layout: Rc<ColumnLayout>,
+    layout: Rc<[(f32, f32)]>,
     rows: &'a [Vec<Value>],
     last: bool,
 }
 
 fn pages(sheet: &Sheet) -> Vec<Page<'_>> {
     let rows_per_page = ROWS_PER_PAGE.saturating_sub(sheet.notes.len()).max(ROWS_PER_PAGE / 2);
-    let layout = Rc::new(ColumnLayout::of(sheet));
+    let layout: Rc<[(f32, f32)]> = column_layout(sheet).into();
     let page = |rows| Page { sheet, layout: Rc::clone(&layout), rows, last: false };
     let mut pages: Vec<Page<'_>> = sheet.rows.chunks(rows_per_page).map(page).collect();
     if pages.is_empty() {
@@ -87,8 +87,8 @@ pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
         }
         let drawing = draw_page(shown, position + 1, pages.len());
         let mut encoder = ZlibEncoder::new(Vec::new(), Compression::default());
-        let compressed = encoder.write_all(&drawing).and_then(|()| encoder.finish());
-        let compressed = compressed.map_err(|error| ExportError(error.to_string()))?;
+        encoder.write_all(&drawing).map_err(failed)?;
+        let compressed = encoder.finish().map_err(failed)?;
         pdf.stream(content, &compressed).filter(Filter::FlateDecode);
     }
     let count = i32::try_from(kids.len()).unwrap_or(i32::MAX);
@@ -96,31 +96,24 @@ pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
     Ok(pdf.finish())
 }
 
-/// The position and width of each column.
-struct ColumnLayout {
-    columns: Vec<(f32, f32)>,
-}
-
-impl ColumnLayout {
-    /// Sizes each column to its longest cell, within the page width.
-    fn of(sheet: &Sheet) -> Self {
-        let natural_widths = sheet.columns.iter().enumerate().map(|(position, column)| {
-            let cells = sheet.rows.iter().filter_map(|row| row.get(position));
-            let heading = width(BOLD, &column.name);
-            let widest = cells.map(|value| width(PLAIN, &value.shown())).fold(heading, f32::max);
-            widest.min(COLUMN_MAX) + GAP
-        });
-        let natural_widths: Vec<f32> = natural_widths.collect();
-        let (words, counts) = shrink_factors(sheet, &natural_widths);
-        let mut left = MARGIN;
-        let mut columns = Vec::with_capacity(natural_widths.len());
-        for (column, wide) in sheet.columns.iter().zip(natural_widths) {
-            let wide = wide * if column.numeric { counts } else { words };
-            columns.push((left, wide));
-            left += wide;
-        }
-        Self { columns }
+/// The left edge and the width of each column. A column fits its longest cell, within the page width.
+fn column_layout(sheet: &Sheet) -> Vec<(f32, f32)> {
+    let natural_widths = sheet.columns.iter().enumerate().map(|(position, column)| {
+        let cells = sheet.rows.iter().filter_map(|row| row.get(position));
+        let heading = width(BOLD, &column.name);
+        let widest = cells.map(|value| width(PLAIN, &value.shown())).fold(heading, f32::max);
+        widest.min(COLUMN_MAX) + GAP
+    });
+    let natural_widths: Vec<f32> = natural_widths.collect();
+    let (words, counts) = shrink_factors(sheet, &natural_widths);
+    let mut left = MARGIN;
+    let mut columns = Vec::with_capacity(natural_widths.len());
+    for (column, wide) in sheet.columns.iter().zip(natural_widths) {
+        let wide = wide * if column.numeric { counts } else { words };
+        columns.push((left, wide));
+        left += wide;
     }
+    columns
 }
 
 /// The factors by which text and count columns shrink to fit. Text shrinks first, because a count cannot be truncated.
@@ -151,14 +144,14 @@ fn draw_page(shown: &Page<'_>, page: usize, pages: usize) -> Vec<u8> {
         text(&mut content, PLAIN, SIZE, MARGIN, line, note);
     }
     line -= LINE * 1.6;
-    for (column, place) in sheet.columns.iter().zip(&layout.columns) {
+    for (column, place) in sheet.columns.iter().zip(layout.iter()) {
         cell(&mut content, BOLD, *place, line, &column.name, column.numeric);
     }
     line -= 4.0;
     content.set_line_width(0.6).move_to(MARGIN, line).line_to(PAGE_WIDTH - MARGIN, line).stroke();
     for row in *rows {
         line -= LINE;
-        for ((value, column), place) in row.iter().zip(&sheet.columns).zip(&layout.columns) {
+        for ((value, column), place) in row.iter().zip(&sheet.columns).zip(layout.iter()) {
             cell(&mut content, PLAIN, *place, line, &value.shown(), column.numeric);
         }
     }
@@ -200,7 +193,7 @@ fn width(font: Name<'_>, words: &str) -> f32 {
 }
 
 fn letter_width(font: Name<'_>, letter: char) -> f32 {
-    let place = u32::from(letter).checked_sub(u32::from(' ')).and_then(|place| usize::try_from(place).ok());
+    let place = (letter as usize).checked_sub(usize::from(b' '));
     let plain = place.and_then(|place| WIDTHS.get(place)).copied().unwrap_or(OTHER_WIDTH);
     f32::from(plain) * SIZE / 1000.0 * if font == BOLD { BOLD_WIDER } else { 1.0 }
 }

@@ -33,7 +33,11 @@ pub struct Sheet {
 
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct ExportError(pub(crate) String);
+pub struct ExportError(String);
+
+pub(super) fn failed(error: impl std::fmt::Display) -> ExportError {
+    ExportError(error.to_string())
+}
 
 impl Value {
     /// Whether the value is right-aligned, like counts.
@@ -69,7 +73,23 @@ impl From<u64> for Value {
     }
 }
 
+impl From<u32> for Value {
+    fn from(count: u32) -> Self {
+        Self::Count(count.into())
+    }
+}
+
+impl<T: Into<Self>> From<Option<T>> for Value {
+    fn from(value: Option<T>) -> Self {
+        value.map_or(Self::Unknown, Into::into)
+    }
+}
+
 impl Sheet {
+    pub(super) fn headings(&self) -> Vec<Value> {
+        self.columns.iter().map(|column| Value::from(column.name.as_str())).collect()
+    }
+
     /// The note below a truncated table.
     pub(super) fn cut_line(&self) -> Option<String> {
         let rows = api_contract::dto::text::grouped(units::to_u64(self.rows.len()));

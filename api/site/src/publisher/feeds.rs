@@ -6,7 +6,7 @@
 
 use std::collections::HashMap;
 
-use api_contract::dto::results::{AsOf, Progress, ResultRegion, Totals};
+use api_contract::dto::results::{AsOf, Progress, ResultRegion, ResultsPage, Totals};
 use api_reads::elections;
 use api_reads::ports::{ReadError, StateView};
 use bytes::Bytes;
@@ -63,14 +63,9 @@ impl Event {
         region: RegionCode,
     ) -> Result<Option<Self>, ReadError> {
         let Some(page) = api_reads::results::read_sums(view, contest, region)? else { return Ok(None) };
-        let id = page.as_of.index;
-        let state = State {
-            contest: page.contest,
-            region: page.region,
-            as_of: page.as_of,
-            progress: page.progress,
-            totals: page.totals,
-        };
+        let ResultsPage { contest, region, as_of, progress, totals, .. } = page;
+        let id = as_of.index;
+        let state = State { contest, region, as_of, progress, totals };
         let data = serde_json::to_string(&state)
             .map_err(|error| ReadError::Store(format!("cannot serialize an event: {error}")))?;
         Ok(Some(Self::new(id, view.index(), &format!("event: result\ndata: {data}\n\n"))))

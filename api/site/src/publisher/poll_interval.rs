@@ -22,9 +22,9 @@ pub(super) struct PollInterval {
 }
 
 impl PollInterval {
-    /// Updates the step from the total response count and the time since the last call.
+    /// Updates the step from the total response count, which only grows, and the time since the last call.
     pub(super) fn adjust(&mut self, answered: u64, since: Duration, cores: u64) {
-        let fresh = answered.saturating_sub(self.answered);
+        let fresh = answered - self.answered;
         self.answered = answered;
         let elapsed_ms = units::millis(since).max(1);
         let rate = fresh * 1_000 / elapsed_ms / cores.max(1);

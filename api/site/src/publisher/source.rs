@@ -172,11 +172,8 @@ fn json(
     let body = serde_json::to_vec(&results)
         .map_err(|error| ReadError::Store(format!("cannot serialize results: {error}")))?;
     let page = Page::compressed(Kind::Json, Bytes::from(body));
-    Ok(Some(SourceOutput {
-        subject: Subject::Region(contest.id, region),
-        version: results.as_of.version,
-        page,
-    }))
+    let subject = Subject::Region(contest.id, region);
+    Ok(Some(SourceOutput { subject, version: results.as_of.version, page }))
 }
 
 /// A counter of changes to the rows behind `subject`. An equal version means an unchanged page.

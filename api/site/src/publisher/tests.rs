@@ -79,6 +79,13 @@ impl Fixture {
     async fn get(&self, path: &str) -> FrontResponse {
         self.send("GET", path, &[]).await
     }
+
+    /// The response head on the fast path, if that serves `path`.
+    fn fast_head(&self, path: &str) -> Option<String> {
+        let mut head = Vec::new();
+        self.publisher.answer(&ReadyRequest { head: false, path, query: None, headers: &[] }, &mut head)?;
+        Some(String::from_utf8(head).unwrap())
+    }
 }
 
 #[tokio::test]
@@ -215,15 +222,6 @@ async fn cancelled_requests_leak_no_pending_rendering() {
     assert_eq!(fixture.publisher.demand.pending_renders(), 0);
 }
 
-fn sums(page: &Value) -> (Value, Vec<u64>) {
-    let votes = page["totals"]["votes"].clone();
-    let children = page["children"].as_array().unwrap();
-    let options = votes.as_object().unwrap().keys();
-    let below = options
-        .map(|option| children.iter().filter_map(|child| child["totals"]["votes"][option].as_u64()).sum());
-    (votes.clone(), below.collect())
-}
-
 #[tokio::test]
 async fn round_refreshes_changed_pages_with_consistent_sums() {
     let fixture = rendered();
@@ -242,10 +240,11 @@ async fn round_refreshes_changed_pages_with_consistent_sums() {
     fixture.publisher.round().unwrap();
     for path in &paths {
         let page: Value = serde_json::from_slice(&fixture.get(path).await.body).unwrap();
-        let (votes, below) = sums(&page);
-        let own: Vec<u64> =
-            votes.as_object().unwrap().values().map(|votes| votes.as_u64().unwrap()).collect();
-        assert_eq!(own, below, "{path}");
+        let children = page["children"].as_array().unwrap();
+        for (option, votes) in page["totals"]["votes"].as_object().unwrap() {
+            let below = children.iter().filter_map(|child| child["totals"]["votes"][option].as_u64());
+            assert_eq!(votes.as_u64(), Some(below.sum()), "{path}");
+        }
         assert_eq!(page["as_of"]["index"], fixture.country.freshness().index, "{path}");
     }
     assert!(fixture.get(form_page).await.text().contains("Formulir dikirim"));
@@ -379,19 +378,13 @@ async fn fast_path_response_equals_the_front_response() {
         }
         assert!(text.ends_with("\r\n\r\n") && text.contains("\r\ndate: "), "{text}");
     }
-    let asked = ReadyRequest { head: false, path: "/ppwp/0x", query: None, headers: &[] };
-    assert!(fixture.publisher.answer(&asked, &mut Vec::new()).is_none());
+    assert!(fixture.fast_head("/ppwp/0x").is_none());
 }
 
 #[tokio::test]
 async fn draining_header_is_set_on_both_response_paths() {
     let fixture = rendered();
-    let on_the_wire = || {
-        let mut head = Vec::new();
-        let asked = ReadyRequest { head: false, path: "/ppwp/0", query: None, headers: &[] };
-        fixture.publisher.answer(&asked, &mut head).unwrap();
-        String::from_utf8(head).unwrap().contains("\r\nrakit-draining: true\r\n")
-    };
+    let on_the_wire = || fixture.fast_head("/ppwp/0").unwrap().contains("\r\nrakit-draining: true\r\n");
     for draining in [false, true] {
         fixture.country.draining.store(draining, Ordering::Relaxed);
         let front = fixture.get("/ppwp/0").await;

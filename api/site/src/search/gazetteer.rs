@@ -76,13 +76,8 @@ impl Gazetteer {
             below.retain(|(code, _)| code.level() != Level::Village);
             level = below;
         }
-        let GazetteerBuilder { places, words, names, aliases } = builder;
-        Ok(Self {
-            places,
-            words: Lexicon::of(words),
-            names: Lexicon::of(names),
-            aliases: Lexicon::of(aliases),
-        })
+        let [words, names, aliases] = [builder.words, builder.names, builder.aliases].map(Lexicon::of);
+        Ok(Self { places: builder.places, words, names, aliases })
     }
 
     pub(super) fn len(&self) -> usize {

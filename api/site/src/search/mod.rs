@@ -65,11 +65,8 @@ impl Gazetteer {
                 }
                 let code = village.number() * 1_000 + u64::from(number);
                 let station = StationCode::new(code).map(|code| view.station(code)).transpose()?.flatten();
-                found.extend(
-                    station
-                        .filter(|station| station.withdrawal.is_none())
-                        .map(|station| SearchMatch::Station(station.code)),
-                );
+                let station = station.filter(|station| station.withdrawal.is_none());
+                found.extend(station.map(|station| SearchMatch::Station(station.code)));
             }
         }
 

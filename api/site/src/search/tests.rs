@@ -18,13 +18,11 @@ fn found(text: &str) -> Vec<String> {
 fn found_in(country: &Country, text: &str) -> Vec<String> {
     let view = country.local().unwrap();
     let gazetteer = Gazetteer::read(&*view).unwrap();
-    let found = gazetteer.find(&*view, text, 5).unwrap().into_iter();
-    found
-        .map(|found| match found {
-            SearchMatch::Region(code) => code.to_string(),
-            SearchMatch::Station(code) => code.to_string(),
-        })
-        .collect()
+    let code = |found| match found {
+        SearchMatch::Region(code) => code.to_string(),
+        SearchMatch::Station(code) => code.to_string(),
+    };
+    gazetteer.find(&*view, text, 5).unwrap().into_iter().map(code).collect()
 }
 
 fn first(text: &str) -> Option<String> {

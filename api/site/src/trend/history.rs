@@ -176,11 +176,8 @@ impl History {
         for region in entry.station.village().ancestry().filter(|region| has_series(subject, *region)) {
             let key = (subject.id, region);
             if self.series.len() < SERIES_MAX || self.series.contains_key(&key) {
-                self.series.entry(key).or_default().change(
-                    entry.event.at,
-                    before.as_deref(),
-                    after.as_deref(),
-                );
+                let series = self.series.entry(key).or_default();
+                series.change(entry.event.at, before.as_deref(), after.as_deref());
             }
         }
     }

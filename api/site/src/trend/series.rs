@@ -6,6 +6,12 @@ use transparency::encoding::{put_varint, take_varint};
 
 /// A series that reaches this many points drops every second point.
 const POINTS_MAX: usize = 64;
+/// Limit for a count in the saved file. No election comes near it, and sums of such counts cannot overflow.
+const COUNT_MAX: u64 = 1 << 46;
+
+fn take_count(bytes: &mut &[u8]) -> Option<u64> {
+    take_varint(bytes).filter(|count| *count <= COUNT_MAX)
+}
 
 /// The sums of a region at one moment.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -27,8 +33,9 @@ impl Point {
     }
 
     fn decode(bytes: &mut &[u8]) -> Option<Self> {
-        let (at, stations) = (LogTime(take_varint(bytes)?), take_varint(bytes)?);
-        let votes = (0..take_varint(bytes)?).map(|_| take_varint(bytes)).collect::<Option<_>>()?;
+        let (at, stations) = (LogTime(take_varint(bytes)?), take_count(bytes)?);
+        let options = u16::try_from(take_varint(bytes)?).ok()?;
+        let votes = (0..options).map(|_| take_count(bytes)).collect::<Option<_>>()?;
         Some(Self { at, stations, votes })
     }
 }
@@ -53,18 +60,18 @@ impl Series {
         for (position, sum) in newest.votes.iter_mut().enumerate() {
             let of =
                 |votes: Option<&[u64]>| votes.and_then(|votes| votes.get(position)).copied().unwrap_or(0);
-            *sum = sum.saturating_add(of(after)).saturating_sub(of(before));
+            *sum = (*sum + of(after)).saturating_sub(of(before));
         }
         newest.stations =
-            newest.stations.saturating_add(after.is_some().into()).saturating_sub(before.is_some().into());
+            (newest.stations + u64::from(after.is_some())).saturating_sub(before.is_some().into());
         newest.at = at;
-        self.changes = self.changes.saturating_add(1);
+        self.changes += 1;
         if self.changes.trailing_zeros() >= self.halvings {
             self.points.push(newest.encode());
         }
         if self.points.len() >= POINTS_MAX {
             self.points = std::mem::take(&mut self.points).into_iter().skip(1).step_by(2).collect();
-            self.halvings = self.halvings.saturating_add(1);
+            self.halvings += 1;
         }
     }
 
@@ -88,7 +95,7 @@ impl Series {
     }
 
     pub(super) fn decode(bytes: &mut &[u8]) -> Option<Self> {
-        let (changes, halvings) = (take_varint(bytes)?, take_varint(bytes)?.try_into().ok()?);
+        let (changes, halvings) = (take_count(bytes)?, take_varint(bytes)?.try_into().ok()?);
         let count = take_varint(bytes).filter(|count| *count < to_u64(POINTS_MAX))?;
         let points = (0..count).map(|_| Some(Point::decode(bytes)?.encode())).collect::<Option<_>>()?;
         Some(Self { points, newest: Point::decode(bytes)?, changes, halvings })
@@ -98,6 +105,12 @@ impl Series {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn saved_point_with_an_oversized_count_is_refused() {
+        let bytes = Point { votes: vec![COUNT_MAX + 1], ..Point::default() }.encode();
+        assert_eq!(Point::decode(&mut &*bytes), None);
+    }
 
     #[test]
     fn long_series_keeps_evenly_spaced_points_and_the_newest() {

@@ -14,6 +14,7 @@ use tally::region::{Level, RegionCode};
 use tally::station::Station;
 
 use super::datetime::when;
+use super::number::omitted;
 
 /// Maximum history entries on a page, and values per entry. The JSON has all of them.
 const SHOWN_MAX: usize = 10;
@@ -77,7 +78,7 @@ pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region:
         let place = if let [only] = parts[..] { only.to_owned() } else { format!("{} dapil", parts.len()) };
         texts.push(format!("Nomor {number}. {name} dibatalkan di {place}. {VOID} Alasan: {reason}"));
     }
-    let more = texts.len().saturating_sub(SHOWN_MAX);
+    let more = omitted(&texts, SHOWN_MAX);
     texts.truncate(SHOWN_MAX);
     texts
         .extend((more > 0).then(|| format!("Ada {more} pembatalan lain; semuanya ada di /api/v1/contests.")));
@@ -139,7 +140,7 @@ pub(super) fn entries(
     lines.sort_by_key(|line| line.index);
     let entry = |line: AmendmentLine| {
         let mut changes: Vec<String> = line.changes.iter().take(SHOWN_MAX).map(change_words).collect();
-        let more = line.changes.len().saturating_sub(SHOWN_MAX);
+        let more = omitted(&line.changes, SHOWN_MAX);
         changes.extend((more > 0).then(|| format!("dan {more} perubahan lain")));
         Entry { time: when(&line.at, place), changes, reason: line.reason }
     };

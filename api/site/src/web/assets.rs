@@ -27,6 +27,14 @@ impl Asset {
         let version = digest.get(..12).unwrap_or_default();
         Self { path, address: format!("{path}?v={version}"), media_type, bytes: Bytes::from_static(bytes) }
     }
+
+    fn style(path: &'static str, bytes: &'static [u8]) -> Self {
+        Self::new(path, "text/css; charset=utf-8", bytes)
+    }
+
+    fn script(path: &'static str, bytes: &'static [u8]) -> Self {
+        Self::new(path, "text/javascript; charset=utf-8", bytes)
+    }
 }
 
 /// An asset with its prepared responses.
@@ -56,67 +64,48 @@ impl PublicFile {
 /// The prepared responses of all assets.
 pub(crate) static PUBLIC_FILES: LazyLock<[PublicFile; 12]> = LazyLock::new(|| all().map(PublicFile::new));
 
-pub(super) static STYLE: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/rakit.css", "text/css; charset=utf-8", include_bytes!("../../assets/rakit.css"))
-});
+pub(super) static STYLE: LazyLock<Asset> =
+    LazyLock::new(|| Asset::style("/aset/rakit.css", include_bytes!("../../assets/rakit.css")));
 
 /// The additional style sheet of the back office.
-pub(super) static DESK_STYLE: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/meja.css", "text/css; charset=utf-8", include_bytes!("../../assets/meja.css"))
-});
+pub(super) static DESK_STYLE: LazyLock<Asset> =
+    LazyLock::new(|| Asset::style("/aset/meja.css", include_bytes!("../../assets/meja.css")));
 
 /// The script that refreshes numbers in place. Pages work without it.
-pub(super) static SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/rakit.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/rakit.js"))
-});
+pub(super) static SCRIPT: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/rakit.js", include_bytes!("../../assets/rakit.js")));
 
 /// The style sheet for photos and charts, which the home page does not load.
-pub(super) static DETAIL_STYLE: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/rinci.css", "text/css; charset=utf-8", include_bytes!("../../assets/rinci.css"))
-});
+pub(super) static DETAIL_STYLE: LazyLock<Asset> =
+    LazyLock::new(|| Asset::style("/aset/rinci.css", include_bytes!("../../assets/rinci.css")));
 
 /// The script that checks the sums of a second reading.
-pub(super) static DESK_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/meja.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/meja.js"))
-});
+pub(super) static DESK_SCRIPT: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/meja.js", include_bytes!("../../assets/meja.js")));
 
 /// The script that compares a receipt with a station's form.
-pub(super) static RECEIPT_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/bukti.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/bukti.js"))
-});
+pub(super) static RECEIPT_SCRIPT: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/bukti.js", include_bytes!("../../assets/bukti.js")));
 
 /// The script that verifies a page's proofs and shows the result.
-pub(super) static PROOF_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new(
-        "/aset/periksa.js",
-        "text/javascript; charset=utf-8",
-        include_bytes!("../../assets/periksa.js"),
-    )
-});
+pub(super) static PROOF_SCRIPT: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/periksa.js", include_bytes!("../../assets/periksa.js")));
 
 /// The verifier of the transparency log, which the entry app has too.
-pub(super) static VERIFIER: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/verifier.js", "text/javascript; charset=utf-8", include_bytes!("entry/verifier.js"))
-});
+pub(super) static VERIFIER: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/verifier.js", include_bytes!("entry/verifier.js")));
 
 /// The style sheet of the operators' console.
-pub(super) static CONSOLE_STYLE: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/konsol.css", "text/css; charset=utf-8", include_bytes!("../../assets/konsol.css"))
-});
+pub(super) static CONSOLE_STYLE: LazyLock<Asset> =
+    LazyLock::new(|| Asset::style("/aset/konsol.css", include_bytes!("../../assets/konsol.css")));
 
 /// The script that refreshes the console.
-pub(super) static CONSOLE_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new("/aset/konsol.js", "text/javascript; charset=utf-8", include_bytes!("../../assets/konsol.js"))
-});
+pub(super) static CONSOLE_SCRIPT: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/konsol.js", include_bytes!("../../assets/konsol.js")));
 
 /// The script that opens the API reference.
-pub(super) static REFERENCE_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
-    Asset::new(
-        "/aset/referensi.js",
-        "text/javascript; charset=utf-8",
-        include_bytes!("../../assets/referensi.js"),
-    )
-});
+pub(super) static REFERENCE_SCRIPT: LazyLock<Asset> =
+    LazyLock::new(|| Asset::script("/aset/referensi.js", include_bytes!("../../assets/referensi.js")));
 
 pub(super) static ICON: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new("/aset/rakit.svg", "image/svg+xml", include_bytes!("../../assets/rakit.svg"))

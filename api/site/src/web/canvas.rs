@@ -76,7 +76,7 @@ impl Canvas {
         let Ok(font) = FontRef::try_from_slice(pen.font) else { return };
         let font = font.as_scaled(f32::from(pen.size));
         let advance = |letter: char| font.h_advance(font.glyph_id(letter));
-        let (mut letters, space) = (text.chars().collect::<Vec<_>>(), right.saturating_sub(left) as f32);
+        let (mut letters, space) = (text.chars().collect::<Vec<_>>(), (right - left) as f32);
         let mut width: f32 = letters.iter().copied().map(advance).sum();
         if width > space {
             width += advance('\u{2026}');

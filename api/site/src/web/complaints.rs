@@ -10,6 +10,7 @@ use tally::contest::Contest;
 use tally::form::{Field, Form};
 
 use super::datetime::{self, Zone};
+use super::number::omitted;
 use super::paper;
 
 /// Complaints shown; older ones are in the JSON.
@@ -58,7 +59,7 @@ pub(super) fn lines(
 ) -> (Vec<ComplaintLine>, usize) {
     let newest = complaints.iter().rev().take(SHOWN_MAX);
     let lines = newest.map(|(number, complaint)| line(*number, complaint, contest, zone));
-    (lines.collect(), complaints.len().saturating_sub(SHOWN_MAX))
+    (lines.collect(), omitted(complaints, SHOWN_MAX))
 }
 
 fn line(number: u32, complaint: &Complaint, contest: &Contest, zone: Zone) -> ComplaintLine {

@@ -46,6 +46,11 @@ pub(super) fn clock(time: LogTime, zone: Zone, pattern: &str) -> String {
     local(time, zone).map_or_else(|| "\u{2013}".to_owned(), |local| local.strftime(pattern).to_string())
 }
 
+/// The time from `begin` to `end`. Zero if `end` is earlier, as after a clock was set back.
+pub(super) const fn elapsed_ms(begin: LogTime, end: LogTime) -> u64 {
+    end.0.saturating_sub(begin.0)
+}
+
 /// Round times between two moments for an axis, at most `count_max`, each with its label. `separator` stands between
 /// hours and minutes.
 pub(super) fn ticks(
@@ -56,7 +61,7 @@ pub(super) fn ticks(
 ) -> Vec<(LogTime, String)> {
     const DAY_S: u64 = 86_400;
     const STEPS_S: [u64; 15] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1_800, 3_600, 10_800, 21_600, 43_200];
-    let span_s = end.0.saturating_sub(begin.0) / 1_000 + 1;
+    let span_s = elapsed_ms(begin, end) / 1_000 + 1;
     let days = || span_s.div_ceil(DAY_S * count_max) * DAY_S;
     let step_s = STEPS_S.into_iter().find(|step| span_s <= step * count_max).unwrap_or_else(days);
     let pattern = match step_s {
@@ -78,14 +83,8 @@ fn local(time: LogTime, zone: Zone) -> Option<Zoned> {
 fn formatted(time: LogTime, zone: Zone, clock: &str) -> String {
     let Some(local) = local(time, zone) else { return "\u{2013}".to_owned() };
     let month = usize::try_from(local.month() - 1).ok().and_then(|place| MONTHS.get(place));
-    format!(
-        "{} {} {} {} {}",
-        local.day(),
-        month.copied().unwrap_or_default(),
-        local.year(),
-        local.strftime(clock),
-        zone.name()
-    )
+    let month = month.copied().unwrap_or_default();
+    format!("{} {month} {} {} {}", local.day(), local.year(), local.strftime(clock), zone.name())
 }
 
 #[cfg(test)]

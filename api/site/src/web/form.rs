@@ -19,6 +19,7 @@ use super::complaints::{self, ComplaintLine};
 use super::datetime::{self, Zone};
 use super::frame::{Conditions, Frame, Preview};
 use super::navigation::{self, Choice, Step};
+use super::number::omitted;
 use super::options::COLUMNS_MAX;
 use super::{labels, paper};
 
@@ -145,6 +146,7 @@ pub(super) fn render(
     frame.preview = Some(preview(tally.as_ref(), contest, state_meaning));
     let complaint_rows = view.complaints(&contest.id, code)?;
     let (complaints, complaints_older) = complaints::lines(&complaint_rows, contest, zone);
+    let subject = tally::amendment::Subject::Station(code);
     Ok(Some(FormPage {
         frame,
         contest: contest.id.to_string(),
@@ -166,17 +168,13 @@ pub(super) fn render(
         flags: flag_lines(tally.as_ref(), contest, &station),
         form: tally.as_ref().map(|tally| paper(&tally.form, contest)),
         photos: photos(&events),
-        older: events.len().saturating_sub(HISTORY_MAX),
+        older: omitted(&events, HISTORY_MAX),
         history: history(&events, contest, zone),
         complaints,
         complaints_older,
         complain_address: (tally.is_some() && !contest.status.retired)
             .then(|| format!("/lapor/{code}/{}", contest.id)),
-        amendments: amendments::entries(
-            view,
-            &[tally::amendment::Subject::Station(code)],
-            &code.to_string(),
-        )?,
+        amendments: amendments::entries(view, &[subject], &code.to_string())?,
     }))
 }
 

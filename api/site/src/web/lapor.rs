@@ -41,11 +41,6 @@ pub struct ComplaintPageState {
     pub problem: Option<String>,
 }
 
-struct KindChoice {
-    value: &'static str,
-    words: &'static str,
-}
-
 #[derive(Template)]
 #[template(path = "lapor.html")]
 struct LaporPage {
@@ -59,13 +54,10 @@ struct LaporPage {
     station_address: String,
     action: String,
     form: Option<Paper>,
-    kinds: [KindChoice; 4],
+    /// The value and label of each kind.
+    kinds: [(&'static str, &'static str); 4],
     groups: Vec<BoxGroup>,
-    proof: String,
-    key: String,
-    filled: ComplaintInput,
-    taken: Option<u32>,
-    problem: Option<String>,
+    state: ComplaintPageState,
 }
 
 /// Renders the page; `None` when there is no such station or it does not hold the contest.
@@ -92,13 +84,9 @@ pub fn page(
         station_address: format!("/tps/{code}/{}", contest.id),
         action: format!("/lapor/{code}/{}", contest.id),
         form: tally.as_ref().map(|tally| paper(&tally.form, contest)),
-        kinds: ComplaintKind::ALL.map(|kind| KindChoice { value: kind.name(), words: kind_words(kind) }),
+        kinds: ComplaintKind::ALL.map(|kind| (kind.name(), kind_words(kind))),
         groups: tally.map_or_else(Vec::new, |tally| groups(&tally.form, contest)),
-        proof: state.proof,
-        key: state.key,
-        filled: state.filled,
-        taken: state.taken,
-        problem: state.problem,
+        state,
     };
     page.render().map(Some).map_err(|error| ReadError::Store(format!("page not rendered: {error}")))
 }

@@ -11,18 +11,23 @@ use super::frame::{Conditions, Frame};
 
 #[derive(Template)]
 #[template(path = "notice.html")]
-struct NoticePage {
+struct NoticePage<'a> {
     frame: Frame,
     heading: &'static str,
     text: &'static str,
+    links: &'a [(String, String)],
+}
+
+/// `links` holds the URL and label of each alternative. Without any, the page links to the results.
+pub(super) fn with_links(heading: &'static str, text: &'static str, links: &[(String, String)]) -> Bytes {
+    let frame = Frame::new(format!("{heading} \u{2013} Rakit"), Conditions::quiet(0));
+    let page = NoticePage { frame, heading, text, links };
+    // Rendering cannot fail: all template values are plain strings.
+    page.render().map_or_else(|_| Bytes::from_static(heading.as_bytes()), Bytes::from)
 }
 
 fn notice(heading: &'static str, text: &'static str) -> Bytes {
-    let frame = Frame::new(format!("{heading} \u{2013} Rakit"), Conditions::quiet(0));
-    // Rendering cannot fail: all template values are plain strings.
-    NoticePage { frame, heading, text }
-        .render()
-        .map_or_else(|_| Bytes::from_static(heading.as_bytes()), Bytes::from)
+    with_links(heading, text, &[])
 }
 
 pub static NOT_FOUND: LazyLock<Bytes> = LazyLock::new(|| {

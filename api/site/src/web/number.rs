@@ -69,6 +69,11 @@ pub(crate) fn percent(part: u64, whole: u64) -> String {
     Share::of(part, whole).map_or_else(|| "\u{2013}".to_owned(), Share::text)
 }
 
+/// How many items a list leaves out if it shows at most `shown_max`.
+pub(super) const fn omitted<T>(items: &[T], shown_max: usize) -> usize {
+    items.len().saturating_sub(shown_max)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

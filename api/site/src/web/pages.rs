@@ -10,7 +10,6 @@ use api_contract::error::{Code, Problem};
 use api_contract::limits::{SEARCH_BYTES_MAX, SEARCH_DEFAULT};
 use api_http::address::client_address;
 use api_reads::blocking::BlockingPool;
-use api_reads::elections;
 use api_reads::ports::{Queries, ReadError, StateView};
 use api_reads::sirekap::SirekapFile;
 use askama::Template;
@@ -27,7 +26,7 @@ use tally::region::{RegionCode, StationCode};
 use super::errors::{RETRY_AFTER_S, not_found, refused, retry_later, with_status_404};
 use super::frame::Conditions;
 use super::receipt::ReceiptPage;
-use super::render::{self, PageOutput, Subject};
+use super::render::{self, html};
 use super::target::{AFTER, Target};
 use super::{assets, docs, kiosk, notice, proof, search, status, swagger, trend, verify};
 use crate::page::{Kind, Page};
@@ -42,6 +41,18 @@ struct Pages {
     conditions: Arc<dyn Fn() -> Conditions + Send + Sync>,
     search: Arc<Search>,
     walks: BlockingPool,
+}
+
+impl Pages {
+    /// Runs `work` with a local view. It may read thousands of rows, so it runs on a blocking thread.
+    async fn walk<T: Send + 'static>(
+        &self,
+        address: IpAddr,
+        work: impl FnOnce(&dyn StateView, Conditions) -> Result<T, ReadError> + Send + 'static,
+    ) -> Result<T, Problem> {
+        let (queries, conditions) = (Arc::clone(&self.queries), (self.conditions)());
+        Ok(self.walks.run(address, move || work(&*queries.local()?, conditions)).await??)
+    }
 }
 
 /// All pages and their assets, GET and HEAD.
@@ -93,36 +104,19 @@ pub fn asset_routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
 }
 
 async fn state_page(State(pages): State<Pages>, request: Request) -> Response {
-    let Some(target) = Target::parse(request.uri().path()) else {
-        return not_found();
-    };
-    let conditions = (pages.conditions)();
+    let Some(target) = Target::parse(request.uri().path()) else { return not_found() };
     let after = parameter(&request, AFTER).and_then(|after| StationCode::parse(&after));
-    let queries = Arc::clone(&pages.queries);
-    // This may read thousands of rows, so it runs on a blocking thread.
-    let page = pages.walks.run(client_address(request.extensions()), move || {
-        queries.local().and_then(|view| rendered(&*view, target, after, conditions))
+    let output = pages.walk(client_address(request.extensions()), move |view, conditions| {
+        if let Target::Anomalies(id, region) = target {
+            render::anomalies_page(view, id, region, after, conditions)
+        } else {
+            render::render(view, target, conditions)
+        }
     });
-    match page.await {
-        Ok(Ok(Some(rendered))) => answer(&Page::plain(target.kind(), rendered.body), &request),
-        Ok(Ok(None)) => not_found(),
-        Ok(Err(error)) => refused(&error.into()),
+    match output.await {
+        Ok(Some(output)) => answer(&Page::plain(target.kind(), output.body), &request),
+        Ok(None) => not_found(),
         Err(problem) => refused(&problem),
-    }
-}
-
-fn rendered(
-    view: &dyn StateView,
-    target: Target,
-    after: Option<StationCode>,
-    conditions: Conditions,
-) -> Result<Option<PageOutput>, ReadError> {
-    match (target, after) {
-        (Target::Anomalies(id, region), Some(after)) => match elections::find(view, &id)? {
-            Some(contest) => render::anomalies_page(view, &contest, region, Some(after), conditions),
-            None => Ok(None),
-        },
-        (target, _) => render::render(view, target, conditions),
     }
 }
 
@@ -161,15 +155,13 @@ async fn receipt_page(
 
 /// A code that matches nothing gets a 404, which proxies do not cache: the form may arrive at this node a moment later.
 async fn receipt(pages: Pages, text: String, request: Request) -> Response {
-    let (queries, conditions) = (Arc::clone(&pages.queries), (pages.conditions)());
-    let page = pages.walks.run(client_address(request.extensions()), move || {
-        let page = ReceiptPage::of(&*queries.local()?, &text, conditions)?;
-        Ok::<_, ReadError>((page.is_mismatch(), render::rendered(Subject::Nothing, &page)?.body))
+    let page = pages.walk(client_address(request.extensions()), move |view, conditions| {
+        let page = ReceiptPage::of(view, &text, conditions)?;
+        Ok((page.is_mismatch(), html(&page)?))
     });
     match page.await {
-        Ok(Ok((false, body))) => answer(&Page::compressed(Kind::Html, body), &request),
-        Ok(Ok((true, body))) => with_status_404(&Page::plain(Kind::Notice, body)),
-        Ok(Err(error)) => refused(&error.into()),
+        Ok((false, body)) => answer(&Page::compressed(Kind::Html, body), &request),
+        Ok((true, body)) => with_status_404(&Page::plain(Kind::Notice, body)),
         Err(problem) => refused(&problem),
     }
 }
@@ -180,18 +172,17 @@ async fn render_uncached<T: Template>(
     request: Request,
     render: impl FnOnce(&dyn StateView, Conditions) -> Result<Option<T>, ReadError> + Send + 'static,
 ) -> Response {
-    let (queries, conditions) = (Arc::clone(&pages.queries), (pages.conditions)());
-    let page = pages.walks.run(client_address(request.extensions()), move || {
-        let page = render(&*queries.local()?, conditions)?;
-        let page = page.map(|page| render::rendered(Subject::Nothing, &page)).transpose()?;
-        Ok::<_, ReadError>(page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress))
-    });
-    match page.await {
-        Ok(Ok(Some(page))) => answer(&page, &request),
-        Ok(Ok(None)) => not_found(),
-        Ok(Err(error)) => refused(&error.into()),
+    let address = client_address(request.extensions());
+    match pages.walk(address, move |view, conditions| compressed(render(view, conditions)?)).await {
+        Ok(Some(page)) => answer(&page, &request),
+        Ok(None) => not_found(),
         Err(problem) => refused(&problem),
     }
+}
+
+fn compressed(page: Option<impl Template>) -> Result<Option<Page>, ReadError> {
+    let body = page.map(|page| html(&page)).transpose()?;
+    Ok(body.map(|body| Page::compressed(Kind::Html, body)).inspect(Page::compress))
 }
 
 async fn trend_page(
@@ -211,13 +202,8 @@ async fn trend_page(
             return Ok(Err(response));
         }
         let (trends, conditions) = (Arc::clone(&pages.trends), (pages.conditions)());
-        let page = pages.walks.run(address, move || {
-            let page = trend::render(&*view, &trends, &contest, place.1, conditions)?;
-            let page = page.map(|page| render::rendered(Subject::Nothing, &page)).transpose()?;
-            Ok::<_, ReadError>(
-                page.map(|page| Page::compressed(Kind::Html, page.body)).inspect(Page::compress),
-            )
-        });
+        let render = move || compressed(trend::render(&*view, &trends, &contest, place.1, conditions)?);
+        let page = pages.walks.run(address, render);
         Ok::<_, Problem>(page.await??.ok_or_else(not_found))
     };
     match page.await {
@@ -236,8 +222,7 @@ fn parameter(request: &Request, name: &str) -> Option<String> {
 /// The search page, "Cari TPS". Invalid input gives an empty result, never an error.
 async fn search_page(State(pages): State<Pages>, request: Request) -> Response {
     let mut text = parameter(&request, "q").unwrap_or_default();
-    let end = (0..=SEARCH_BYTES_MAX.min(text.len())).rev().find(|end| text.is_char_boundary(*end));
-    text.truncate(end.unwrap_or(0));
+    text.truncate(text.floor_char_boundary(SEARCH_BYTES_MAX));
     match search_results(&pages, text, client_address(request.extensions())).await {
         Ok((page, false)) => answer(&page, &request),
         // The page explains the delay and keeps the query.
@@ -257,8 +242,7 @@ async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<
     };
     let is_indexing = has_query && outcome.found.is_none();
     let page = search::page(&*outcome.view, text, outcome.found, (pages.conditions)());
-    let body = page.render().map_err(|error| ReadError::Store(format!("page not rendered: {error}")))?;
-    Ok((Page::plain(Kind::Html, body.into()), is_indexing))
+    Ok((Page::plain(Kind::Html, html(&page)?), is_indexing))
 }
 
 /// Serves a file in Sirekap's format, on listeners without a publisher.

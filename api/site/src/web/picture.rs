@@ -31,11 +31,8 @@ fn draw_option(canvas: &mut Canvas, top: u32, option: &OptionLine, whole: u64) {
     canvas.write((SHARE_LEFT, top + 24, RIGHT), Pen::bold(36, INK).flush_right(), &option.percent);
     let length = (option.count * u64::from(BAR_WIDTH)).checked_div(whole).unwrap_or(0);
     canvas.fill((MARGIN, top + 32), (BAR_WIDTH, 14), TRACK);
-    canvas.fill(
-        (MARGIN, top + 32),
-        (u32::try_from(length).unwrap_or(0).min(BAR_WIDTH), 14),
-        rgb(&option.color),
-    );
+    let length = u32::try_from(length).unwrap_or(0).min(BAR_WIDTH);
+    canvas.fill((MARGIN, top + 32), (length, 14), rgb(&option.color));
 }
 
 pub(super) fn png(page: &RegionPage) -> Result<Bytes, ReadError> {

@@ -24,12 +24,8 @@ fn shortened(text: &str, chars_max: usize) -> String {
 /// `progress` is the share of stations that reported. `picture` is the picture's URL, which ends with its version.
 pub(super) fn of(options: &[OptionLine], progress: &str, picture: &str) -> Preview {
     let shares = previewed(options).into_iter().filter(|option| option.count > 0).map(|option| {
-        format!(
-            " {}. {}: {}.",
-            option.number,
-            shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX),
-            option.percent
-        )
+        let name = shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX);
+        format!(" {}. {name}: {}.", option.number, option.percent)
     });
     let description = format!("{progress} TPS masuk.{}", shares.collect::<String>());
     // Messaging apps cache pictures by URL, so each version gets its own.

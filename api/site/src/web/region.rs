@@ -225,12 +225,8 @@ fn history(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<
 
 fn constituencies(parts: &[Arc<Constituency>]) -> Vec<(String, String)> {
     let listed = if parts.len() > CONSTITUENCIES_MAX { &[] } else { parts };
-    listed
-        .iter()
-        .map(|part| {
-            (part.contest.name.clone(), navigation::region_address(&part.contest, part.contest.region()))
-        })
-        .collect()
+    let contests = listed.iter().map(|part| &part.contest);
+    contests.map(|part| (part.name.clone(), navigation::region_address(part, part.region()))).collect()
 }
 
 fn files(contest: &Contest, page: &ResultsPage) -> Vec<FileLink> {

@@ -59,31 +59,25 @@ pub fn render(
             Some(contest) => form_page(view, contest, station, conditions),
             None => Ok(None),
         },
-        Target::Anomalies(id, region) => match elections::find(view, &id)? {
-            Some(contest) => anomalies_page(view, &contest, region, None, conditions),
-            None => Ok(None),
-        },
+        Target::Anomalies(id, region) => anomalies_page(view, id, region, None, conditions),
         Target::Seats(id, region) => {
-            let page = seats::render(view, id, region, conditions)?;
-            page.map(|page| rendered(Subject::Region(id, region), &page)).transpose()
+            output(Subject::Region(id, region), seats::render(view, id, region, conditions)?)
         }
         Target::Embed(id, code) | Target::Screen(id, code) | Target::Picture(id, code) => {
             let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
             let contest =
                 if contest.options.is_empty() { elections::narrowed(view, &contest, code) } else { &contest };
-            let subject = Subject::Region(contest.id, code);
-            match region::render(view, contest, code, conditions)? {
-                Some(page) if matches!(target, Target::Picture(..)) => {
-                    Ok(Some(PageOutput { subject, body: picture::png(&page)? }))
-                }
-                Some(page) if matches!(target, Target::Screen(..)) => {
-                    rendered(subject, &sharing::ScreenPage::of(page)).map(Some)
-                }
-                Some(page) => rendered(subject, &sharing::EmbedPage::of(page, code)).map(Some),
-                None => Ok(None),
-            }
+            let Some(page) = region::render(view, contest, code, conditions)? else { return Ok(None) };
+            let body = if matches!(target, Target::Picture(..)) {
+                picture::png(&page)?
+            } else if matches!(target, Target::Screen(..)) {
+                html(&sharing::ScreenPage::of(page))?
+            } else {
+                html(&sharing::EmbedPage::of(page, code))?
+            };
+            Ok(Some(PageOutput { subject: Subject::Region(contest.id, code), body }))
         }
-        Target::About => rendered(Subject::MasterData, &about::page(conditions)).map(Some),
+        Target::About => output(Subject::MasterData, Some(about::page(conditions))),
         Target::Form(station, id) => match elections::find(view, &id)? {
             Some(contest) => {
                 form_page(view, elections::narrowed(view, &contest, station.village()), station, conditions)
@@ -99,20 +93,19 @@ fn region_page(
     region: RegionCode,
     conditions: Conditions,
 ) -> Result<Option<PageOutput>, ReadError> {
-    let page = region::render(view, contest, region, conditions)?;
-    page.map(|page| rendered(Subject::Region(contest.id, region), &page)).transpose()
+    output(Subject::Region(contest.id, region), region::render(view, contest, region, conditions)?)
 }
 
 /// Renders a region's flagged and held forms, starting after a station.
 pub(super) fn anomalies_page(
     view: &dyn StateView,
-    contest: &Contest,
+    id: ContestId,
     region: RegionCode,
     after: Option<StationCode>,
     conditions: Conditions,
 ) -> Result<Option<PageOutput>, ReadError> {
-    let page = anomalies::render(view, contest, region, after, conditions)?;
-    page.map(|page| rendered(Subject::Region(contest.id, region), &page)).transpose()
+    let Some(contest) = elections::find(view, &id)? else { return Ok(None) };
+    output(Subject::Region(contest.id, region), anomalies::render(view, &contest, region, after, conditions)?)
 }
 
 fn form_page(
@@ -121,11 +114,13 @@ fn form_page(
     station: StationCode,
     conditions: Conditions,
 ) -> Result<Option<PageOutput>, ReadError> {
-    let page = form::render(view, contest, station, conditions)?;
-    page.map(|page| rendered(Subject::Form(contest.id, station), &page)).transpose()
+    output(Subject::Form(contest.id, station), form::render(view, contest, station, conditions)?)
 }
 
-pub(super) fn rendered(subject: Subject, page: &impl Template) -> Result<PageOutput, ReadError> {
-    let body = page.render().map_err(|error| ReadError::Store(format!("page not rendered: {error}")))?;
-    Ok(PageOutput { subject, body: Bytes::from(body) })
+fn output(subject: Subject, page: Option<impl Template>) -> Result<Option<PageOutput>, ReadError> {
+    page.map(|page| Ok(PageOutput { subject, body: html(&page)? })).transpose()
+}
+
+pub(super) fn html(page: &impl Template) -> Result<Bytes, ReadError> {
+    page.render().map(Bytes::from).map_err(|error| ReadError::Store(format!("page not rendered: {error}")))
 }

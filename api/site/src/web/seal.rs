@@ -40,10 +40,8 @@ pub(super) fn of(view: &dyn StateView, note: &Note, zone: Zone) -> Result<Option
     let Some(statement) = Statement::parse(&note.text) else { return Ok(None) };
     let (signatures, agreement) = (view.signatures()?, witnesses::agreement(view)?);
     let line = |witness: &Witness| {
-        (
-            witness.name.clone(),
-            witness.cosigned.as_ref().map(|cosigned| datetime::format_minute(cosigned.at, zone)),
-        )
+        let until = witness.cosigned.as_ref().map(|cosigned| datetime::format_minute(cosigned.at, zone));
+        (witness.name.clone(), until)
     };
     Ok(Some(Seal {
         rehearsal: statement.is_rehearsal(),

@@ -4,6 +4,7 @@ use askama::Template;
 use tally::region::RegionCode;
 
 use super::frame::Frame;
+use super::number::omitted;
 use super::options;
 use super::region::RegionPage;
 
@@ -37,7 +38,7 @@ pub(super) struct ScreenPage {
 
 impl ScreenPage {
     pub(super) fn of(mut region: RegionPage) -> Self {
-        let others = region.options.len().saturating_sub(SCREEN_OPTIONS_MAX);
+        let others = omitted(&region.options, SCREEN_OPTIONS_MAX);
         region.options = options::most_voted(region.options, SCREEN_OPTIONS_MAX, |option| option.count);
         Self { frame: Frame { preview: None, ..region.frame.clone() }, region, others }
     }

@@ -52,11 +52,8 @@ pub fn specimen(station: &str, form: &Form, contest: &Contest) -> Option<Vec<u8>
         canvas.write((MARGIN + 6, top + 25, first_box), pen, &label);
         for (left, number) in (first_box..).step_by(BOX_WIDTH as usize).zip(boxes) {
             canvas.fill((left, top), (1, ROW_HEIGHT), QUIET);
-            canvas.write(
-                (left, top + 27, left + BOX_WIDTH - 8),
-                Pen::bold(32, BALLPOINT).flush_right(),
-                &number,
-            );
+            let pen = Pen::bold(32, BALLPOINT).flush_right();
+            canvas.write((left, top + 27, left + BOX_WIDTH - 8), pen, &number);
         }
     }
     canvas.png().ok()

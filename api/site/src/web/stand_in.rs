@@ -2,10 +2,9 @@
 //!
 //! Each explains why the page is missing and links to alternatives. It needs only static files.
 
-use askama::Template;
 use bytes::Bytes;
 
-use super::frame::{Conditions, Frame};
+use super::notice;
 
 /// A page that needs a node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -16,16 +15,6 @@ pub enum StandIn {
     Status,
     /// `/kios`.
     Kiosk,
-}
-
-#[derive(Template)]
-#[template(path = "stand_in.html")]
-struct StandInPage<'a> {
-    frame: Frame,
-    heading: &'static str,
-    text: &'static str,
-    /// Links to alternatives: URL and label.
-    links: &'a [(String, String)],
 }
 
 impl StandIn {
@@ -62,11 +51,7 @@ impl StandIn {
     /// Renders the placeholder. `links` holds the URL and label of each alternative.
     pub fn page(self, links: &[(String, String)]) -> Bytes {
         let (heading, text) = self.words();
-        let frame = Frame::new(format!("{heading} \u{2013} Rakit"), Conditions::quiet(0));
-        // Rendering cannot fail: all template values are plain strings.
-        StandInPage { frame, heading, text, links }
-            .render()
-            .map_or_else(|_| Bytes::from_static(text.as_bytes()), Bytes::from)
+        notice::with_links(heading, text, links)
     }
 }
 

@@ -65,27 +65,18 @@ impl Target {
         if parts.next().is_some() {
             return None;
         }
+        let place = |page: fn(ContestId, RegionCode) -> Self, contest: &str, region: &str| {
+            Some(page(ContestId::parse(contest)?, RegionCode::parse(region)?))
+        };
         match (first, third) {
             ("tps", None) => StationCode::parse(second).map(Self::Station),
-            ("tps", Some(contest)) => {
-                Some(Self::Form(StationCode::parse(second)?, ContestId::parse(contest)?))
-            }
-            ("janggal", Some(region)) => {
-                Some(Self::Anomalies(ContestId::parse(second)?, RegionCode::parse(region)?))
-            }
-            ("kursi", Some(region)) => {
-                Some(Self::Seats(ContestId::parse(second)?, RegionCode::parse(region)?))
-            }
-            ("sisip", Some(region)) => {
-                Some(Self::Embed(ContestId::parse(second)?, RegionCode::parse(region)?))
-            }
-            ("layar", Some(region)) => {
-                Some(Self::Screen(ContestId::parse(second)?, RegionCode::parse(region)?))
-            }
-            ("gambar", Some(file)) => {
-                Some(Self::Picture(ContestId::parse(second)?, RegionCode::parse(file.strip_suffix(".png")?)?))
-            }
-            (contest, None) => Some(Self::Region(ContestId::parse(contest)?, RegionCode::parse(second)?)),
+            ("tps", Some(id)) => Some(Self::Form(StationCode::parse(second)?, ContestId::parse(id)?)),
+            ("janggal", Some(region)) => place(Self::Anomalies, second, region),
+            ("kursi", Some(region)) => place(Self::Seats, second, region),
+            ("sisip", Some(region)) => place(Self::Embed, second, region),
+            ("layar", Some(region)) => place(Self::Screen, second, region),
+            ("gambar", Some(file)) => place(Self::Picture, second, file.strip_suffix(".png")?),
+            (contest, None) => place(Self::Region, contest, second),
             (_, Some(_)) => None,
         }
     }

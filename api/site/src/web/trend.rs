@@ -74,11 +74,7 @@ struct Contender {
 
 impl Contender {
     fn votes(&self, point: &Point) -> u64 {
-        self.positions
-            .iter()
-            .filter_map(|position| point.votes.get(*position))
-            .copied()
-            .fold(0, u64::saturating_add)
+        self.positions.iter().filter_map(|position| point.votes.get(*position)).sum()
     }
 
     fn share(&self, point: &Point) -> i64 {
@@ -87,7 +83,7 @@ impl Contender {
 }
 
 fn all_votes(point: &Point) -> u64 {
-    point.votes.iter().copied().fold(0, u64::saturating_add)
+    point.votes.iter().sum()
 }
 
 /// Renders the page; `None` where there is no such region.
@@ -168,7 +164,7 @@ fn scaled(part: i64, whole: i64) -> i64 {
 }
 
 fn place_in_time(at: LogTime, (begin, end): (LogTime, LogTime)) -> i64 {
-    let since_begin = |time: LogTime| i64::try_from(time.0.saturating_sub(begin.0)).unwrap_or(0);
+    let since_begin = |time: LogTime| i64::try_from(datetime::elapsed_ms(begin, time)).unwrap_or(0);
     scaled(since_begin(at), since_begin(end))
 }
 
@@ -193,13 +189,9 @@ fn chart(heading: String, points: &[Point], lines: Vec<(Option<&Contender>, Vec<
         points_between(value).trim_start_matches('+').trim_end_matches('0').trim_end_matches(',').to_owned()
     };
     let grid = (lowest..=highest).map(|steps| steps * step).map(|value| (length(y(value)), label(value)));
+    let point = |(x, value): (&i64, &i64)| format!("{x},{}", y(*value));
     let line = |(of, values): (Option<&Contender>, Vec<i64>)| Line {
-        points: xs
-            .iter()
-            .zip(&values)
-            .map(|(x, value)| format!("{x},{}", y(*value)))
-            .collect::<Vec<_>>()
-            .join(" "),
+        points: xs.iter().zip(&values).map(point).collect::<Vec<_>>().join(" "),
         end: length(y(values.last().copied().unwrap_or(0))),
         label: of.map(|contender| contender.number.clone()).unwrap_or_default(),
         color: of.map(|contender| contender.color.clone()),

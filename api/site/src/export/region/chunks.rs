@@ -11,7 +11,7 @@ use super::columns::Columns;
 use super::order::{Format, Order};
 use super::{cdf, sheet, stations, writer};
 use crate::export::pdf;
-use crate::export::sheet::ExportError;
+use crate::export::sheet::{ExportError, failed};
 
 pub(super) struct Source {
     pub(super) view: Arc<dyn StateView>,
@@ -48,8 +48,8 @@ impl Chunks {
             Format::Pdf => return pdf::bytes(&sheet::parts(&page, &contest, &notes())).map(Self::Whole),
             Format::Cdf => {
                 let shares = cdf::shares(&*view, &page, &contest, region)?;
-                let report = serde_json::to_vec(&cdf::report(&page, &contest, &shares, &notes()));
-                let report = report.map_err(|error| ExportError(error.to_string()))?;
+                let report = cdf::report(&page, &contest, &shares, &notes());
+                let report = serde_json::to_vec(&report).map_err(failed)?;
                 return if order.packed { writer::packed(&report) } else { Ok(report) }.map(Self::Whole);
             }
         };

@@ -76,12 +76,10 @@ impl Columns {
             Self::Programs => row.push(Value::from(state)),
             Self::People => row.extend([Value::Text(station_name(station)), Value::from(state_words(state))]),
             Self::Register => {
-                let registered =
-                    station.registered.map_or(Value::Unknown, |count| Value::Count(count.into()));
                 row.extend([
-                    Value::from(station.kind.name()),
-                    Value::Text(station_name(station)),
-                    registered,
+                    station.kind.name().into(),
+                    station_name(station).into(),
+                    station.registered.into(),
                 ]);
                 return row;
             }
@@ -89,7 +87,7 @@ impl Columns {
         row.push(Value::Count(tally.map_or(0, |tally| u64::from(tally.revision))));
         counts(contest, tally.map(|tally| &tally.form), &mut row);
         let kind = kind.map(if for_people { api_contract::words::count_kind } else { CountKind::name });
-        row.extend([Value::from(contest.id.as_str()), kind.map_or(Value::Unknown, Value::from)]);
+        row.extend([Value::from(contest.id.as_str()), Value::from(kind)]);
         row
     }
 }
@@ -98,16 +96,11 @@ impl Columns {
 pub(super) fn widths(contest: &Contest) -> Vec<u16> {
     let width = |heading: &str| (heading.chars().count() + 3).min(BOX_WIDTH_MAX).try_into().unwrap_or(0);
     let boxes = boxes::boxes(&contest.options).into_iter().map(|column| width(&column.heading));
-    PLACE_HEADINGS
-        .into_iter()
-        .map(|(_, width)| width)
-        .chain(boxes)
-        .chain(LAST_HEADINGS.map(|(_, width)| width))
-        .collect()
+    let (first, last) = (PLACE_HEADINGS.map(|(_, width)| width), LAST_HEADINGS.map(|(_, width)| width));
+    first.into_iter().chain(boxes).chain(last).collect()
 }
 
 fn counts(contest: &Contest, form: Option<&Form>, row: &mut Vec<Value>) {
-    let count = |count: Option<u32>| count.map_or(Value::Unknown, |count| Value::Count(u64::from(count)));
     let people = |people: Option<People>| {
         let part = |part: fn(People) -> u32| people.map(part);
         [part(|people| people.male), part(|people| people.female), part(|people| people.total)]
@@ -120,18 +113,18 @@ fn counts(contest: &Contest, form: Option<&Form>, row: &mut Vec<Value>) {
         turnout.map(|part| part.dpk),
         turnout.map(|part| part.total),
     ];
-    row.extend(parts.into_iter().flat_map(people).map(count));
+    row.extend(parts.into_iter().flat_map(people).map(Value::from));
     let ballots = form.and_then(|form| form.ballots);
-    let ballots = |part: fn(Ballots) -> u32| count(ballots.map(part));
+    let ballots = |part: fn(Ballots) -> u32| Value::from(ballots.map(part));
     row.extend([
         ballots(|part| part.received),
         ballots(|part| part.used),
         ballots(|part| part.returned),
         ballots(|part| part.unused),
     ]);
-    row.extend(people(form.and_then(|form| form.disabled)).map(count));
-    let votes = |position| count(form.and_then(|form| form.votes.get(position).copied()));
+    row.extend(people(form.and_then(|form| form.disabled)).map(Value::from));
+    let votes = |position: usize| Value::from(form.and_then(|form| form.votes.get(position).copied()));
     row.extend((0..contest.options.len()).map(votes));
-    let sum = |sum: fn(&Form) -> Option<u32>| count(form.and_then(sum));
+    let sum = |sum: fn(&Form) -> Option<u32>| Value::from(form.and_then(sum));
     row.extend([sum(|form| form.valid), sum(|form| form.invalid), sum(|form| form.total)]);
 }

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use api_contract::dto::roles::DiskState;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 use api_reads::elections;
-use api_reads::ports::{AttachmentError, ConfirmationTime, Content, Ports, ReadError, ScratchFile};
+use api_reads::ports::{AttachmentError, ConfirmationTime, Content, Ports, ScratchFile};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use sha2::{Digest as _, Sha256};
@@ -100,21 +100,19 @@ impl Content for ExportFile {
 }
 
 /// Opens a view and reads the export's inputs.
-fn source(ports: &Ports, order: Order) -> Result<Result<Source, Failure>, ReadError> {
-    let view = ports.queries.local()?;
-    let Some(contest) = elections::find(&*view, &order.contest)? else { return Ok(Err(Failure::Missing)) };
-    let Some(page) = api_reads::results::read(&*view, &contest, order.region)? else {
-        return Ok(Err(Failure::Missing));
-    };
-    if matches!(order.format, Format::Xlsx | Format::PeopleXlsx)
-        && page.progress.stations > WORKBOOK_STATIONS_MAX
-    {
-        return Ok(Err(Failure::TooManyStations));
+fn source(ports: &Ports, order: Order) -> Result<Source, Failure> {
+    let view = ports.queries.local().map_err(failed)?;
+    let contest = elections::find(&*view, &order.contest).map_err(failed)?.ok_or(Failure::Missing)?;
+    let page = api_reads::results::read(&*view, &contest, order.region).map_err(failed)?;
+    let page = page.ok_or(Failure::Missing)?;
+    let is_workbook = matches!(order.format, Format::Xlsx | Format::PeopleXlsx);
+    if is_workbook && page.progress.stations > WORKBOOK_STATIONS_MAX {
+        return Err(Failure::TooManyStations);
     }
-    Ok(Ok(Source { view, contest, page, region: order.region }))
+    Ok(Source { view, contest, page, region: order.region })
 }
 
-fn failed(what: &dyn std::fmt::Display) -> Failure {
+fn failed(what: impl std::fmt::Display) -> Failure {
     tracing::warn!(%what, "cannot generate an export");
     Failure::Failed
 }
@@ -133,7 +131,7 @@ fn disk_failure(error: &AttachmentError) -> Failure {
 
 /// Runs store reads and compression on a blocking thread.
 async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Failure> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| failed(&error))
+    tokio::task::spawn_blocking(work).await.map_err(failed)
 }
 
 /// Whether this node has enough free disk space for non-essential data. Uploads use the same threshold.
@@ -149,11 +147,10 @@ pub async fn make(ports: Ports, order: Order, mut disk_usage: ExportDiskUsage) -
         return Err(Failure::DiskFull);
     }
     let mut content = ports.scratch.begin().await.map_err(|error| disk_failure(&error))?;
-    let source = run_blocking(move || source(&ports, order)).await?.map_err(|error| failed(&error))??;
+    let source = run_blocking(move || source(&ports, order)).await??;
     let version = source.page.as_of.version;
     let (index, confirmed) = (source.view.index(), source.view.confirmed());
-    let mut chunks =
-        run_blocking(move || Chunks::of(source, order)).await?.map_err(|error| failed(&error))?;
+    let mut chunks = run_blocking(move || Chunks::of(source, order)).await?.map_err(failed)?;
     let mut digest = Sha256::new();
     loop {
         let (back, chunk) = run_blocking(move || {
@@ -162,7 +159,7 @@ pub async fn make(ports: Ports, order: Order, mut disk_usage: ExportDiskUsage) -
         })
         .await?;
         chunks = back;
-        let (bytes, last) = chunk.map_err(|error| failed(&error))?;
+        let (bytes, last) = chunk.map_err(failed)?;
         digest.update(&bytes);
         if !bytes.is_empty() {
             disk_usage.add(units::to_u64(bytes.len()));

@@ -63,13 +63,10 @@ fn sheet(page: &ResultsPage, contest: &Contest, choices: &[BallotOption<'_>]) ->
         columns.push(column(name.to_owned(), true));
     }
     let children = page.children.iter().map(|child| match child {
-        ResultChild::Region(line) => row(
-            choices,
-            &page.label(line),
-            Some(&line.totals),
-            line.progress.reported,
-            line.progress.stations,
-        ),
+        ResultChild::Region(line) => {
+            let progress = &line.progress;
+            row(choices, &page.label(line), Some(&line.totals), progress.reported, progress.stations)
+        }
         ResultChild::Station(line) => {
             row(choices, &line.label(), line.totals.as_ref(), u64::from(line.revision > 0), 1)
         }
@@ -105,18 +102,17 @@ fn row(
     reported: u64,
     stations: u64,
 ) -> Vec<Value> {
-    let count = |count: Option<u64>| count.map_or(Value::Unknown, Value::Count);
     let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
     // Votes without totals mean that the source lacked the totals, so they are unknown rather than zero.
     let summed = totals.filter(|totals| {
         totals.total > 0 || totals.valid > 0 || totals.votes.0.iter().all(|(_, votes)| *votes == 0)
     });
     let mut row = vec![Value::from(name)];
-    row.extend(choices.iter().map(|choice| count(votes(choice))));
+    row.extend(choices.iter().map(|choice| Value::from(votes(choice))));
     row.extend([
-        count(summed.map(|totals| totals.valid)),
-        count(summed.map(|totals| totals.invalid)),
-        count(summed.map(|totals| totals.total)),
+        Value::from(summed.map(|totals| totals.valid)),
+        Value::from(summed.map(|totals| totals.invalid)),
+        Value::from(summed.map(|totals| totals.total)),
         Value::Count(reported),
         Value::Count(stations),
     ]);

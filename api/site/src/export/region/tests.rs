@@ -15,6 +15,7 @@ use tally::region::RegionCode;
 use super::chunks::{Chunks, Source};
 use super::{Format, Order, sheet};
 use crate::export::pdf;
+use crate::export::tests::pdf_text;
 
 fn country() -> Arc<Country> {
     let country = Country::new();
@@ -23,13 +24,17 @@ fn country() -> Arc<Country> {
     country
 }
 
-pub(super) fn file(country: &Country, region: &str, format: Format, packed: bool) -> Vec<u8> {
-    let (contest, region) = (ppwp(), RegionCode::parse(region).unwrap());
+fn source(country: &Country, region: RegionCode) -> Source {
     let view = country.local().unwrap();
-    let known = view.contest(&contest).unwrap().unwrap();
-    let page = api_reads::results::read(&*view, &known, region).unwrap().unwrap();
-    let order = Order { contest, region, format, packed };
-    let mut chunks = Chunks::of(Source { view, contest: known, page, region }, order).unwrap();
+    let contest = view.contest(&ppwp()).unwrap().unwrap();
+    let page = api_reads::results::read(&*view, &contest, region).unwrap().unwrap();
+    Source { view, contest, page, region }
+}
+
+pub(super) fn file(country: &Country, region: &str, format: Format, packed: bool) -> Vec<u8> {
+    let region = RegionCode::parse(region).unwrap();
+    let order = Order { contest: ppwp(), region, format, packed };
+    let mut chunks = Chunks::of(source(country, region), order).unwrap();
     let mut bytes = Vec::new();
     loop {
         let (chunk, last) = chunks.next().unwrap();
@@ -74,9 +79,7 @@ fn csv_station_rows_sum_to_the_region_totals() {
     let rows: Vec<csv::StringRecord> = reader.records().map(Result::unwrap).collect();
     assert_eq!(rows.len(), 12 * 2 * 3);
     let sum = |column: usize| rows.iter().filter_map(|row| row[column].parse::<u64>().ok()).sum::<u64>();
-    let view = country.local().unwrap();
-    let known = view.contest(&ppwp()).unwrap().unwrap();
-    let page = api_reads::results::read(&*view, &known, RegionCode::NATION).unwrap().unwrap();
+    let page = source(&country, RegionCode::NATION).page;
     assert_eq!(page.totals.votes.of("100025"), Some(sum(votes)));
     assert_eq!(page.totals.total, sum(total));
     assert!(sum(male) > 0);
@@ -88,9 +91,7 @@ fn csv_station_rows_sum_to_the_region_totals() {
 #[test]
 fn all_table_formats_read_back_the_same_numbers() {
     let country = country();
-    let shape = api_contract::loading::boxes::shape(
-        &country.local().unwrap().contest(&ppwp()).unwrap().unwrap().options,
-    );
+    let shape = api_contract::loading::boxes::shape(&source(&country, RegionCode::NATION).contest.options);
     let read = |format| -> Vec<(String, Vec<Option<u32>>)> {
         let input =
             table::Input::of_bytes(file(&country, "0", format, false), 1 << 20).unwrap().into_rows().unwrap();
@@ -154,10 +155,7 @@ fn region_without_forms_still_exports() {
 fn xlsx_is_a_zip_and_pdf_lists_candidates_and_regions() {
     let country = country();
     assert!(file(&country, "0", Format::Xlsx, false).starts_with(b"PK"));
-    let bytes = file(&country, "0", Format::Pdf, false);
-    let document = lopdf::Document::load_mem(&bytes).unwrap();
-    let numbers: Vec<u32> = document.get_pages().keys().copied().collect();
-    let text = document.extract_text(&numbers).unwrap();
+    let (_, text) = pdf_text(&file(&country, "0", Format::Pdf, false));
     for words in
         ["Aceh", "Luar Negeri", "Jumlah", "2. H. Prabowo Subianto", "bukan hasil resmi", "Halaman 1 dari 1"]
     {
@@ -169,10 +167,8 @@ fn xlsx_is_a_zip_and_pdf_lists_candidates_and_regions() {
 fn pdf_has_every_option_of_a_long_ballot() {
     const PARTIES: u32 = 9;
     const CANDIDATES: u32 = 3;
-    let country = country();
-    let view = country.local().unwrap();
-    let mut contest = Contest::clone(&view.contest(&ppwp()).unwrap().unwrap());
-    let mut page = api_reads::results::read(&*view, &contest, RegionCode::NATION).unwrap().unwrap();
+    let Source { contest, mut page, .. } = source(&country(), RegionCode::NATION);
+    let mut contest = Contest::clone(&contest);
     let option = |id: String, name: String, order, party: &String| ContestOption {
         id,
         name,
@@ -198,11 +194,8 @@ fn pdf_has_every_option_of_a_long_ballot() {
             line.totals.votes = votes(12_345_000);
         }
     }
-    let document = pdf::bytes(&sheet::parts(&page, &contest, &[])).unwrap();
-    let document = lopdf::Document::load_mem(&document).unwrap();
-    let pages: Vec<u32> = document.get_pages().keys().copied().collect();
-    assert_eq!(pages.len(), 6, "36 options, 6 on a sheet");
-    let text = document.extract_text(&pages).unwrap();
+    let (pages, text) = pdf_text(&pdf::bytes(&sheet::parts(&page, &contest, &[])).unwrap());
+    assert_eq!(pages, 6, "36 options, 6 on a sheet");
     for place in 0..options {
         for count in [96_214_000 + place, 12_345_000 + place] {
             assert!(text.contains(&grouped(count)), "{count}: {text}");
@@ -213,8 +206,7 @@ fn pdf_has_every_option_of_a_long_ballot() {
     {
         assert!(text.contains(words), "{words}: {text}");
     }
-    let whole: usize = text.matches("Jumlah suara").count();
-    assert_eq!(whole, pages.len(), "sums are on every sheet: {text}");
+    assert_eq!(text.matches("Jumlah suara").count(), pages, "sums are on every sheet: {text}");
 }
 
 #[test]

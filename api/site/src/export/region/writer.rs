@@ -20,7 +20,7 @@ use super::columns::{self, Columns};
 use super::sheet;
 use super::stations::{Village, Villages};
 use crate::export::csv_file;
-use crate::export::sheet::{ExportError, Value};
+use crate::export::sheet::{ExportError, Value, failed};
 use crate::export::workbook::{Style, Workbook};
 
 /// Target chunk size before compression. A chunk may exceed it by one village.
@@ -58,10 +58,6 @@ enum Body {
     Xlsx(Columns, Box<Workbook>),
 }
 
-fn failed(error: impl std::fmt::Display) -> ExportError {
-    ExportError(error.to_string())
-}
-
 impl From<ReadError> for ExportError {
     fn from(error: ReadError) -> Self {
         failed(error)
@@ -91,14 +87,8 @@ impl StationsWriter {
             Kind::Xlsx(columns) => Body::Xlsx(columns, Box::new(Workbook::begin(1, &[])?)),
         };
         let packed = packed.then(|| GzEncoder::new(Vec::new(), Compression::new(packing::QUICK_EFFORT)));
-        Ok(Self {
-            villages,
-            body,
-            begun: false,
-            packed,
-            rehearsal: page.as_of.rehearsal,
-            demo: page.as_of.demo.clone().map(Value::Text),
-        })
+        let (rehearsal, demo) = (page.as_of.rehearsal, page.as_of.demo.clone().map(Value::Text));
+        Ok(Self { villages, body, begun: false, rehearsal, demo, packed })
     }
 
     /// The next chunk, and whether it is the last.
@@ -163,9 +153,8 @@ impl StationsWriter {
             Body::Csv(columns) => {
                 let mut records = records(*columns, out);
                 for (station, tally) in rows {
-                    records
-                        .write_record(row(*columns, station, tally).iter().map(csv_file::cell))
-                        .map_err(failed)?;
+                    let row = row(*columns, station, tally);
+                    records.write_record(row.iter().map(csv_file::cell)).map_err(failed)?;
                 }
                 records.flush().map_err(failed)
             }

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::sheet::{Column, ExportError, Sheet, Value};
+use super::sheet::{Column, ExportError, Sheet, Value, failed};
 
 /// Rows above the headings of a report.
 const HEAD_ROWS: u32 = 3;
@@ -73,10 +73,6 @@ pub(super) struct Workbook {
     xml: String,
 }
 
-fn failed(error: impl fmt::Display) -> ExportError {
-    ExportError(error.to_string())
-}
-
 impl Workbook {
     /// Starts a sheet with `head_rows` frozen rows and optional column widths.
     pub(super) fn begin(head_rows: u32, widths: &[u16]) -> Result<Self, ExportError> {
@@ -94,7 +90,7 @@ impl Workbook {
         archive.start_file(SHEET, packed).map_err(failed)?;
         let mut book = Self { archive, ready, letters: Vec::new(), line: 0, xml: String::new() };
         book.head(head_rows, widths).map_err(failed)?;
-        book.packed()?;
+        book.flush_xml()?;
         Ok(book)
     }
 
@@ -127,7 +123,7 @@ impl Workbook {
             self.letters.push(letters(self.letters.len()));
         }
         self.cells(cells, style).map_err(failed)?;
-        self.packed()
+        self.flush_xml()
     }
 
     fn cells(&mut self, cells: &[Value], style: Style) -> fmt::Result {
@@ -152,7 +148,7 @@ impl Workbook {
         Ok(())
     }
 
-    fn packed(&mut self) -> Result<(), ExportError> {
+    fn flush_xml(&mut self) -> Result<(), ExportError> {
         self.archive.write_all(self.xml.as_bytes()).map_err(failed)?;
         self.xml.clear();
         Ok(())
@@ -209,8 +205,7 @@ pub(super) fn bytes(sheet: &Sheet) -> Result<Vec<u8>, ExportError> {
     book.row(&[Value::from(sheet.title.as_str())], Style::Bold)?;
     book.row(&[Value::from(sheet.source.as_str())], Style::Plain)?;
     book.row(&[], Style::Plain)?;
-    let headings: Vec<Value> = sheet.columns.iter().map(|column| Value::from(column.name.as_str())).collect();
-    book.row(&headings, Style::Bold)?;
+    book.row(&sheet.headings(), Style::Bold)?;
     for row in &sheet.rows {
         book.row(row, Style::Grouped)?;
     }

@@ -59,7 +59,7 @@ async fn deferred_page_reports_its_old_index_until_rendered() {
         fixture.round_of(1);
         let mut new = 0;
         for path in ABOVE {
-            let (page, mut head) = (fixture.get(path).await, Vec::new());
+            let page = fixture.get(path).await;
             let shown = page.header("rakit-index");
             assert!(shown == after || shown == before, "{path}: {shown}");
             new += usize::from(shown == after);
@@ -67,9 +67,7 @@ async fn deferred_page_reports_its_old_index_until_rendered() {
                 let reported = page.text().contains("25 dari 72") || page.text().contains("3 dari 6");
                 assert_eq!(shown == after, reported, "{path} is what it says");
             }
-            let asked = ReadyRequest { head: false, path, query: None, headers: &[] };
-            fixture.publisher.answer(&asked, &mut head).unwrap();
-            assert!(String::from_utf8(head).unwrap().contains(&format!("\r\nrakit-index: {shown}\r\n")));
+            assert!(fixture.fast_head(path).unwrap().contains(&format!("\r\nrakit-index: {shown}\r\n")));
         }
         assert_eq!(new, round, "one page in each round, long after the marks are forgotten");
     }
@@ -83,11 +81,7 @@ async fn deferred_page_index_never_decreases() {
     fixture.publisher.round().unwrap();
     let index = async || fixture.get("/ppwp/11").await.header("rakit-index").to_owned();
     let shown = index().await;
-    assert_eq!(
-        shown,
-        fixture.country.freshness().index.to_string(),
-        "nothing changed there, so it is of now"
-    );
+    assert_eq!(shown, fixture.country.freshness().index.to_string(), "an unchanged page is current");
     fixture.report();
     fixture.round_of(1);
     assert_eq!(index().await, shown);
@@ -111,7 +105,7 @@ async fn change_evicts_unread_pages_except_top_pages() {
         assert_eq!(fixture.get(path).await.status, StatusCode::OK);
     }
     assert!(fixture.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
-    assert_eq!(fixture.country.views(), views, "the top is there, and of now");
+    assert_eq!(fixture.country.views(), views, "the top pages are cached and current");
     assert!(fixture.get(&form_page).await.text().contains("Formulir dikirim"), "made again on demand");
 }
 

@@ -111,18 +111,13 @@ fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation)
             || locale.pick("lihat lognya", "see its log").to_owned(),
             |cause| cause.text(locale.0),
         );
-        let alarm = Alarm::new(
-            Tone::Bad,
-            &say!(locale, "simpul {id} belum siap: {why}", "node {id} is not ready: {why}"),
-        );
-        alarms.push(Alarm { quoted: cause.is_none().then(|| line.clone()), ..alarm });
+        let text = say!(locale, "simpul {id} belum siap: {why}", "node {id} is not ready: {why}");
+        alarms.push(Alarm { quoted: cause.is_none().then(|| line.clone()), ..Alarm::new(Tone::Bad, &text) });
     }
     for one in cluster.certificates.iter().filter(|one| one.days < CERTIFICATE_DAYS_MIN) {
         let tone = if one.days < 0 { Tone::Bad } else { Tone::Warning };
-        alarms.push(Alarm::new(
-            tone,
-            &advice::certificate(id, &format!("`{}`", one.name), one.days).text(locale.0),
-        ));
+        let text = advice::certificate(id, &format!("`{}`", one.name), one.days).text(locale.0);
+        alarms.push(Alarm::new(tone, &text));
     }
     alarms.extend(
         cluster.log_key_damaged.then(|| Alarm::new(Tone::Bad, &texts::log_key_damaged(id).text(locale.0))),

@@ -43,6 +43,7 @@ pub(super) fn card(member: &Member, situation: &Situation) -> Card {
         DiskState::Critical => locale.pick("Penuh", "Full"),
     };
     let behind = lag(member, cluster).map(|entries| locale.count(entries));
+    let behind = behind.map(|count| say!(locale, "{count} entri", "{count} entries"));
     Card {
         name: locale.node(member.id),
         is_here: member.id == cluster.node,
@@ -58,13 +59,7 @@ pub(super) fn card(member: &Member, situation: &Situation) -> Card {
         facts: vec![
             (locale.pick("Alamat", "Address"), member.peer_address.clone()),
             (locale.pick("Rilis", "Release"), member.release.clone().unwrap_or_else(|| UNKNOWN.to_owned())),
-            (
-                locale.pick("Tertinggal", "Lag"),
-                behind.map_or_else(
-                    || UNKNOWN.to_owned(),
-                    |count| say!(locale, "{count} entri", "{count} entries"),
-                ),
-            ),
+            (locale.pick("Tertinggal", "Lag"), behind.unwrap_or_else(|| UNKNOWN.to_owned())),
             (locale.pick("Diska", "Disk"), disk.to_owned()),
         ],
         link: link(member, situation).filter(|_| member.id != cluster.node),
@@ -101,10 +96,8 @@ fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Optio
     let is_unique = |url: &&String| summary.ops_urls.iter().filter(|(_, other)| other == *url).count() == 1;
     let id = member.id;
     if let Some(url) = own.filter(is_unique) {
-        return Some((
-            format!("{}/", url.trim_end_matches('/')),
-            say!(locale, "Konsol simpul {id}", "Console of node {id}"),
-        ));
+        let label = say!(locale, "Konsol simpul {id}", "Console of node {id}");
+        return Some((format!("{}/", url.trim_end_matches('/')), label));
     }
     let url = Some(&member.public_url).filter(is_web)?.trim_end_matches('/');
     Some((format!("{url}/status"), say!(locale, "Status menurut simpul {id}", "Status as node {id} sees it")))

@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use tally::ids::LogTime;
 
 use super::standing::{Standing, lag};
+use crate::web::datetime::elapsed_ms;
 
 /// Time between two samples, and the time that the charts show, in milliseconds.
 const SAMPLE_MS: u64 = 5_000;
@@ -66,9 +67,7 @@ pub(super) struct RolloutRecord {
 
 impl RolloutRecord {
     pub(super) fn is_running(&self, now: LogTime) -> bool {
-        !self.has_ended
-            && self.report.halted.is_none()
-            && now.0.saturating_sub(self.at.0) < ROLLOUT_SILENCE_MS_MAX
+        !self.has_ended && self.report.halted.is_none() && elapsed_ms(self.at, now) < ROLLOUT_SILENCE_MS_MAX
     }
 }
 
@@ -229,12 +228,8 @@ mod tests {
         let history = History::default();
         for second in 1..2_000 {
             let counters = || Counters { forms: 10 * second, writes: second, write_us: 2_500 * second };
-            history.observe(
-                LogTime(second * 1_000),
-                cluster_status(),
-                if second % 2 == 0 { 0 } else { -1 },
-                counters,
-            );
+            let leader_age_ms = if second % 2 == 0 { 0 } else { -1 };
+            history.observe(LogTime(second * 1_000), cluster_status(), leader_age_ms, counters);
         }
         let Memory { samples, events, .. } = history.memory();
         assert_eq!((samples.len(), events.len()), (61, EVENTS_MAX));

@@ -57,7 +57,7 @@ impl Locale {
 
     /// Formats the time of day, with the date if `at` is not within the last twelve hours.
     pub(super) fn time(self, at: LogTime, now: LogTime) -> String {
-        let date = if now.0.saturating_sub(at.0) < 12 * 3_600_000 { "" } else { "%Y-%m-%d " };
+        let date = if datetime::elapsed_ms(at, now) < 12 * 3_600_000 { "" } else { "%Y-%m-%d " };
         datetime::clock(at, Zone::West, &format!("{date}{} WIB", self.pick("%H.%M.%S", "%H:%M:%S")))
     }
 

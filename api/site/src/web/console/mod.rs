@@ -73,11 +73,8 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let situation = Situation { locale, now, cluster, summary, memory: history.memory() };
     let Situation { cluster, memory, .. } = &situation;
     let listener = |(name, of): (&'static str, Counts)| {
-        (
-            name,
-            [of.open, of.requests, of.shed, of.handshakes_failed, of.requests_late]
-                .map(|count| locale.count(count)),
-        )
+        let counts = [of.open, of.requests, of.shed, of.handshakes_failed, of.requests_late];
+        (name, counts.map(|count| locale.count(count)))
     };
     let (name, here) = (cluster.name.clone(), locale.node(cluster.node));
     let (alarms, (tone, sentence)) =
@@ -85,11 +82,9 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     // With a red alarm the verdict is at least a warning, so that its colour does not distract from the alarm.
     let tone =
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
+    let title = say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}");
     Console {
-        frame: Frame::new(
-            say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}"),
-            Conditions::of(freshness),
-        ),
+        frame: Frame::new(title, Conditions::of(freshness)),
         locale,
         time: locale.time(now, now),
         is_planned: memory.is_due(cluster.node, now),

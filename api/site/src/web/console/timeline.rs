@@ -28,18 +28,13 @@ pub(super) struct Chart {
 
 pub(super) fn charts(situation: &Situation) -> [Chart; 3] {
     let locale = situation.locale;
+    let forms = locale.pick("Formulir per menit", "Forms a minute");
+    let latency = locale.pick("Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)");
+    let lag = locale.pick("Tertinggal terjauh (entri)", "Largest lag (entries)");
     [
-        chart(situation, locale.pick("Formulir per menit", "Forms a minute"), |sample| {
-            Some(sample.forms_per_minute)
-        }),
-        chart(
-            situation,
-            locale.pick("Lama menulis di sini, rata-rata (ms)", "Mean write latency here (ms)"),
-            |sample| sample.write_ms,
-        ),
-        chart(situation, locale.pick("Tertinggal terjauh (entri)", "Largest lag (entries)"), |sample| {
-            Some(sample.lag)
-        }),
+        chart(situation, forms, |sample| Some(sample.forms_per_minute)),
+        chart(situation, latency, |sample| sample.write_ms),
+        chart(situation, lag, |sample| Some(sample.lag)),
     ]
 }
 
@@ -52,26 +47,19 @@ fn chart(
     let mut round = (1..18).flat_map(|power| [1, 2, 4, 6].map(|digit| digit * 10_u64.pow(power)));
     let top = round.find(|top| *top >= most).unwrap_or(most);
     let begin = LogTime(now.0.saturating_sub(WINDOW_MS));
-    let x = |at: LogTime, width: u64| (at.0.saturating_sub(begin.0) * width / WINDOW_MS).min(width);
+    let x = |at: LogTime, width: u64| (datetime::elapsed_ms(begin, at) * width / WINDOW_MS).min(width);
     let mut is_drawing = false;
     let steps = memory.samples.iter().filter_map(|sample| {
         let verb = if std::mem::replace(&mut is_drawing, value(sample).is_some()) { 'L' } else { 'M' };
         // A line of no length shows a single value as a dot.
         Some(format!("{verb}{} {}h0", x(sample.at, SIDE), SIDE - value(sample)? * SIDE / top))
     });
-    let ticks = datetime::ticks(
-        (begin, LogTime(now.0.saturating_sub(1_000))),
-        Zone::West,
-        TICKS_MAX,
-        locale.clock_separator(),
-    );
+    let end = LogTime(now.0.saturating_sub(1_000));
+    let ticks = datetime::ticks((begin, end), Zone::West, TICKS_MAX, locale.clock_separator());
+    let newest = memory.samples.back().and_then(value);
     Chart {
         heading,
-        newest: memory
-            .samples
-            .back()
-            .and_then(value)
-            .map_or_else(|| UNKNOWN.to_owned(), |newest| locale.count(newest)),
+        newest: newest.map_or_else(|| UNKNOWN.to_owned(), |newest| locale.count(newest)),
         grid: [(0, top), (50, top / 2), (100, 0)].map(|(y, value)| (y, locale.count(value))),
         ticks: ticks.into_iter().map(|(at, label)| (x(at, 100), label)).collect(),
         path: steps.collect(),

@@ -33,19 +33,6 @@ impl ScratchFile for EmptyFile {
     }
 }
 
-async fn make(
-    takes: Duration,
-    bytes: u64,
-    version: u64,
-    index: u64,
-    mut disk_usage: ExportDiskUsage,
-) -> Outcome {
-    tokio::time::sleep(takes).await;
-    disk_usage.add(bytes);
-    let (content, confirmed) = (Box::new(EmptyFile), ConfirmationTime::default());
-    Ok(Arc::new(ExportFile { content, disk_usage, tag: String::new(), version, index, confirmed }))
-}
-
 impl Node {
     fn new(takes_s: u64, bytes: u64) -> Self {
         let takes = Duration::from_secs(takes_s);
@@ -65,12 +52,16 @@ impl Node {
     async fn file(&self, index: u64) -> Outcome {
         let order = Order { contest: ppwp(), region: RegionCode::NATION, format: Format::Csv, packed: false };
         let wanted = ExportFreshness { epoch: 1, version: self.forms.load(Ordering::Relaxed), index };
-        let begin = |disk_usage: ExportDiskUsage| -> Result<ExportJob, Failure> {
+        let begin = |mut disk_usage: ExportDiskUsage| -> Result<ExportJob, Failure> {
             let (takes, bytes) = (self.takes, self.bytes);
             let (forms, index) = (Arc::clone(&self.forms), Arc::clone(&self.index));
             let making = async move {
-                make(takes, bytes, forms.load(Ordering::Relaxed), index.load(Ordering::Relaxed), disk_usage)
-                    .await
+                let (version, index) = (forms.load(Ordering::Relaxed), index.load(Ordering::Relaxed));
+                tokio::time::sleep(takes).await;
+                disk_usage.add(bytes);
+                let (content, confirmed) = (Box::new(EmptyFile), ConfirmationTime::default());
+                let file = ExportFile { content, disk_usage, tag: String::new(), version, index, confirmed };
+                Ok(Arc::new(file))
             };
             Ok(making.boxed())
         };
