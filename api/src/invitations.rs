@@ -151,30 +151,21 @@ mod tests {
         let now = LogTime(1_000);
         let secret = Sha256::digest(b"rahasia").into();
         let id = invitations.invite(secret, LogTime(2_000), now).expect("room").id;
-        assert_eq!(
-            code(invitations.request_join(b"tebakan", &request("1"), None, now)),
-            Some(Code::Unauthenticated)
-        );
+        let join = |secret: &str, incarnation: &str, now| {
+            invitations.request_join(secret.as_bytes(), &request(incarnation), None, now)
+        };
+        assert_eq!(code(join("tebakan", "1", now)), Some(Code::Unauthenticated));
         assert_eq!(code(invitations.answer(&id, &answer(4), now)), Some(Code::InvalidState));
-        assert_eq!(invitations.request_join(b"rahasia", &request("1"), None, now).expect("known"), None);
-        assert_eq!(
-            code(invitations.request_join(b"rahasia", &request("2"), None, now)),
-            Some(Code::InvalidState)
-        );
+        assert_eq!(join("rahasia", "1", now).expect("known"), None);
+        assert_eq!(code(join("rahasia", "2", now)), Some(Code::InvalidState));
         assert_eq!(invitations.status(&id, now).expect("there").request, Some(request("1")));
         invitations.answer(&id, &answer(4), now).expect("asked");
         assert_eq!(code(invitations.answer(&id, &answer(5), now)), Some(Code::InvalidState));
         // A lost answer can be fetched again.
         for _ in 0..2 {
-            assert_eq!(
-                invitations.request_join(b"rahasia", &request("1"), None, now).expect("known"),
-                Some(answer(4))
-            );
+            assert_eq!(join("rahasia", "1", now).expect("known"), Some(answer(4)));
         }
-        assert_eq!(
-            code(invitations.request_join(b"rahasia", &request("1"), None, LogTime(2_000))),
-            Some(Code::Unauthenticated)
-        );
+        assert_eq!(code(join("rahasia", "1", LogTime(2_000))), Some(Code::Unauthenticated));
         assert_eq!(code(invitations.status(&id, LogTime(2_000))), Some(Code::NotFound));
     }
 

@@ -22,7 +22,7 @@ pub(crate) struct Window {
 
 impl Window {
     const fn ends_ms(self, length_ms: u64) -> u64 {
-        self.began.0.saturating_add(length_ms)
+        self.began.0 + length_ms
     }
 
     /// This window, or a new one if it has expired by `now`.
@@ -32,7 +32,7 @@ impl Window {
     }
 
     pub(crate) const fn incremented(self) -> Self {
-        Self { count: self.count.saturating_add(1), ..self }
+        Self { count: self.count + 1, ..self }
     }
 
     pub(crate) const fn decremented(self) -> Self {

@@ -43,7 +43,7 @@ impl WriteRateLimiter {
         let mut cells = self.0.lock();
         let window = cells.get_mut(cell(account.id))?;
         if now >= window.ends {
-            *window = Window { ends: LogTime(now.0.saturating_add(WINDOW_MS)), ..Window::default() };
+            *window = Window { ends: LogTime(now.0 + WINDOW_MS), ..Window::default() };
         }
         window.writes += 1;
         window.corrections += u64::from(correction);

@@ -22,14 +22,13 @@ fn dummy_hash() -> String {
 
 /// The queue through which a node runs all password checks and hashes.
 pub struct PasswordQueue {
-    queue_slots: Arc<Semaphore>,
+    queue_slots: Semaphore,
     turn: Arc<Semaphore>,
 }
 
 impl Default for PasswordQueue {
     fn default() -> Self {
-        let queue_slots = Arc::new(Semaphore::new(SIGN_IN_QUEUE_MAX + 1));
-        Self { queue_slots, turn: Arc::new(Semaphore::new(1)) }
+        Self { queue_slots: Semaphore::new(SIGN_IN_QUEUE_MAX + 1), turn: Arc::new(Semaphore::new(1)) }
     }
 }
 

@@ -11,17 +11,18 @@ use api_contract::error::{Code, Problem};
 use api_contract::limits::JSON_BYTES_MAX;
 use axum::Extension;
 use axum::extract::{Path, Request, State};
-use axum::http::{HeaderValue, StatusCode};
-use axum::response::{IntoResponse as _, Response};
+use axum::http::StatusCode;
+use axum::response::Response;
 use serde_json::Value;
 use tally::account::{Account, Role};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIdentity};
-use tally::ids::{Fingerprint, RequestKey};
 use tally::outcome::{Answer, Outcome};
 
 use super::credentials::check_role_level;
 use super::params::Params;
-use super::{HandlerState, ViewStamp, json, listed, precheck, replayed};
+use super::requests::{identity, read_write};
+use super::responses::{no_content, no_store};
+use super::{HandlerState, ViewStamp, json, listed, replayed};
 use crate::auth::Caller;
 use crate::auth::cursor::SessionCursor;
 
@@ -84,12 +85,7 @@ pub(super) async fn sessions(
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
     let limit = params.limit()?;
-    let after = params.one("next")?.map(|text| {
-        parse_hex(text)
-            .map(SessionCursor)
-            .ok_or_else(|| Problem::invalid_field("next", texts::cursor_wrong()))
-    });
-    let after = after.transpose()?;
+    let after = params.after(parse_hex)?.map(SessionCursor);
     may_list(&caller)?;
     let now = state.ports().queries.now();
     let view = state.view(options).await?;
@@ -116,21 +112,6 @@ pub(super) async fn sessions(
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| Sessions { sessions: entries, next })
 }
 
-/// The headers and body of an account change.
-struct AccountWrite {
-    key: RequestKey,
-    fingerprint: Fingerprint,
-    body: Value,
-}
-
-async fn read_request(request: Request) -> Result<AccountWrite, Problem> {
-    let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?;
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
-    Ok(AccountWrite { key, fingerprint, body })
-}
-
 /// The account with this name, if the caller may change it. Fails with 404 if it does not exist, and with 403 if the
 /// caller may not change it.
 async fn account_to_change(
@@ -150,13 +131,12 @@ async fn account_to_change(
 async fn define_account(
     state: &HandlerState,
     caller: &Caller,
-    write: &AccountWrite,
+    request: RequestIdentity,
     definition: AccountDefinition,
 ) -> Result<Answer, Problem> {
-    let request = Some(RequestIdentity { key: write.key, fingerprint: write.fingerprint });
     check_role_level(state, definition.role).await?;
     let command = Command::DefineAccounts(vec![definition]);
-    let answer = state.submit_one(caller.principal(), Item { request, command }).await?;
+    let answer = state.submit_one(caller.principal(), Item { request: Some(request), command }).await?;
     match &answer.outcome {
         Outcome::Defined { .. } => Ok(answer),
         Outcome::Refused(refusal) => {
@@ -182,19 +162,14 @@ async fn code_issued(
     Ok(CodeIssued { account: AccountEntry::of(&account), code })
 }
 
-fn with_no_store(mut response: Response) -> Response {
-    response.headers_mut().insert("cache-control", HeaderValue::from_static("no-store"));
-    response
-}
-
 /// A new account with a one-time code.
 pub(super) async fn create(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let write = read_request(request).await?;
-    let (username, role, scope) = accounts::NewAccountBody::parse(&write.body)?;
+    let (request, body) = read_write(request, JSON_BYTES_MAX).await?;
+    let (username, role, scope) = accounts::NewAccountBody::parse(&body)?;
     let governs = caller.account.role.governs(role) && caller.account.scope.covers_scope(scope);
     if !governs {
         return Err(Problem::new(Code::Forbidden));
@@ -203,15 +178,14 @@ pub(super) async fn create(
     let credential = NewCredential::Code(digest(&username, &code)?);
     let known = state.linearizable().await?;
     let taken =
-        known.account_named(&username)?.is_some() && known.request(caller.account.id, write.key)?.is_none();
+        known.account_named(&username)?.is_some() && known.request(caller.account.id, request.key)?.is_none();
     if taken {
-        let detail = texts::username_taken();
-        return Err(Problem::with_detail(Code::InvalidState, detail));
+        return Err(Problem::with_detail(Code::InvalidState, texts::username_taken()));
     }
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active: true };
-    let answer = define_account(&state, &caller, &write, definition).await?;
+    let answer = define_account(&state, &caller, request, definition).await?;
     let issued = code_issued(&state, &username, (!answer.replay).then_some(code)).await?;
-    Ok(with_no_store(replayed(json(StatusCode::CREATED, &issued)?, answer.replay)))
+    Ok(no_store(replayed(json(StatusCode::CREATED, &issued)?, answer.replay)))
 }
 
 fn digest(username: &str, text: &str) -> Result<[u8; 32], Problem> {
@@ -224,8 +198,8 @@ pub(super) async fn change(
     Path(username): Path<String>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let write = read_request(request).await?;
-    let change = accounts::AccountPatch::parse(&write.body)?;
+    let (request, body) = read_write(request, JSON_BYTES_MAX).await?;
+    let change = accounts::AccountPatch::parse(&body)?;
     let before = account_to_change(&state, &caller, &username).await?;
     let definition = AccountDefinition {
         username: username.clone(),
@@ -234,7 +208,7 @@ pub(super) async fn change(
         credential: NewCredential::Kept,
         active: change.active.unwrap_or(before.active),
     };
-    let answer = define_account(&state, &caller, &write, definition).await?;
+    let answer = define_account(&state, &caller, request, definition).await?;
     let mut account = code_issued(&state, &username, None).await?.account;
     if answer.replay {
         // Another request may have changed the account since. Report the values that this request set.
@@ -252,17 +226,14 @@ pub(super) async fn reset(
     Path(username): Path<String>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, _) = request.into_parts();
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &Value::Null);
-    let write = AccountWrite { key, fingerprint, body: Value::Null };
+    let request = identity(&request.into_parts().0, &Value::Null)?;
     let Account { role, scope, active, .. } = account_to_change(&state, &caller, &username).await?;
     let code = code::new()?;
     let credential = NewCredential::Code(digest(&username, &code)?);
     let definition = AccountDefinition { username: username.clone(), role, scope, credential, active };
-    let answer = define_account(&state, &caller, &write, definition).await?;
+    let answer = define_account(&state, &caller, request, definition).await?;
     let issued = code_issued(&state, &username, (!answer.replay).then_some(code)).await?;
-    Ok(with_no_store(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
+    Ok(no_store(replayed(json(StatusCode::OK, &issued)?, answer.replay)))
 }
 
 /// Ends all sessions of an account, on every node.
@@ -272,13 +243,8 @@ pub(super) async fn end_sessions(
     Path(username): Path<String>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, _) = request.into_parts();
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &Value::Null);
+    let request = identity(&request.into_parts().0, &Value::Null)?;
     let account = account_to_change(&state, &caller, &username).await?;
-    let request = Some(RequestIdentity { key, fingerprint });
-    let item = Item { request, command: Command::EndSessions(account.id) };
-    let answer = state.submit_one(caller.principal(), item).await?;
-    super::own_credentials::done(&answer)?;
-    Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay))
+    let item = Item { request: Some(request), command: Command::EndSessions(account.id) };
+    no_content(&state.submit_one(caller.principal(), item).await?)
 }

@@ -25,6 +25,7 @@ use tally::account::Role;
 use tally::ids::{AttachmentId, hex};
 
 use super::params::Params;
+use super::requests::json_body;
 use super::{HandlerState, ViewStamp, downloads, json};
 use crate::auth::Caller;
 
@@ -147,8 +148,7 @@ pub(super) async fn describe(state: &HandlerState, attachments: &mut [Attachment
 }
 
 pub(super) async fn lost(State(state): State<HandlerState>, params: Params) -> Result<Response, Problem> {
-    let parse = |text| parse_hex(text).ok_or_else(|| Problem::invalid_field("next", texts::cursor_wrong()));
-    let after = params.one("next")?.map(parse).transpose()?.map(AttachmentId);
+    let after = params.after(parse_hex)?.map(AttachmentId);
     json(StatusCode::OK, &state.ports().attachments.lost(after).await?)
 }
 
@@ -165,7 +165,7 @@ pub(super) async fn storage(State(state): State<HandlerState>) -> Result<Respons
 }
 
 pub(super) async fn choose(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
-    let (chosen, take_over) = StorageBody::parse(&super::members::body(request).await?)?;
+    let (chosen, take_over) = StorageBody::parse(&json_body(request).await?)?;
     state.ports().attachments.choose(chosen, take_over).await?;
     storage(State(state)).await
 }

@@ -29,12 +29,11 @@ pub(super) async fn read(
         return Err(Problem::new(Code::Forbidden));
     }
     let view = state.view(options).await?;
-    let records = view.audit(after, limit + 1)?;
+    let mut records = view.audit(after, limit + 1)?;
     let more = records.len() > limit;
-    let on_page = records.get(..limit.min(records.len())).unwrap_or_default();
-    let next = on_page.last().filter(|_| more).map(|(place, _)| place.to_string());
-    let lines: Result<Vec<_>, _> =
-        on_page.iter().map(|(place, record)| line(view.as_ref(), *place, record)).collect();
-    let records = lines?;
+    records.truncate(limit);
+    let next = records.last().filter(|_| more).map(|(place, _)| place.to_string());
+    let lines = records.iter().map(|(place, record)| line(view.as_ref(), *place, record));
+    let records = lines.collect::<Result<_, _>>()?;
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| AuditPage { records, next })
 }

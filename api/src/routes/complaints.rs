@@ -18,16 +18,16 @@ use api_reads::ports::ComplaintPosition;
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
-use axum::http::request::Parts;
 use axum::response::Response;
-use tally::account::{Role, Scope};
+use tally::account::Role;
 use tally::command::{FormStep, Item, Principal, RequestIdentity};
 use tally::ids::{AccountId, ContestId};
 use tally::outcome::{Answer, Refusal};
-use tally::region::{RegionCode, StationCode};
+use tally::region::StationCode;
 
 use super::params::Params;
 use super::reading::{contest_named, station_by_code};
+use super::requests::read_write;
 use super::tallies::target;
 use super::{HandlerState, ViewStamp, json, listed, page, precheck, replayed};
 use crate::auth::Caller;
@@ -58,13 +58,7 @@ pub(super) async fn waiting(
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
     let limit = params.limit()?;
-    let region = match (params.one("region")?, caller.account.scope) {
-        (Some(text), _) => {
-            RegionCode::parse(text).ok_or_else(|| Problem::invalid_field("region", texts::not_a_region()))?
-        }
-        (None, Scope::Region(region)) => region,
-        (None, Scope::Station(station)) => station.village(),
-    };
+    let region = params.region(caller.account.scope)?;
     let after = params.after(ComplaintPosition::parse)?;
     let view = state.view(options).await?;
     let entries = view.open_complaints(region, after, limit)?;
@@ -90,24 +84,14 @@ pub(super) async fn submit(
     request: Request,
 ) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
-    let (parts, body) = request.into_parts();
-    refuse_foreign(&parts)?;
-    let body = precheck::body(&parts.headers, body, COMPLAINT_BODY_BYTES_MAX).await?;
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
+    // Another site could use up a visitor's rate limit through their browser.
+    if foreign(request.headers(), request.uri()) {
+        return Err(Problem::with_detail(Code::Forbidden, texts::complaint_cross_site()));
+    }
+    let (identity, body) = read_write(request, COMPLAINT_BODY_BYTES_MAX).await?;
     let submitted = complaints::ComplaintBody::parse(&body)?;
-    let identity = RequestIdentity { key, fingerprint };
     let (taken, replay) = file_complaint(&state, &station, &submitted, identity, address).await?;
     Ok(replayed(json(StatusCode::CREATED, &taken)?, replay))
-}
-
-/// Refuses cross-site requests. Another site could otherwise use up a visitor's rate limit through their browser.
-fn refuse_foreign(parts: &Parts) -> Result<(), Problem> {
-    if foreign(&parts.headers, &parts.uri) {
-        let detail = texts::complaint_cross_site();
-        return Err(Problem::with_detail(Code::Forbidden, detail));
-    }
-    Ok(())
 }
 
 /// Files a complaint from the page or the API. Returns the receipt and whether it is a replay.
@@ -145,10 +129,12 @@ async fn propose(
 ) -> Result<(ComplaintTaken, bool), Problem> {
     let _place = state.api.0.complaints.enter(address, state.ports().queries.now())?;
     let answer = state.submit_one(Principal::Public, item).await.map_err(|problem| {
-        if problem.code == Code::Overloaded {
-            state.api.0.complaints.refund(address);
+        if problem.code != Code::Overloaded {
+            return problem;
         }
-        with_public_retry_delay(problem)
+        state.api.0.complaints.refund(address);
+        // The public gets a longer retry delay than officers.
+        Problem { retry_after_s: Some(RETRY_AFTER_S), ..problem }
     })?;
     receipt_of(&answer)
 }
@@ -159,22 +145,13 @@ fn receipt_of(answer: &Answer) -> Result<(ComplaintTaken, bool), Problem> {
     Ok((taken, answer.replay))
 }
 
-/// On overload, gives the public a longer retry delay than officers get.
-fn with_public_retry_delay(problem: Problem) -> Problem {
-    let shed = problem.code == Code::Overloaded;
-    if shed { Problem { retry_after_s: Some(RETRY_AFTER_S), ..problem } } else { problem }
-}
-
 pub(super) async fn answer(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
     Path((station, contest, number)): Path<(String, String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, COMPLAINT_BODY_BYTES_MAX).await?;
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
+    let (identity, body) = read_write(request, COMPLAINT_BODY_BYTES_MAX).await?;
     let (verdict, text) = complaints::ComplaintAnswerBody::parse(&body)?;
     let target = precheck::check_state(&state, |view| {
         target(view, (&contest, &station), caller.account.id, Role::answers)
@@ -183,7 +160,7 @@ pub(super) async fn answer(
     let number = parse_number(&number).ok_or_else(|| Problem::of_refusal(&Refusal::ComplaintUnknown))?;
     let (contest, station) = (target.contest.id, target.station.code);
     let command = FormStep::AnswerComplaint { number, verdict, text }.on(contest, station);
-    let item = Item { request: Some(RequestIdentity { key, fingerprint }), command };
+    let item = Item { request: Some(identity), command };
     let (taken, replay) = receipt_of(&state.submit_one(caller.principal(), item).await?)?;
     Ok(replayed(json(StatusCode::OK, &taken)?, replay))
 }

@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use api_contract::dto::log::LogSettings;
 use api_contract::error::Problem;
-use api_contract::limits::{JSON_BYTES_MAX, PROFILE_S_MAX};
+use api_contract::limits::PROFILE_S_MAX;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 
 use super::params::Params;
-use super::{HandlerState, json, precheck};
+use super::requests::json_body;
+use super::{HandlerState, json};
 
 const PROFILE_S_DEFAULT: u64 = 10;
 
@@ -27,8 +28,7 @@ pub(super) async fn change_log(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let change = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
+    let change = serde_json::from_value(json_body(request).await?);
     apply_log_settings(
         &state,
         change.map_err(|_| Problem::invalid_field("", texts::log_settings_malformed()))?,

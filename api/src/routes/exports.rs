@@ -8,8 +8,7 @@ use std::sync::Arc;
 
 use api_contract::dto::text::grouped;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::EXPORTS_PER_ADDRESS_MAX;
-use api_contract::limits::WORKBOOK_STATIONS_MAX;
+use api_contract::limits::{EXPORTS_PER_ADDRESS_MAX, WORKBOOK_STATIONS_MAX};
 use api_http::address::ClientAddress;
 use api_http::{AddressCounters, Share};
 use api_reads::elections;
@@ -120,9 +119,7 @@ fn problem(failure: Failure, index: u64) -> Problem {
     match failure {
         Failure::Missing => missing(),
         Failure::TooManyStations => {
-            let most = grouped(WORKBOOK_STATIONS_MAX);
-            let detail = texts::workbook_too_large(most);
-            Problem::with_detail(Code::TooLarge, detail)
+            Problem::with_detail(Code::TooLarge, texts::workbook_too_large(grouped(WORKBOOK_STATIONS_MAX)))
         }
         Failure::Crowded => address_busy(),
         Failure::Overloaded => overloaded(texts::exports_busy()),

@@ -73,9 +73,8 @@ pub(super) async fn changes(
             result?;
         }
     }
-    let EncodedFeedPage { response, .. } = encoded;
     // A page of a thousand forms is a megabyte, so large pages take a download slot.
-    downloads::in_slot(&state, address, response)
+    downloads::in_slot(&state, address, encoded.response)
 }
 
 /// The feed reader that all requests share.

@@ -11,10 +11,9 @@ use api_reads::walk::{StationVisitor, walk};
 use axum::Extension;
 use axum::extract::{Path, State};
 use axum::response::Response;
-use tally::account::Scope;
 use tally::aggregate::Aggregate;
 use tally::ids::{AccountId, ContestId};
-use tally::region::{RegionCode, StationCode};
+use tally::region::StationCode;
 use tally::row::{Row, RowKey};
 use tally::rules::RuleId;
 use tally::station::{EventKind, Station, Tally, TallyState};
@@ -114,13 +113,7 @@ pub(super) async fn list(
     let options = params.read_options()?;
     let limit = params.limit()?;
     let filter = FormFilter::read(&params)?;
-    let region = match (params.one("region")?, caller.account.scope) {
-        (Some(text), _) => {
-            RegionCode::parse(text).ok_or_else(|| Problem::invalid_field("region", texts::not_a_region()))?
-        }
-        (None, Scope::Region(region)) => region,
-        (None, Scope::Station(station)) => station.village(),
-    };
+    let region = params.region(caller.account.scope)?;
     let after = params.after_station()?;
     let view = state.view(options).await?;
     let contest = contest_or_election(view.as_ref(), &contest)?;

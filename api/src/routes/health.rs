@@ -1,15 +1,14 @@
 //! Health checks and metrics. Only `/livez` waits, for Raft. Health checks do not touch the disk.
 
-use std::fmt::Write as _;
-
 use api_contract::routes::PublicCall;
 use api_reads::exposition::Exposition;
 use api_reads::ports::HealthCheck;
 use axum::extract::State;
-use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 
+use super::responses::no_store;
 use super::{HandlerState, Listener, PlainTextError};
 
 /// The path of the readiness check on `public` and `officer`.
@@ -24,16 +23,11 @@ fn plain(status: StatusCode, text: String) -> Response {
 
 /// One line per check, so that the failing check is easy to see.
 fn report(checks: &[HealthCheck]) -> Response {
-    let mut text = String::new();
-    for check in checks {
-        let written = match &check.failure {
-            None => writeln!(text, "[+]{} ok", check.name),
-            Some(failure) => writeln!(text, "[-]{} {}", check.name, failure.english()),
-        };
-        if written.is_err() {
-            break;
-        }
-    }
+    let line = |check: &HealthCheck| match &check.failure {
+        None => format!("[+]{} ok\n", check.name),
+        Some(failure) => format!("[-]{} {}\n", check.name, failure.english()),
+    };
+    let mut text: String = checks.iter().map(line).collect();
     let ready = checks.iter().all(|check| check.failure.is_none());
     text.push_str(if ready { "ready\n" } else { "not ready\n" });
     plain(if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, text)
@@ -76,13 +70,11 @@ pub(super) async fn ready_here(State(state): State<HandlerState>) -> Response {
         Listener::Officer => operations.ready_officer(),
         Listener::Public | Listener::Ops => operations.ready_public(),
     };
-    let mut response = if checks.iter().all(|check| check.failure.is_none()) {
+    no_store(if checks.iter().all(|check| check.failure.is_none()) {
         plain(StatusCode::OK, "ready\n".to_owned())
     } else {
         plain(StatusCode::SERVICE_UNAVAILABLE, "not ready\n".to_owned())
-    };
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    response
+    })
 }
 
 pub(super) async fn metrics(State(state): State<HandlerState>) -> Response {

@@ -18,14 +18,13 @@ use axum::http::header::AUTHORIZATION;
 use axum::response::{IntoResponse as _, Response};
 use tally::ids::{LogTime, NodeId};
 
+use super::requests::json_body;
 use super::{HandlerState, json, precheck};
 
 pub(super) async fn invite(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let (secret, valid_s) =
-        InvitationBody::parse(&precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?)?;
+    let (secret, valid_s) = InvitationBody::parse(&json_body(request).await?)?;
     let now = state.ports().queries.now();
-    let expires_at = LogTime(now.0.saturating_add(u64::from(valid_s) * 1_000));
+    let expires_at = LogTime(now.0 + u64::from(valid_s) * 1_000);
     json(StatusCode::CREATED, &state.api.0.invitations.invite(secret, expires_at, now)?)
 }
 
@@ -46,13 +45,13 @@ pub(super) async fn answer(
     Path(id): Path<String>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let answer = JoinAnswer::parse(&precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?)?;
+    let answer = JoinAnswer::parse(&json_body(request).await?)?;
     let (invitations, now) = (&state.api.0.invitations, state.ports().queries.now());
     let first = invitations.unanswered(&id, now);
     let invitation = invitations.answer(&id, &answer, now)?;
     if let Some((expires_at, unfinished)) = first {
-        let left = Duration::from_millis(expires_at.0.saturating_sub(now.0));
+        // `unanswered` returns no expired invitation.
+        let left = Duration::from_millis(expires_at.0 - now.0);
         let operations = Arc::clone(&state.ports().operations);
         tokio::spawn(remove_unfinished(operations, NodeId(answer.id), left, unfinished));
     }
@@ -91,13 +90,8 @@ pub(super) async fn join(State(state): State<HandlerState>, request: Request) ->
     let secret = secret.ok_or_else(|| Problem::new(Code::Unauthenticated))?;
     let join_request = JoinBody::parse(&precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?)?;
     let step = parts.headers.get(JoinStep::HEADER).and_then(|step| JoinStep::parse(step.to_str().ok()?));
-    let answer = state.api.0.invitations.request_join(
-        secret.as_bytes(),
-        &join_request,
-        step,
-        state.ports().queries.now(),
-    )?;
-    match answer {
+    let now = state.ports().queries.now();
+    match state.api.0.invitations.request_join(secret.as_bytes(), &join_request, step, now)? {
         Some(answer) => json(StatusCode::OK, &answer),
         None => Ok(StatusCode::ACCEPTED.into_response()),
     }

@@ -172,8 +172,7 @@ async fn send(
     let filled = sent.filled();
     let key = uuid::Uuid::try_parse(sent.text("kunci")).ok();
     let Some(key) = key.filter(|_| csrf_valid(&sent, &headers, &uri)) else {
-        let detail = texts::complaint_page_expired();
-        let problem = Problem::with_detail(Code::Forbidden, detail);
+        let problem = Problem::with_detail(Code::Forbidden, texts::complaint_page_expired());
         return render_refusal(&state, target, &headers, &filled, "", &problem);
     };
     let body = sent.body(&filled, target.1);

@@ -42,8 +42,7 @@ fn file(pinned: ViewStamp, media_type: &'static str, bytes: impl Into<bytes::Byt
 
 fn signed(view: &dyn StateView, kind: CheckpointKind) -> Result<SignedText, Problem> {
     let signed = view.log()?.and(view.signatures()?.of(kind).signed.clone());
-    let text = texts::log_unsigned();
-    signed.ok_or_else(|| Problem::with_detail(Code::NotFound, text))
+    signed.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::log_unsigned()))
 }
 
 pub(super) async fn checkpoint(State(state): State<HandlerState>) -> Result<Response, Problem> {

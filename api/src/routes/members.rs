@@ -5,20 +5,14 @@ use api_contract::dto::cluster::{
 };
 use api_contract::dto::rollout::Rollout;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::JSON_BYTES_MAX;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use serde_json::Value;
 use tally::ids::NodeId;
 
 use super::params::{INTEGER_MAX, Params};
-use super::{HandlerState, ViewStamp, json, page, precheck};
-
-pub(super) async fn body(request: Request) -> Result<Value, Problem> {
-    let (parts, body) = request.into_parts();
-    precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
-}
+use super::requests::json_body;
+use super::{HandlerState, ViewStamp, json, page};
 
 pub(super) async fn cluster(State(state): State<HandlerState>) -> Result<Response, Problem> {
     let read = || state.ports().operations.status();
@@ -37,7 +31,7 @@ pub(super) async fn allocate(State(state): State<HandlerState>) -> Result<Respon
 }
 
 pub(super) async fn add(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
-    let member = MemberBody::parse(&body(request).await?)?;
+    let member = MemberBody::parse(&json_body(request).await?)?;
     state.ports().operations.add_member(member).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
@@ -60,7 +54,7 @@ pub(super) async fn replace(
     request: Request,
 ) -> Result<Response, Problem> {
     let old = id.parse().map_err(|_| Problem::new(Code::NotFound))?;
-    let new = ReplacementBody::parse(&body(request).await?)?;
+    let new = ReplacementBody::parse(&json_body(request).await?)?;
     state.ports().operations.replace_member(NodeId(old), new).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
@@ -71,7 +65,7 @@ pub(super) async fn change(
     Path(id): Path<String>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let member = MemberBody::parse(&body(request).await?)?;
+    let member = MemberBody::parse(&json_body(request).await?)?;
     if id != member.id.to_string() {
         return Err(Problem::invalid_field("/id", texts::node_differs_from_path()));
     }
@@ -94,7 +88,7 @@ pub(super) async fn rollout(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<StatusCode, Problem> {
-    let body = body(request).await?;
+    let body = json_body(request).await?;
     // `null` means that the rollout has ended.
     let note = if body.is_null() { None } else { Some(Rollout::parse(&body, state.ports().queries.now())?) };
     state.api.0.history.note_rollout(state.ports().queries.now(), note.clone());
@@ -106,7 +100,7 @@ pub(super) async fn transfer(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let to = parse_transfer(&body(request).await?)?;
+    let to = parse_transfer(&json_body(request).await?)?;
     let leader = state.ports().operations.transfer(to).await?;
     json(StatusCode::OK, &Leader { leader: leader.0 })
 }
@@ -117,7 +111,7 @@ pub(super) async fn snapshot(State(state): State<HandlerState>) -> Result<Respon
 }
 
 pub(super) async fn level(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
-    let level = Level::parse(&body(request).await?)?;
+    let level = Level::parse(&json_body(request).await?)?;
     let level = state.ports().operations.raise_level(level).await?;
     json(StatusCode::OK, &Level { level })
 }

@@ -24,8 +24,7 @@ pub(crate) fn router_on_loopback(api: &Api) -> Router {
         if names_this_machine(request.headers(), request.uri()) {
             return next.run(request).await;
         }
-        let text = texts::host_not_local();
-        Problem::with_detail(Code::Forbidden, text).into_response()
+        Problem::with_detail(Code::Forbidden, texts::host_not_local()).into_response()
     };
     router(api).layer(from_fn(check_host))
 }

@@ -4,38 +4,20 @@
 //! generated secret.
 
 use api_contract::dto::accounts::{PasswordBody, SecondFactorBody, SecondFactorOffer};
-use api_contract::dto::outcome::unexpected;
 use api_contract::error::{Code, Problem};
 use api_contract::limits::JSON_BYTES_MAX;
 use api_http::address::client_address;
 use axum::Extension;
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, Method, StatusCode};
-use axum::response::{IntoResponse as _, Response};
-use tally::account::SecondFactor;
+use axum::http::{Method, StatusCode};
+use axum::response::Response;
+use tally::account::{SECRET_BYTES_MAX, SECRET_BYTES_MIN, SecondFactor};
 use tally::command::{Command, Item, RequestIdentity};
-use tally::outcome::{Answer, Outcome};
 
-use super::{HandlerState, json, precheck, replayed};
+use super::requests::read_write;
+use super::responses::{no_content, no_store};
+use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, second_factor};
-
-/// Checks the outcome of a command that returns no data.
-pub(super) fn done(answer: &Answer) -> Result<(), Problem> {
-    match &answer.outcome {
-        Outcome::Done => Ok(()),
-        Outcome::Refused(refusal) => Err(Problem { replay: answer.replay, ..Problem::of_refusal(refusal) }),
-        Outcome::Tallied { .. }
-        | Outcome::Defined { .. }
-        | Outcome::SessionOpened { .. }
-        | Outcome::NodeAllocated(_)
-        | Outcome::LevelRaised(_)
-        | Outcome::Complained(_) => Err(unexpected(&answer.outcome)),
-    }
-}
-
-fn wrong_password() -> Problem {
-    Problem::with_detail(Code::Forbidden, texts::password_wrong())
-}
 
 /// The stored outcome of a repeated request. Check this first: if the first attempt succeeded and its response was
 /// lost, the credential in the retry is outdated.
@@ -45,11 +27,7 @@ async fn replay_stored(
     identity: RequestIdentity,
 ) -> Result<Option<Response>, Problem> {
     let view = state.linearizable().await?;
-    let Some(answer) = precheck::remembered(view.as_ref(), caller.account.id, identity)? else {
-        return Ok(None);
-    };
-    done(&answer)?;
-    Ok(Some(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay)))
+    precheck::remembered(view.as_ref(), caller.account.id, identity)?.as_ref().map(no_content).transpose()
 }
 
 pub(super) async fn password(
@@ -58,12 +36,8 @@ pub(super) async fn password(
     request: Request,
 ) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
-    let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?;
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
+    let (identity, body) = read_write(request, JSON_BYTES_MAX).await?;
     let PasswordBody { current, password } = PasswordBody::parse(&body)?;
-    let identity = RequestIdentity { key, fingerprint };
     if let Some(answer) = replay_stored(&state, &caller, identity).await? {
         return Ok(answer);
     }
@@ -75,14 +49,12 @@ pub(super) async fn password(
     let before = caller.account.password_hash.clone();
     if before.is_some() && !shared.passwords.check(current, before.clone()).await? {
         shared.failures.failed(name, address, now);
-        return Err(wrong_password());
+        return Err(Problem::with_detail(Code::Forbidden, texts::password_wrong()));
     }
     let after = shared.passwords.hash_all(vec![(password, None)]).await?.pop();
     let after = after.ok_or_else(|| Problem::new(Code::Internal))?;
     let item = Item { request: Some(identity), command: Command::SetPassword { before, after } };
-    let answer = state.submit_one(caller.principal(), item).await?;
-    done(&answer)?;
-    Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay))
+    no_content(&state.submit_one(caller.principal(), item).await?)
 }
 
 /// Offers a secret without enabling it.
@@ -94,9 +66,7 @@ pub(super) async fn offer(
     let cluster = state.ports().queries.local()?.ledger()?.name;
     let uri = second_factor::address(&secret, &cluster, &caller.account.username);
     let offer = SecondFactorOffer { secret: second_factor::base32(&secret), uri };
-    let mut response = json(StatusCode::OK, &offer)?;
-    response.headers_mut().insert("cache-control", HeaderValue::from_static("no-store"));
-    Ok(response)
+    json(StatusCode::OK, &offer).map(no_store)
 }
 
 /// `PUT /me/totp` enables a second factor and `DELETE /me/totp` removes it. Both need a currently valid code.
@@ -106,21 +76,15 @@ pub(super) async fn set(
     request: Request,
 ) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
-    let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?;
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, &body);
+    let setting_up = request.method() == Method::PUT;
+    let (identity, body) = read_write(request, JSON_BYTES_MAX).await?;
     let SecondFactorBody { secret, totp } = SecondFactorBody::parse(&body)?;
-    let identity = RequestIdentity { key, fingerprint };
     if let Some(answer) = replay_stored(&state, &caller, identity).await? {
         return Ok(answer);
     }
-    let setting_up = parts.method == Method::PUT;
     let secret = match (setting_up, secret, &caller.account.second_factor) {
         (true, Some(secret), None) => second_factor::from_base32(&secret)
-            .filter(|secret| {
-                (tally::account::SECRET_BYTES_MIN..=tally::account::SECRET_BYTES_MAX).contains(&secret.len())
-            })
+            .filter(|secret| (SECRET_BYTES_MIN..=SECRET_BYTES_MAX).contains(&secret.len()))
             .ok_or_else(|| Problem::invalid_field("/secret", texts::secret_not_issued()))?,
         (true, None, _) => return Err(Problem::invalid_field("/secret", texts::value_missing())),
         (false, _, Some(factor)) => factor.secret.clone(),
@@ -145,7 +109,5 @@ pub(super) async fn set(
     };
     let command = Command::SetSecondFactor(setting_up.then_some(SecondFactor { secret, last_step }));
     let item = Item { request: Some(identity), command };
-    let answer = state.submit_one(caller.principal(), item).await?;
-    done(&answer)?;
-    Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay))
+    no_content(&state.submit_one(caller.principal(), item).await?)
 }

@@ -7,7 +7,8 @@ use axum::extract::{FromRequestParts, Query};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Uri};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use tally::region::StationCode;
+use tally::account::Scope;
+use tally::region::{RegionCode, StationCode};
 
 use super::{HandlerState, Listener};
 
@@ -63,6 +64,17 @@ impl Params {
     pub(super) fn limit(&self) -> Result<usize, Problem> {
         let limit = self.number("limit", 1, LIST_MAX as u64)?;
         Ok(limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(LIST_DEFAULT))
+    }
+
+    /// The `region` of a list. It defaults to the region or village of the caller's scope.
+    pub(super) fn region(&self, scope: Scope) -> Result<RegionCode, Problem> {
+        match (self.one("region")?, scope) {
+            (Some(text), _) => {
+                RegionCode::parse(text).ok_or_else(|| Problem::invalid_field("region", texts::not_a_region()))
+            }
+            (None, Scope::Region(region)) => Ok(region),
+            (None, Scope::Station(station)) => Ok(station.village()),
+        }
     }
 
     /// The `next` cursor, as a station code.

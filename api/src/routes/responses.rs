@@ -1,10 +1,12 @@
-//! Builds JSON responses.
+//! Builds responses.
 
+use api_contract::dto::outcome::unexpected;
 use api_contract::error::{Code, Problem};
-use axum::http::header::{CONTENT_TYPE, LINK};
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, LINK};
 use axum::http::{HeaderValue, StatusCode};
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
+use tally::outcome::{Answer, Outcome};
 
 use super::params::Params;
 use super::{ViewStamp, compression};
@@ -47,4 +49,24 @@ pub(super) fn replayed(mut response: Response, replay: bool) -> Response {
         response.headers_mut().insert("idempotent-replay", HeaderValue::from_static("true"));
     }
     response
+}
+
+/// Forbids caches to keep a response.
+pub(super) fn no_store(mut response: Response) -> Response {
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response
+}
+
+/// The 204 of a command that returns no data, or its refusal.
+pub(super) fn no_content(answer: &Answer) -> Result<Response, Problem> {
+    match &answer.outcome {
+        Outcome::Done => Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay)),
+        Outcome::Refused(refusal) => Err(Problem { replay: answer.replay, ..Problem::of_refusal(refusal) }),
+        Outcome::Tallied { .. }
+        | Outcome::Defined { .. }
+        | Outcome::SessionOpened { .. }
+        | Outcome::NodeAllocated(_)
+        | Outcome::LevelRaised(_)
+        | Outcome::Complained(_) => Err(unexpected(&answer.outcome)),
+    }
 }

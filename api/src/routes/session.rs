@@ -14,7 +14,7 @@ use api_http::address::client_address;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::Response;
 use subtle::ConstantTimeEq as _;
 use tally::account::Account;
 use tally::audit::RejectionKind;
@@ -23,7 +23,9 @@ use tally::ids::{Fingerprint, RequestKey};
 use tally::outcome::{Outcome, Refusal};
 use tracing::Instrument as _;
 
-use super::{HandlerState, json, precheck, replayed};
+use super::requests::identity;
+use super::responses::{no_content, no_store};
+use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, second_factor, token};
 use crate::sightings;
 
@@ -80,12 +82,7 @@ async fn sign_in(
         }
     };
     shared.failures.succeeded(&offered.username, address);
-    let session = NewSession { account, proof, second_factor_step: step, address };
-    open_session(&state, session).await.map_err(|problem| match problem {
-        // The credential was used or changed between the check and the apply.
-        OpenSessionError::Wrong => failed(),
-        OpenSessionError::Problem(problem) => problem,
-    })
+    open_session(&state, &account, proof, step, address).await?.ok_or_else(failed)
 }
 
 /// The client's key for this attempt, or a random key.
@@ -133,30 +130,14 @@ fn has_right_code(state: &HandlerState, offered: &session::Credential, attempt: 
     code_proof(&offered.username, code, account.as_ref(), attempt).is_some()
 }
 
-/// A session to open.
-struct NewSession {
-    account: Account,
+/// Opens a session. `None` if the credential was used or changed between its check and the apply.
+async fn open_session(
+    state: &HandlerState,
+    account: &Account,
     proof: Proof,
     second_factor_step: Option<u64>,
     address: IpAddr,
-}
-
-/// Why no session was opened.
-enum OpenSessionError {
-    /// The credential has become invalid since it was checked.
-    Wrong,
-    /// Any other failure.
-    Problem(Problem),
-}
-
-impl From<Problem> for OpenSessionError {
-    fn from(problem: Problem) -> Self {
-        Self::Problem(problem)
-    }
-}
-
-async fn open_session(state: &HandlerState, session: NewSession) -> Result<Response, OpenSessionError> {
-    let NewSession { account, proof, second_factor_step, address } = session;
+) -> Result<Option<Response>, Problem> {
     let (token, id) = token::new()?;
     let (lifetime_ms, idle_ms) = session_ms(account.role);
     // The proposal needs an idempotency key, because the cluster may retry it. The key is logged, so it must not be the
@@ -177,21 +158,18 @@ async fn open_session(state: &HandlerState, session: NewSession) -> Result<Respo
     let answer = state.submit_one(Principal::System, item).await?;
     match answer.outcome {
         Outcome::SessionOpened { expires_at, .. } => {
-            let account = session::Account::from(&account);
+            let account = session::Account::from(account);
             let signed_in = SignedIn { token, expires_at: time(expires_at), account };
-            let mut response = json(StatusCode::CREATED, &signed_in)?;
-            let headers = response.headers_mut();
-            headers.insert("cache-control", http::HeaderValue::from_static("no-store"));
-            Ok(response)
+            Ok(Some(no_store(json(StatusCode::CREATED, &signed_in)?)))
         }
-        Outcome::Refused(Refusal::Unauthenticated) => Err(OpenSessionError::Wrong),
-        Outcome::Refused(refusal) => Err(Problem::of_refusal(&refusal).into()),
+        Outcome::Refused(Refusal::Unauthenticated) => Ok(None),
+        Outcome::Refused(refusal) => Err(Problem::of_refusal(&refusal)),
         outcome @ (Outcome::Tallied { .. }
         | Outcome::Defined { .. }
         | Outcome::Done
         | Outcome::NodeAllocated(_)
         | Outcome::LevelRaised(_)
-        | Outcome::Complained(_)) => Err(unexpected(&outcome).into()),
+        | Outcome::Complained(_)) => Err(unexpected(&outcome)),
     }
 }
 
@@ -200,23 +178,8 @@ pub(super) async fn close(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let key = precheck::key(request.headers())?;
-    let fingerprint = precheck::fingerprint(
-        request.method().as_str(),
-        request.uri().path(),
-        None,
-        &serde_json::Value::Null,
-    );
-    let item = Item { request: Some(RequestIdentity { key, fingerprint }), command: Command::CloseSession };
-    let answer = state.submit_one(caller.principal(), item).await?;
-    match answer.outcome {
-        Outcome::Done => Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay)),
-        Outcome::Refused(refusal) => Err(Problem { replay: answer.replay, ..Problem::of_refusal(&refusal) }),
-        outcome @ (Outcome::Tallied { .. }
-        | Outcome::Defined { .. }
-        | Outcome::SessionOpened { .. }
-        | Outcome::NodeAllocated(_)
-        | Outcome::LevelRaised(_)
-        | Outcome::Complained(_)) => Err(unexpected(&outcome)),
-    }
+    let (parts, _body) = request.into_parts();
+    let item =
+        Item { request: Some(identity(&parts, &serde_json::Value::Null)?), command: Command::CloseSession };
+    no_content(&state.submit_one(caller.principal(), item).await?)
 }

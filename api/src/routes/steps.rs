@@ -14,7 +14,7 @@ use tally::outcome::Outcome;
 
 use super::precheck::{self, Precondition};
 use super::reading::contest_named;
-use super::tallies::{FormWrite, Target, read_request, target, unconditional};
+use super::tallies::{FormWrite, read_request, target, unconditional};
 use super::{HandlerState, json, replayed};
 use crate::auth::Caller;
 
@@ -24,10 +24,8 @@ pub(super) async fn hold(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step(state, caller, named, request, |target, revision, step| {
-        FormStep::Hold { revision, reason: step.reason }.on(target.contest.id, target.station.code)
-    })
-    .await
+    let form_step = |revision, step: StepRequest| FormStep::Hold { revision, reason: step.reason };
+    certifier_step(state, caller, named, request, form_step).await
 }
 
 pub(super) async fn release(
@@ -36,10 +34,8 @@ pub(super) async fn release(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step(state, caller, named, request, |target, revision, step| {
-        FormStep::Release { revision, reason: step.reason }.on(target.contest.id, target.station.code)
-    })
-    .await
+    let form_step = |revision, step: StepRequest| FormStep::Release { revision, reason: step.reason };
+    certifier_step(state, caller, named, request, form_step).await
 }
 
 pub(super) async fn approve(
@@ -48,10 +44,8 @@ pub(super) async fn approve(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step(state, caller, named, request, |target, revision, step| {
-        FormStep::Approve { revision, reason: step.reason }.on(target.contest.id, target.station.code)
-    })
-    .await
+    let form_step = |revision, step: StepRequest| FormStep::Approve { revision, reason: step.reason };
+    certifier_step(state, caller, named, request, form_step).await
 }
 
 pub(super) async fn certify(
@@ -60,11 +54,9 @@ pub(super) async fn certify(
     Path(named): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    certifier_step(state, caller, named, request, |target, revision, step| {
-        FormStep::Certify { revision, level: step.level, reason: step.reason }
-            .on(target.contest.id, target.station.code)
-    })
-    .await
+    let form_step =
+        |revision, step: StepRequest| FormStep::Certify { revision, level: step.level, reason: step.reason };
+    certifier_step(state, caller, named, request, form_step).await
 }
 
 /// Runs a step that needs a certifying role: a hold, release, approval or certification.
@@ -73,7 +65,7 @@ async fn certifier_step(
     caller: Caller,
     (contest, station): (String, String),
     request: Request,
-    command: impl FnOnce(&Target, u32, StepRequest) -> Command,
+    form_step: impl FnOnce(u32, StepRequest) -> FormStep,
 ) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let write = read_request(&parts, body).await?;
@@ -86,7 +78,8 @@ async fn certifier_step(
     let Some(Precondition::Revision(revision)) = write.precondition else {
         return Err(unconditional(&state, &caller, write.key).await);
     };
-    let (outcome, replay) = submit(&state, &caller, &write, command(&target, revision, step)).await?;
+    let command = form_step(revision, step).on(target.contest.id, target.station.code);
+    let (outcome, replay) = submit(&state, &caller, &write, command).await?;
     let moved = outcome::moved(&outcome).map_err(|problem| Problem { replay, ..problem })?;
     Ok(replayed(json(StatusCode::OK, &moved)?, replay))
 }

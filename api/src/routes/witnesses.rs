@@ -5,7 +5,6 @@
 
 use api_contract::dto::witnesses::WitnessBody;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::JSON_BYTES_MAX;
 use api_http::address::client_address;
 use api_reads::ports::StateView;
 use axum::extract::{Path, Request, State};
@@ -20,6 +19,7 @@ use transparency::keys::KeyList;
 use transparency::reader::has_history;
 
 use super::log::in_pool;
+use super::requests::json_body;
 use super::{HandlerState, precheck};
 
 /// Longest verifier key of a witness, in bytes. Its name is repeated in every cosignature.
@@ -35,8 +35,7 @@ pub(super) async fn register(
     Path(name): Path<String>,
     request: Request,
 ) -> Result<StatusCode, Problem> {
-    let (parts, body) = request.into_parts();
-    let body = serde_json::from_value(precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?);
+    let body = serde_json::from_value(json_body(request).await?);
     let WitnessBody { key } = body.map_err(|_| Problem::invalid_field("", texts::witness_malformed()))?;
     let parsed = Some(key.trim()).filter(|key| key.len() <= KEY_BYTES_MAX).and_then(VerifierKey::parse);
     let wrong = || Problem::invalid_field("/key", texts::witness_key_wrong());

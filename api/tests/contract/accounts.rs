@@ -12,10 +12,20 @@ use tally::ids::LogTime;
 
 use super::world::{PASSWORD, Reply, STATION, World, call, form, refused, tally, uuid};
 
+/// A write with a fresh idempotency key.
+async fn write(world: &World, token: &str, method: &str, path: &str, body: Option<&Value>) -> Reply {
+    world.by(token, method, path, &[("idempotency-key", &uuid())], body).await
+}
+
+/// The usernames in a list of accounts or sessions.
+fn usernames(list: &Value) -> Vec<&str> {
+    list.as_array().expect("a list").iter().map(|entry| entry["username"].as_str().expect("a name")).collect()
+}
+
 async fn created(world: &World, by: &str, username: &str, role: &str, scope: &str) -> Reply {
     let token = world.token(by).await;
     let body = json!({"username": username, "role": role, "scope": scope});
-    world.by(&token, "POST", "/api/v1/accounts", &[("idempotency-key", &uuid())], Some(&body)).await
+    write(world, &token, "POST", "/api/v1/accounts", Some(&body)).await
 }
 
 async fn with_code(world: &World, username: &str, code: &str, key: Option<&str>) -> Reply {
@@ -72,34 +82,28 @@ async fn admin_creates_changes_resets_and_disables_accounts() {
     created(&world, "admin", "kpps-1", "officer", STATION).await;
     refused(&created(&world, "admin", "kpps-1", "officer", STATION).await, 409, "invalid-state");
     refused(&created(&world, "petugas", "kpps-2", "officer", STATION).await, 403, "forbidden");
-    let by = async |token: &str, method: &str, path: &str, body: Option<&Value>| {
-        world.by(token, method, path, &[("idempotency-key", &uuid())], body).await
+    let patch = async |username: &str, body: Value| {
+        write(&world, &admin, "PATCH", &format!("/api/v1/accounts/{username}"), Some(&body)).await
     };
-    let patched =
-        by(&admin, "PATCH", "/api/v1/accounts/kpps-1", Some(&json!({"role": "reviewer", "scope": "3175"})))
-            .await;
+    let patched = patch("kpps-1", json!({"role": "reviewer", "scope": "3175"})).await;
     assert_eq!(
         (patched.status, &patched.body["role"], &patched.body["scope"]),
         (200, &json!("reviewer"), &json!("3175")),
         "{patched:?}"
     );
-    refused(
-        &by(&admin, "PATCH", "/api/v1/accounts/tidak-ada", Some(&json!({"active": false}))).await,
-        404,
-        "not-found",
-    );
-    refused(&by(&admin, "PATCH", "/api/v1/accounts/kpps-1", Some(&json!({}))).await, 400, "bad-request");
-    let reset = by(&admin, "POST", "/api/v1/accounts/kpps-1/reset", None).await;
+    refused(&patch("tidak-ada", json!({"active": false})).await, 404, "not-found");
+    refused(&patch("kpps-1", json!({})).await, 400, "bad-request");
+    let reset = write(&world, &admin, "POST", "/api/v1/accounts/kpps-1/reset", None).await;
     let code = reset.body["code"].as_str().expect("a code").to_owned();
     let session = token(&with_code(&world, "kpps-1", &code, None).await);
-    let ended = by(&admin, "DELETE", "/api/v1/accounts/kpps-1/sessions", None).await;
+    let ended = write(&world, &admin, "DELETE", "/api/v1/accounts/kpps-1/sessions", None).await;
     assert_eq!(ended.status, 204, "{ended:?}");
     refused(&world.by(&session, "GET", "/api/v1/me", &[], None).await, 401, "unauthenticated");
-    let off = by(&admin, "PATCH", "/api/v1/accounts/petugas", Some(&json!({"active": false}))).await;
+    let off = patch("petugas", json!({"active": false})).await;
     assert_eq!((off.status, &off.body["active"]), (200, &json!(false)));
     let body = json!({"username": "petugas", "password": PASSWORD});
     refused(&call(&world.officer, "POST", "/api/v1/session", &[], Some(&body)).await, 401, "unauthenticated");
-    let last = by(&admin, "PATCH", "/api/v1/accounts/admin", Some(&json!({"active": false}))).await;
+    let last = patch("admin", json!({"active": false})).await;
     refused(&last, 400, "bad-request");
     assert!(last.text.contains("terakhir"), "{last:?}");
 }
@@ -125,36 +129,18 @@ async fn admin_manages_only_accounts_in_scope() {
     let world = World::new().await;
     created(&world, "admin", "admin-jakarta", "admin", "31").await;
     let super_admin = world.token("admin").await;
-    let code = world
-        .by(
-            &super_admin,
-            "POST",
-            "/api/v1/accounts/admin-jakarta/reset",
-            &[("idempotency-key", &uuid())],
-            None,
-        )
-        .await;
+    let code = write(&world, &super_admin, "POST", "/api/v1/accounts/admin-jakarta/reset", None).await;
     let code = code.body["code"].as_str().expect("a code").to_owned();
     let admin = token(&with_code(&world, "admin-jakarta", &code, None).await);
     let listed = world.by(&admin, "GET", "/api/v1/accounts", &[], None).await;
-    let names: Vec<&str> = listed.body["accounts"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .map(|entry| entry["username"].as_str().expect("a name"))
-        .collect();
-    assert_eq!(names, ["pembaca", "pengesah", "petugas"]);
+    assert_eq!(usernames(&listed.body["accounts"]), ["pembaca", "pengesah", "petugas"]);
     let long = format!("/api/v1/accounts?q={}", "a".repeat(101));
     refused(&world.by(&admin, "GET", &long, &[], None).await, 400, "bad-request");
     let prefixed = world.by(&admin, "GET", "/api/v1/accounts?q=pe&role=officer", &[], None).await;
     assert_eq!(prefixed.body["accounts"].as_array().expect("a list").len(), 1);
     for name in ["admin", "jauh", "pemantau"] {
         let path = format!("/api/v1/accounts/{name}/reset");
-        refused(
-            &world.by(&admin, "POST", &path, &[("idempotency-key", &uuid())], None).await,
-            403,
-            "forbidden",
-        );
+        refused(&write(&world, &admin, "POST", &path, None).await, 403, "forbidden");
     }
     let auditor = world.token("pemantau").await;
     let all = world.by(&auditor, "GET", "/api/v1/accounts?limit=3", &[], None).await;
@@ -165,13 +151,7 @@ async fn admin_manages_only_accounts_in_scope() {
         (remaining.body["accounts"].as_array().expect("a list").len(), &remaining.body["next"]),
         (6, &Value::Null)
     );
-    refused(
-        &world
-            .by(&auditor, "POST", "/api/v1/accounts/petugas/reset", &[("idempotency-key", &uuid())], None)
-            .await,
-        403,
-        "forbidden",
-    );
+    refused(&write(&world, &auditor, "POST", "/api/v1/accounts/petugas/reset", None).await, 403, "forbidden");
 }
 
 #[tokio::test]
@@ -189,9 +169,8 @@ async fn totp_is_required_from_enrolment_until_removal() {
             .find(|text| second_factor::step_of(&secret, text, at).is_some_and(|step| step == at.0 / 30_000))
             .expect("a code")
     };
-    let set = async |method: &str, body: Value| {
-        world.by(&admin, method, "/api/v1/me/totp", &[("idempotency-key", &uuid())], Some(&body)).await
-    };
+    let set =
+        async |method: &str, body: Value| write(&world, &admin, method, "/api/v1/me/totp", Some(&body)).await;
     let first = code(now());
     refused(&set("PUT", json!({"secret": offer.body["secret"], "totp": "000000"})).await, 403, "forbidden");
     assert_eq!(set("PUT", json!({"secret": offer.body["secret"], "totp": first})).await.status, 204);
@@ -218,9 +197,8 @@ async fn totp_is_required_from_enrolment_until_removal() {
 async fn password_change_invalidates_old_password_and_session() {
     let world = World::new().await;
     let petugas = world.token("petugas").await;
-    let change = async |body: Value| {
-        world.by(&petugas, "POST", "/api/v1/me/password", &[("idempotency-key", &uuid())], Some(&body)).await
-    };
+    let change =
+        async |body: Value| write(&world, &petugas, "POST", "/api/v1/me/password", Some(&body)).await;
     refused(&change(json!({"current": PASSWORD, "password": "pendek"})).await, 400, "bad-request");
     refused(&change(json!({"current": "salah", "password": "kata sandi yang baru"})).await, 403, "forbidden");
     assert_eq!(change(json!({"current": PASSWORD, "password": "kata sandi yang baru"})).await.status, 204);
@@ -318,13 +296,7 @@ async fn admin_lists_sessions_without_tokens() {
     let world = World::new().await;
     let (petugas, admin) = (world.token("petugas").await, world.token("admin").await);
     let listed = world.by(&admin, "GET", "/api/v1/accounts/sessions", &[], None).await;
-    let names: Vec<&str> = listed.body["sessions"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .map(|entry| entry["username"].as_str().expect("a name"))
-        .collect();
-    assert_eq!(names.len(), 2, "{listed:?}");
+    assert_eq!(usernames(&listed.body["sessions"]).len(), 2, "{listed:?}");
     assert!(!listed.text.contains(&petugas) && !listed.text.contains(&admin), "no token is shown");
     refused(&world.by(&petugas, "GET", "/api/v1/accounts/sessions", &[], None).await, 403, "forbidden");
 }

@@ -13,8 +13,7 @@ use api_contract::limits::JSON_BYTES_MAX;
 use api_reads::ports::{ReadError, StateView};
 use axum::Extension;
 use axum::extract::{Request, State};
-use axum::http::header::CACHE_CONTROL;
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::StatusCode;
 use axum::response::Response;
 use parking_lot::Mutex;
 use sms::answer::Rejection;
@@ -25,6 +24,7 @@ use tally::ids::{LogTime, hex};
 use tally::outcome::Outcome;
 use tally::region::StationCode;
 
+use super::responses::no_store;
 use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, token};
 use crate::throttle::Windows;
@@ -125,9 +125,7 @@ pub(super) async fn own(
     let secret = sms::secret::of_app(&account, expires, view.ledger()?.level).filter(|_| !numbers.is_empty());
     let key =
         secret.map(|secret| SmsKey { account: account.id.0, expires_day: expires.0, secret: hex(&secret) });
-    let mut response = json(StatusCode::OK, &OwnSms { numbers, key })?;
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    Ok(response)
+    json(StatusCode::OK, &OwnSms { numbers, key }).map(no_store)
 }
 
 pub(super) async fn submit(
@@ -141,8 +139,7 @@ pub(super) async fn submit(
     // A rejection is final, so it must not be based on a stale view.
     let view = state.linearizable().await?;
     if state.api.0.sms.numbers(view.as_ref())?.is_empty() {
-        let detail = texts::sms_not_enabled();
-        return Err(Problem::with_detail(Code::InvalidState, detail));
+        return Err(Problem::with_detail(Code::InvalidState, texts::sms_not_enabled()));
     }
     let (sms, now) = (&state.api.0.sms, state.ports().queries.now());
     let header = |name: &str| head.headers.get(name).and_then(|value| value.to_str().ok());
