@@ -7,7 +7,7 @@ use std::path::Path;
 
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::{process, register, wait};
+use tests::{process, wait};
 
 use crate::pages::{requests_per_second, rests};
 use crate::report::{Report, Row};
@@ -55,7 +55,7 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
     for stations in STATIONS {
         let cluster = Cluster::with_settings(dir, 3, Vec::new()).await;
         let villages = villages(stations);
-        register::load(cluster.folder(), &cluster.file_path(), &villages).await;
+        cluster.load(&villages).await;
         let base = cluster.nodes()[0].public.clone();
         let page = format!("{base}/");
         wait::until("the nation's page", async || {

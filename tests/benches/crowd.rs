@@ -298,7 +298,7 @@ impl FloodGenerator {
                     && stream.write_all(b"a").await.is_ok();
             }
             if !self.over() {
-                self.counts.slow_open.set(self.counts.slow_open.get().saturating_sub(1));
+                self.counts.slow_open.update(|open| open - 1);
                 sleep(AGAIN).await;
             }
         }
@@ -324,7 +324,7 @@ impl FloodGenerator {
             let end =
                 timeout(left, async { while stream.read(&mut buffer).await.is_ok_and(|read| read > 0) {} });
             if end.await.is_ok() {
-                self.counts.hoarded.set(self.counts.hoarded.get().saturating_sub(1));
+                self.counts.hoarded.update(|open| open - 1);
             }
         }
     }

@@ -18,7 +18,7 @@ use reqwest::{Body, Method};
 use serde_json::json;
 use tests::client::{Officer, send, trusting};
 use tests::cluster::Cluster;
-use tests::{process, program, register};
+use tests::{process, program};
 use tokio::time::{Instant, interval, interval_at, sleep};
 
 use crate::Arguments;
@@ -111,7 +111,7 @@ impl Setup {
             if storage == "bucket" { Some(Seaweed::start(&arguments.dir).await.unwrap()) } else { None };
         let settings = store.iter().flat_map(Seaweed::settings).chain([clamd.setting()]).collect();
         let cluster = Cluster::with_settings(&arguments.dir, arguments.nodes, settings).await;
-        register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+        cluster.load(&VILLAGES).await;
         if store.is_some() {
             let file = cluster.file_path();
             let words = ["attachments", "move", "--to", "bucket", "--cluster", file.to_str().unwrap()];

@@ -13,7 +13,7 @@ use serde_json::json;
 use tests::client::{Officer, send};
 use tests::cluster::Cluster;
 use tests::pictures::{pdf, photo};
-use tests::{process, program, register};
+use tests::{process, program};
 
 use crate::load::percentile;
 use crate::report::{Report, Row};
@@ -45,7 +45,7 @@ pub(crate) async fn measure(folder: &Path, nodes: u16, gigabytes: u32, report: &
     } else {
         Cluster::with_settings(folder, nodes, settings).await
     };
-    register::load(cluster.folder(), &cluster.file_path(), &[("3101011001".to_owned(), 900)]).await;
+    cluster.load(&[("3101011001".to_owned(), 900)]).await;
     let officer = cluster.admin(0).await;
     let stations = (1..=900).map(|number| format!("3101011001{number:03}")).collect();
     let mut store = Store { cluster, officer, stations, _clamd: clamd };

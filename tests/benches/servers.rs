@@ -8,7 +8,7 @@ use reqwest::{Client, Method};
 use serde_json::Value;
 use tests::client::{Officer, send, trusting};
 use tests::cluster::Cluster;
-use tests::{process, register};
+use tests::process;
 use uuid::Uuid;
 
 use crate::load::Writer;
@@ -69,7 +69,7 @@ impl Rakit {
             (1..=villages).map(move |village| (format!("{district}{village:04}"), 1))
         });
         let all: Vec<(String, u32)> = villages.iter().cloned().chain(wide).collect();
-        register::load(cluster.folder(), &cluster.file_path(), &all).await;
+        cluster.load(&all).await;
         let admin = cluster.admin(0).await;
         let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
         let stations = villages

@@ -9,17 +9,17 @@
     reason = "what a release does not do is no fixture of it"
 )]
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use kit::clamd::Clamd;
 use kit::country::{CONTEST, VILLAGES, contests_json, stations};
 use kit::form;
-use reqwest::Method;
 use serde_json::{Map, Value, json};
-use tests::client::{Answer, Officer, send};
+use tests::client::{Officer, send};
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::program::{rakit, run, write_file};
-use tests::{pictures, process, register, sms, wait};
+use tests::{pictures, sms, wait};
 use uuid::Uuid;
 
 /// The new code of the station that moves.
@@ -31,7 +31,7 @@ async fn main() {
     let clamd = Clamd::start().await.expect("clamd starts");
     let settings = vec![clamd.setting()];
     let cluster = Cluster::alone(&std::env::temp_dir(), settings).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     let (public, ops) = (cluster.nodes()[0].public.clone(), cluster.nodes()[0].ops.clone());
     // Releases up to 0.3.0 found a cluster at level 1.
     cluster.raise_level_fully().await;
@@ -39,24 +39,18 @@ async fn main() {
     fill(&cluster).await;
     amend(&cluster).await;
     let log = signed_tree(&cluster).await;
-    let backup = text(&target.join("backup"));
-    rakit(["backup", &backup, "--ops", &ops, "--json"]).await.expect_code(0);
-    let verified = rakit(["backup", "verify", &backup, "--json"]).await.expect_code(0).json();
+    let backup = target.join("backup");
+    rakit(["backup", text(&backup), "--ops", &ops, "--json"]).await.expect_code(0);
+    let verified = rakit(["backup", "verify", text(&backup), "--json"]).await.expect_code(0).json();
     let (index, hash) = cluster.equal_state().await;
     let answers = answers(&cluster, &public, index).await;
-    let pid = cluster.pid(0).expect("a node that runs");
-    process::signal(pid, rustix::process::Signal::TERM);
-    process::gone(pid).await;
+    cluster.terminate(0).await;
     let data = cluster.nodes()[0].dir.join("data");
     let copied = run(tokio::process::Command::new("cp").arg("-a").args([&data, &target.join("data")])).await;
     copied.expect_code(0);
     let expected = json!({"state_hash": hash, "backup": verified, "log": log, "answers": answers});
     let expected_json = serde_json::to_string_pretty(&expected).expect("values are JSON");
     write_file(&target.join("expected.json"), &(expected_json + "\n"));
-}
-
-fn text(path: &Path) -> String {
-    path.to_str().expect("a path in UTF-8").to_owned()
 }
 
 /// Records the public answers once they include all writes up to `index`.
@@ -92,38 +86,35 @@ async fn fill(cluster: &Cluster) {
         {"username": "pembaca-uji", "password": "kata sandi pembaca", "role": "reviewer", "scope": "31"},
         {"username": "pengesah-uji", "password": "kata sandi pengesah", "role": "certifier", "scope": "31"},
     ]});
-    let _defined = admin.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
+    admin.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
     let login = async |name: &str, password: &str| Officer::login(cluster.http(), base, name, password).await;
     let officer = login("petugas-uji", "kata sandi petugas").await;
     let reviewer = login("pembaca-uji", "kata sandi pembaca").await;
     let certifier = login("pengesah-uji", "kata sandi pengesah").await;
     let read = form::of_votes([100, 60, 40], 5);
     // The first station goes through all steps, with a photo.
-    let photo = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", "image/jpeg");
-    let photo = send(photo.body(pictures::photo(1, (640, 480)))).await.expect("an answer");
+    let photo = officer.upload("image/jpeg", pictures::photo(1, (640, 480))).await;
     assert!(photo.status < 300, "{photo:?}");
     let mut body = form::body(&read);
     body["attachments"] = json!([photo.json()["sha256"]]);
-    let _reported = officer.put(&stations[0], 0, &body).await.expect_status(201);
+    officer.put(&stations[0], 0, &body).await.expect_status(201);
     let review = json!({"form": read});
-    let _reviewed = step(&reviewer, &stations[0], "reviews", (1, &review)).await.expect_status(200);
+    reviewer.step(&stations[0], "reviews", &review).await.expect_status(200);
     let reason = json!({"reason": "rapat pleno"});
-    let _certified = step(&certifier, &stations[0], "certifications", (1, &reason)).await.expect_status(200);
+    certifier.step(&stations[0], "certifications", &reason).await.expect_status(200);
     // Other stations stop earlier: corrected, held and confirmed, partial, and a 41 misread as 91.
     let mut corrected = form::body(&form::of_votes([41, 60, 40], 5));
     for station in &stations[1..3] {
-        let _first =
-            admin.put(station, 0, &form::body(&form::of_votes([91, 60, 40], 5))).await.expect_status(201);
+        admin.put(station, 0, &form::body(&form::of_votes([91, 60, 40], 5))).await.expect_status(201);
         corrected["reason"] = json!("41 terbaca 91");
-        let _second = admin.put(station, 1, &corrected).await.expect_status(200);
+        admin.put(station, 1, &corrected).await.expect_status(200);
     }
     odd(&admin, &stations[3]).await;
     let mut part = form::of_votes([30, 20, 10], 1);
     part["disabled"] = Value::Null;
-    let _partial = admin.put(&stations[4], 0, &form::body(&part)).await.expect_status(201);
+    admin.put(&stations[4], 0, &form::body(&part)).await.expect_status(201);
     for (votes, station) in (1..).zip(stations.iter().skip(5).step_by(3)) {
-        let body = form::body(&form::of_votes([votes, 60, 40], 5));
-        let _reported = admin.put(station, 0, &body).await.expect_status(201);
+        admin.report(station, [votes, 60, 40], 5).await;
     }
     complain(cluster, &admin, &stations[1]).await;
     sms::add_gateway_account(cluster).await;
@@ -131,15 +122,13 @@ async fn fill(cluster: &Cluster) {
 
 /// Runs a command that changes master data.
 async fn change(cluster: &Cluster, words: &[&str]) {
-    let more = ["--reason", "keputusan KPU", "--cluster", &text(&cluster.file_path())];
-    rakit(words.iter().chain(&more)).await.expect_code(0);
+    cluster.rakit(&[words, &["--reason", "keputusan KPU"]].concat()).await.expect_code(0);
 }
 
 /// A rehearsal that has ended, with one form.
 async fn rehearse(cluster: &Cluster) {
     change(cluster, &["rehearsal", "begin"]).await;
-    let body = form::body(&form::of_votes([10, 20, 30], 1));
-    let _reported = cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201);
+    cluster.admin(0).await.report(&stations()[0], [10, 20, 30], 1).await;
     change(cluster, &["rehearsal", "end", "--yes"]).await;
 }
 
@@ -148,10 +137,10 @@ async fn amend(cluster: &Cluster) {
     let stations = stations();
     change(cluster, &["stations", "withdraw", &stations[5]]).await;
     change(cluster, &["stations", "move", &stations[8], "--to", MOVED]).await;
-    let (mut contests, file) = (contests_json(), cluster.folder().join("corrected.json"));
+    let mut contests = contests_json();
     contests["contests"][0]["name"] = json!("Presiden dan Wakil Presiden (diralat)");
-    write_file(&file, &contests.to_string());
-    change(cluster, &["import", "contests", &text(&file), "--corrections"]).await;
+    let file = cluster.write("corrected.json", &contests.to_string());
+    change(cluster, &["import", "contests", &file, "--corrections"]).await;
 }
 
 /// Size and root hash of the transparency log, once its totals are signed for every event.
@@ -172,13 +161,7 @@ async fn odd(admin: &Officer, station: &str) {
     let odd = form::with(&form::of_votes([100, 60, 40], 5), "/valid", 203);
     let mut body = form::body(&odd);
     (body["confirm"], body["reason"]) = (json!(["R07", "R08"]), json!("tertulis demikian"));
-    let _confirmed = admin.put(station, 0, &body).await.expect_status(201);
-}
-
-async fn step(by: &Officer, station: &str, step: &str, (revision, body): (u64, &Value)) -> Answer {
-    let path = format!("/api/v1/tallies/{CONTEST}/{station}/{step}");
-    let request = by.request(Method::POST, &path).header("Idempotency-Key", Uuid::new_v4().to_string());
-    send(request.header("If-Match", format!("\"{revision}\"")).json(body)).await.expect("an answer")
+    admin.put(station, 0, &body).await.expect_status(201);
 }
 
 async fn complain(cluster: &Cluster, admin: &Officer, station: &str) {
@@ -187,7 +170,7 @@ async fn complain(cluster: &Cluster, admin: &Officer, station: &str) {
         "field": "/votes/100025", "read": 41, "text": "41 terbaca 91"});
     let url = format!("{}{path}", cluster.nodes()[0].officer);
     let request = cluster.http().post(url).header("Idempotency-Key", Uuid::new_v4().to_string());
-    let _taken = send(request.json(&complaint)).await.expect("an answer").expect_status(201);
+    send(request.json(&complaint)).await.expect("an answer").expect_status(201);
     let answer = json!({"verdict": "accepted", "text": "dikoreksi dari foto"});
-    let _answered = admin.post(&format!("{path}/{CONTEST}/1/answer"), &answer).await.expect_status(200);
+    admin.post(&format!("{path}/{CONTEST}/1/answer"), &answer).await.expect_status(200);
 }

@@ -1,12 +1,15 @@
 //! Accounts on a real cluster: activation codes, sessions that are valid on every node, and revocation.
 
+use std::path::Path;
+
 use kit::country::{CONTEST, stations};
 use kit::form;
 use reqwest::Client;
-use serde_json::{Value, json};
+use serde_json::json;
 use tests::client::{Answer, Officer, send};
 use tests::cluster::Cluster;
-use tests::program::{rakit, write_file};
+use tests::files::text;
+use tests::program::write_file;
 use tests::wait;
 use uuid::Uuid;
 
@@ -53,18 +56,11 @@ async fn imported_activation_code_opens_a_session_on_every_node() {
             "username,role,scope\nkpps-1,officer,{station}\nkpps-2,officer,{station}\npemeriksa-1,reviewer,31\n"
         ),
     );
-    let file = cluster.file_path();
-    let arguments = [
-        "import",
-        "accounts",
-        table.to_str().unwrap(),
-        "--codes",
-        codes.to_str().unwrap(),
-        "--cluster",
-        file.to_str().unwrap(),
-        "--json",
-    ];
-    let summary = rakit(arguments).await.expect_code(0).json();
+    let import = async |codes: &Path| {
+        let words = ["import", "accounts", text(&table), "--codes", text(codes)];
+        cluster.rakit_json(&words).await.expect_code(0).json()
+    };
+    let summary = import(&codes).await;
     assert_eq!((&summary["created"], &summary["printed"]), (&json!(3), &json!(3)), "{summary}");
     let district = &station[..6];
     let sheet = std::fs::read(codes.join(format!("kode-{district}.pdf"))).expect("a sheet");
@@ -85,22 +81,11 @@ async fn imported_activation_code_opens_a_session_on_every_node() {
         assert_eq!(me(http, base, &token(&again)).await, 200, "{base}");
     }
     // A second run with the same directory revokes no session.
-    let summary = rakit(arguments).await.expect_code(0).json();
+    let summary = import(&codes).await;
     assert_eq!((&summary["unchanged"], &summary["kept"]), (&json!(3), &json!(0)), "{summary}");
     assert_eq!(me(http, &bases[1], &token(&again)).await, 200);
     // Nor does a run with another directory: existing accounts keep their credentials.
-    let lost = cluster.folder().join("kode-lain");
-    let arguments = [
-        "import",
-        "accounts",
-        table.to_str().unwrap(),
-        "--codes",
-        lost.to_str().unwrap(),
-        "--cluster",
-        file.to_str().unwrap(),
-        "--json",
-    ];
-    let summary = rakit(arguments).await.expect_code(0).json();
+    let summary = import(&cluster.folder().join("kode-lain")).await;
     assert_eq!((&summary["kept"], &summary["printed"]), (&json!(3), &json!(0)), "{summary}");
     assert_eq!(me(http, &bases[1], &token(&again)).await, 200);
 }
@@ -115,27 +100,20 @@ async fn form_passes_all_its_steps_on_three_nodes() {
         {"username": "pembaca-uji", "password": "kata sandi pembaca", "role": "reviewer", "scope": "31"},
         {"username": "pengesah-uji", "password": "kata sandi pengesah", "role": "certifier", "scope": "31"},
     ]});
-    let _defined = admin.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
+    admin.post("/api/v1/master/accounts", &accounts).await.expect_status(200);
     let (http, bases) = (cluster.http(), bases(&cluster));
     let officer = Officer::login(http, &bases[0], "petugas-uji", "kata sandi petugas").await;
     let reader = Officer::login(http, &bases[1], "pembaca-uji", "kata sandi pembaca").await;
     let certifier = Officer::login(http, &bases[2], "pengesah-uji", "kata sandi pengesah").await;
     let read = form::of_votes([100, 60, 40], 5);
-    let put = officer.put_request(station, 0, Uuid::new_v4(), &form::body(&read));
-    let _reported = send(put).await.expect("an answer").expect_status(201);
-    let step = async |by: &Officer, step: &str, body: &Value| {
-        let path = format!("/api/v1/tallies/{CONTEST}/{station}/{step}");
-        let request =
-            by.request(reqwest::Method::POST, &path).header("Idempotency-Key", Uuid::new_v4().to_string());
-        send(request.header("If-Match", "\"1\"").json(body)).await.expect("an answer")
-    };
-    let reviewed = step(&reader, "reviews", &json!({"form": read})).await.expect_status(200).json();
+    officer.put(station, 0, &form::body(&read)).await.expect_status(201);
+    let reviewed = reader.step(station, "reviews", &json!({"form": read})).await.expect_status(200).json();
     assert_eq!((&reviewed["state"], &reviewed["differences"]), (&json!("reviewed"), &json!([])));
     let reason = json!({"reason": "rapat pleno"});
-    step(&reader, "certifications", &reason).await.expect_problem(403, "forbidden");
-    let stamped = step(&certifier, "certifications", &reason).await.expect_status(200).json();
-    assert_eq!(stamped["state"], "certified");
-    let index = stamped["receipt"]["index"].as_u64().expect("an index");
+    reader.step(station, "certifications", &reason).await.expect_problem(403, "forbidden");
+    let stamped = certifier.step(station, "certifications", &reason).await.expect_status(200);
+    assert_eq!(stamped.json()["state"], "certified");
+    let index = stamped.index();
     for node in cluster.nodes() {
         let url = format!("{}/api/v1/stations/{station}/{CONTEST}?min_index={index}", node.public);
         let page = send(http.get(url)).await.expect("an answer").expect_status(200).json();

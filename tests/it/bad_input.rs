@@ -4,18 +4,9 @@ use kit::country::{CONTEST, stations};
 use kit::form;
 use reqwest::Method;
 use serde_json::{Value, json};
-use tests::client::{Officer, send};
+use tests::client::{Officer, batch_item, send};
 use tests::cluster::Cluster;
 use uuid::Uuid;
-
-/// A bad request and the expected answer.
-struct Case {
-    what: &'static str,
-    station: &'static str,
-    body: Value,
-    status: u16,
-    code: &'static str,
-}
 
 const STATION: &str = "3101011001001";
 
@@ -25,57 +16,19 @@ fn changed(change: impl FnOnce(&mut Value)) -> Value {
     body
 }
 
-fn cases() -> Vec<Case> {
-    let case = |what, station, body, status, code| Case { what, station, body, status, code };
-    vec![
-        case("unknown field", STATION, changed(|body| body["surprise"] = json!(1)), 400, "bad-request"),
-        case(
-            "unknown field in the form",
-            STATION,
-            changed(|body| body["form"]["dpt"] = json!(1)),
-            400,
-            "bad-request",
-        ),
-        case(
-            "a part is missing",
-            STATION,
-            changed(|body| drop(body["form"].as_object_mut().unwrap().remove("ballots"))),
-            400,
-            "bad-request",
-        ),
-        case(
-            "text for a number",
-            STATION,
-            changed(|body| body["form"]["valid"] = json!("60")),
-            400,
-            "bad-request",
-        ),
-        case("negative", STATION, changed(|body| body["form"]["invalid"] = json!(-1)), 400, "bad-request"),
-        case("a fraction", STATION, changed(|body| body["form"]["invalid"] = json!(1.5)), 400, "bad-request"),
-        case(
-            "an option too many",
-            STATION,
-            changed(|body| body["form"]["votes"]["100028"] = json!(1)),
-            400,
-            "bad-request",
-        ),
-        case(
-            "an option too few",
-            STATION,
-            changed(|body| drop(body["form"]["votes"].as_object_mut().unwrap().remove("100027"))),
-            400,
-            "bad-request",
-        ),
-        case(
-            "more than a box holds",
-            STATION,
-            changed(|body| body["form"]["votes"]["100025"] = json!(1000)),
-            422,
-            "invalid-form",
-        ),
-        case("no such station", "3101011001999", changed(|_| ()), 404, "not-found"),
-        case("a station of 12 digits", "310101100100", changed(|_| ()), 404, "not-found"),
-        case("not an object", STATION, json!([1, 2]), 400, "bad-request"),
+/// Bodies that get 400, each with its fault.
+fn malformed_bodies() -> [(&'static str, Value); 9] {
+    let remove = |object: &mut Value, key: &str| drop(object.as_object_mut().unwrap().remove(key));
+    [
+        ("unknown field", changed(|body| body["surprise"] = json!(1))),
+        ("unknown field in the form", changed(|body| body["form"]["dpt"] = json!(1))),
+        ("a part is missing", changed(|body| remove(&mut body["form"], "ballots"))),
+        ("text for a number", changed(|body| body["form"]["valid"] = json!("60"))),
+        ("negative", changed(|body| body["form"]["invalid"] = json!(-1))),
+        ("a fraction", changed(|body| body["form"]["invalid"] = json!(1.5))),
+        ("an option too many", changed(|body| body["form"]["votes"]["100028"] = json!(1))),
+        ("an option too few", changed(|body| remove(&mut body["form"]["votes"], "100027"))),
+        ("not an object", json!([1, 2])),
     ]
 }
 
@@ -83,10 +36,16 @@ fn cases() -> Vec<Case> {
 async fn malformed_writes_are_refused_and_store_nothing() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
-    for Case { what, station, body, status, code } in cases() {
-        let answer = officer.put(station, 0, &body).await;
-        assert_eq!((answer.status, answer.code().as_str()), (status, code), "{what}: {answer:?}");
-        answer.expect_problem(status, code);
+    for (what, body) in malformed_bodies() {
+        let answer = officer.put(STATION, 0, &body).await;
+        assert_eq!(answer.status, 400, "{what}: {answer:?}");
+        answer.expect_problem(400, "bad-request");
+    }
+    let more_than_a_box_holds = changed(|body| body["form"]["votes"]["100025"] = json!(1000));
+    officer.put(STATION, 0, &more_than_a_box_holds).await.expect_problem(422, "invalid-form");
+    // The first station does not exist. The second code has only 12 digits.
+    for station in ["3101011001999", "310101100100"] {
+        officer.put(station, 0, &changed(|_| ())).await.expect_problem(404, "not-found");
     }
     headers(&officer).await;
     sizes(&officer).await;
@@ -144,10 +103,7 @@ async fn sizes(officer: &Officer) {
     officer.put(STATION, 0, &long).await.expect_problem(413, "too-large");
 
     let form = form::of_votes([1, 2, 3], 0);
-    let item = |station: &str| {
-        json!({"key": Uuid::new_v4().to_string(), "contest": CONTEST, "station": station, "if_revision": 0, "form": form,
-               "confirm": [], "reason": null, "attachments": [], "observed_at": null})
-    };
+    let item = |station: &str| batch_item(station, &form);
     let many: Vec<Value> = (0..501).map(|_| item(STATION)).collect();
     let answer = officer.post("/api/v1/batches", &json!({"items": many})).await;
     assert!(matches!(answer.status, 400 | 413), "501 items: {answer:?}");

@@ -61,10 +61,8 @@ async fn status_fails_when_no_node_answers() {
     assert!([USAGE, PRECONDITION].contains(&ended.code), "{ended:?}");
 
     let cluster = Cluster::empty().await;
-    for node in 0..3 {
-        cluster.kill(node).await;
-    }
-    let ended = rakit(["status", "--cluster", cluster.file_path().to_str().unwrap()]).await;
+    cluster.kill_all().await;
+    let ended = cluster.rakit(&["status"]).await;
     assert_eq!(ended.code, UNAVAILABLE, "{ended:?}");
 }
 
@@ -75,9 +73,7 @@ async fn status_names_the_leader() {
         cluster.healthy(node, "/readyz").await;
     }
     let leader = cluster.leader().await;
-    let ended =
-        rakit(["status", "--cluster", cluster.file_path().to_str().unwrap(), "--json"]).await.expect_code(0);
-    let status = ended.json();
+    let status = cluster.rakit_json(&["status"]).await.expect_code(0).json();
     let nodes = status["nodes"].as_array().unwrap();
     assert_eq!(nodes.len(), 3, "{status}");
     assert_eq!(status["leader"], cluster.nodes()[leader].id, "{status}");
@@ -139,6 +135,5 @@ async fn serve_refuses_data_that_is_not_its_own() {
     let ended = rakit(&node.command()[1..]).await;
     assert_eq!(ended.code, PRECONDITION, "{ended:?}");
     drop(held);
-    cluster.start(0);
-    cluster.ready(0).await;
+    cluster.restart(0).await;
 }

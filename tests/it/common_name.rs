@@ -3,13 +3,11 @@
 use std::path::Path;
 
 use kit::clamd::Clamd;
-use kit::country::{contests_json, regions_csv};
 use kit::node::{ADMIN, PASSWORD};
 use serde_json::json;
 use tests::client::{send, trusting};
 use tests::cluster::Cluster;
 use tests::program::{rakit, run, write_file};
-use tests::register::load_tables;
 use tests::{browser, wait};
 use tokio::process::Command;
 
@@ -34,12 +32,6 @@ fn settings(folder: &Path, url: &str) -> Vec<(String, String)> {
     values.map(|(key, value)| (format!("RAKIT_TLS_COMMON_{key}"), value)).into()
 }
 
-async fn command(cluster: &Cluster, words: &[&str]) -> serde_json::Value {
-    let file = cluster.file_path();
-    let more = ["--json", "--cluster", file.to_str().unwrap()];
-    rakit(words.iter().copied().chain(more)).await.expect_code(0).json()
-}
-
 /// The SHA-256 fingerprint of the node's certificate with this name.
 async fn fingerprint(cluster: &Cluster, node: usize, name: &str) -> Option<serde_json::Value> {
     let status = cluster.ops(node, "/api/v1/cluster").await?.json();
@@ -53,9 +45,8 @@ async fn node_picks_the_certificate_by_server_name() {
     let mut environment = settings(folder.path(), "https://localhost");
     environment.push(("RAKIT_LIMITS_SIGN_IN_FAILURES_PER_ACCOUNT".to_owned(), "1".to_owned()));
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;
-    load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 1)]), &contests_json()))
-        .await;
-    drop(command(&cluster, &["status"]).await);
+    cluster.load(&[(VILLAGE, 1)]).await;
+    cluster.rakit_json(&["status"]).await.expect_code(0);
     let common = cluster.nodes()[0].officer.replace("127.0.0.1", "localhost");
     let phone = trusting(&std::fs::read(folder.path().join("root.pem")).unwrap());
     let app = async || send(phone.get(format!("{common}/entri/"))).await.unwrap().status;
@@ -91,8 +82,7 @@ async fn node_picks_the_certificate_by_server_name() {
     })
     .await;
     assert_eq!(app().await, 200);
-    load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 2)]), &contests_json()))
-        .await;
+    cluster.load(&[(VILLAGE, 2)]).await;
 }
 
 #[tokio::test]
@@ -104,12 +94,11 @@ async fn printed_sheet_leads_an_officer_to_a_verifiable_receipt() {
     let mut environment = settings(folder.path(), &url);
     environment.push(scanner.setting());
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, environment).await;
-    load_tables(cluster.folder(), &cluster.file_path(), (&regions_csv(&[(VILLAGE, 1)]), &contests_json()))
-        .await;
+    cluster.load(&[(VILLAGE, 1)]).await;
     let (accounts, codes) = (folder.path().join("accounts.csv"), folder.path().join("codes"));
     write_file(&accounts, &format!("username,password,role,scope\nkpps-1,,officer,{VILLAGE}001\n"));
     let import = ["import", "accounts", accounts.to_str().unwrap(), "--codes", codes.to_str().unwrap()];
-    assert_eq!(command(&cluster, &import).await["printed"], 1);
+    assert_eq!(cluster.rakit_json(&import).await.expect_code(0).json()["printed"], 1);
     let sheet = run(Command::new("pdftotext").arg(codes.join("kode-310101.pdf")).arg("-"))
         .await
         .expect_code(0)

@@ -2,12 +2,10 @@
 //! reply.
 
 use kit::country::{CONTEST, stations};
-use kit::form;
 use reqwest::Method;
 use serde_json::json;
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::wait;
 use uuid::Uuid;
 
 #[tokio::test]
@@ -15,11 +13,10 @@ async fn answered_complaint_is_stored_once_and_shown_on_every_node() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let station = &stations()[0];
-    let body = form::body(&form::of_votes([91, 60, 40], 5));
-    let index = officer.put(station, 0, &body).await.expect_status(201).json()["receipt"]["index"].clone();
+    let index = officer.report(station, [91, 60, 40], 5).await;
     // The complaint refers to a form, so the receiving node must have applied that form.
     let path = format!("/api/v1/stations/{station}/{CONTEST}");
-    cluster.everywhere(&path, index.as_u64().unwrap()).await;
+    cluster.everywhere(&path, index).await;
 
     let path = format!("/api/v1/stations/{station}/complaints");
     let key = Uuid::new_v4();
@@ -53,12 +50,8 @@ async fn answered_complaint_is_stored_once_and_shown_on_every_node() {
         assert_eq!(listed["complaints"][0]["answer"]["verdict"], "accepted", "{listed}");
     }
     for node in 0..cluster.nodes().len() {
-        let page = wait::until("a page with the answer", async || {
-            let page = cluster.public(node, &format!("/tps/{station}/{CONTEST}")).await;
-            page.text.contains("dikoreksi dari foto").then_some(page)
-        })
-        .await;
-        assert!(!page.text.contains("<b>41</b>"), "{}", page.text);
+        let page = cluster.shows(node, &format!("/tps/{station}/{CONTEST}"), "dikoreksi dari foto").await;
+        assert!(!page.contains("<b>41</b>"), "{page}");
     }
     cluster.equal_state().await;
 }

@@ -2,18 +2,10 @@
 //! that skip flushes must fail.
 
 use kit::command::CommandOutput;
-use tests::program::{path_of, run};
-use tokio::process::Command;
+use tests::program::chaos;
 
 /// Exit code of a run that passed but skipped faults this machine does not allow.
 const SKIPPED: i32 = 4;
-
-async fn crash(arguments: &[&str]) -> CommandOutput {
-    let place = tempfile::tempdir().unwrap();
-    let mut command = Command::new(path_of("rakit-chaos"));
-    command.arg("crash").args(arguments).arg("--dir").arg(place.path());
-    run(&mut command).await
-}
 
 /// Whether power losses were skipped. Prints a notice, since such a run proves less.
 #[expect(clippy::print_stderr, reason = "a skip must be seen")]
@@ -28,7 +20,7 @@ fn skipped(ended: &CommandOutput) -> bool {
 
 #[tokio::test]
 async fn acknowledged_writes_survive_kills_and_power_losses() {
-    let ended = crash(&["--rounds", "4", "--seed", "7"]).await;
+    let ended = chaos(&["crash", "--rounds", "4", "--seed", "7"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(0);
         assert!(ended.stdout.contains("4 rounds"), "{ended:?}");
@@ -37,14 +29,14 @@ async fn acknowledged_writes_survive_kills_and_power_losses() {
 
 #[tokio::test]
 async fn leader_with_a_hung_disk_loses_leadership() {
-    let ended = crash(&["--rounds", "1", "--fault", "hang-leader"]).await.expect_code(0);
+    let ended = chaos(&["crash", "--rounds", "1", "--fault", "hang-leader"]).await.expect_code(0);
     assert!(ended.stdout.contains("another node led after"), "{ended:?}");
 }
 
 #[tokio::test]
 async fn restart_after_a_failed_flush_trusts_only_the_disk() {
     // One round keeps the Raft log in RocksDB, the other in segment files.
-    let ended = crash(&["--rounds", "2", "--fault", "fail-flush"]).await;
+    let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(0);
         assert!(ended.stdout.contains("2 rounds"), "{ended:?}");
@@ -53,7 +45,7 @@ async fn restart_after_a_failed_flush_trusts_only_the_disk() {
 
 #[tokio::test]
 async fn checker_catches_nodes_that_skip_flushes() {
-    let ended = crash(&["--rounds", "3", "--fault", "cut-all", "--plant", "no-flush"]).await;
+    let ended = chaos(&["crash", "--rounds", "3", "--fault", "cut-all", "--plant", "no-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(1);
         assert!(ended.stderr.contains("VIOLATION"), "{ended:?}");

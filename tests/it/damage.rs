@@ -5,8 +5,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use kit::country::{CONTEST, stations};
-use kit::form;
 use tests::cluster::Cluster;
+use tests::files::write_bytes;
 use tests::program::{rakit, write_file};
 use tests::wait;
 
@@ -46,7 +46,7 @@ const REFUSED: &[(&str, Damage, &str)] = &[
 ];
 
 /// The largest file that matches a pattern: a name, a prefix, or `*.` and an extension.
-fn found(directory: &Path, pattern: &str) -> PathBuf {
+fn largest_match(directory: &Path, pattern: &str) -> PathBuf {
     let (folder, name) = pattern.rsplit_once('/').unwrap();
     let fits = |found: &str| match name.strip_prefix('*') {
         Some(ending) => found.ends_with(ending),
@@ -62,8 +62,7 @@ fn found(directory: &Path, pattern: &str) -> PathBuf {
         .path()
 }
 
-#[expect(clippy::disallowed_methods, reason = "damage need not be durable")]
-fn hurt(path: &Path, damage: Damage) {
+fn damage_file(path: &Path, damage: Damage) {
     let mut bytes = fs::read(path).unwrap();
     let middle = bytes.len() / 2;
     match damage {
@@ -71,7 +70,7 @@ fn hurt(path: &Path, damage: Damage) {
         Damage::Cut => bytes.truncate(middle),
         Damage::Remove => return fs::remove_file(path).unwrap(),
     }
-    fs::write(path, bytes).unwrap();
+    write_bytes(path, &bytes);
 }
 
 fn copy(from: &Path, to: &Path) {
@@ -99,9 +98,7 @@ async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) 
     let officer = cluster.admin(node).await;
     let mut index = 0;
     for station in &stations()[places] {
-        let stored =
-            officer.put(station, 0, &form::body(&form::of_votes([5, 6, 7], 0))).await.expect_status(201);
-        index = stored.json()["receipt"]["index"].as_u64().unwrap();
+        index = officer.report(station, [5, 6, 7], 0).await;
     }
     index
 }
@@ -111,13 +108,12 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
     // Level 5 is the last that keeps the Raft log in RocksDB. The next test damages segment files.
     let mut cluster = Cluster::with_register_at(5).await;
     let leader = cluster.leader().await;
-    let hurt_node = (leader + 1) % 3;
-    let directory = cluster.nodes()[hurt_node].dir.clone();
+    let damaged = (leader + 1) % 3;
+    let directory = cluster.nodes()[damaged].dir.clone();
     report(&cluster, leader, 0..10).await;
     // A clean restart flushes memtables and write-ahead logs into SST files.
-    cluster.terminate(hurt_node).await;
-    cluster.start(hurt_node);
-    cluster.ready(hurt_node).await;
+    cluster.terminate(damaged).await;
+    cluster.restart(damaged).await;
     let index = report(&cluster, leader, 10..19).await;
     cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
     // `SYNCED` is updated within 20 ms of a flush. Until then, only the leader can detect a truncated log.
@@ -125,16 +121,16 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
     let earlier = mark();
     report(&cluster, leader, 19..20).await;
     wait::until("a newer mark", async || (mark() != earlier).then_some(())).await;
-    cluster.kill(hurt_node).await;
+    cluster.kill(damaged).await;
     let saved = cluster.folder().join("saved");
     for part in ["data", "tls"] {
         copy(&directory.join(part), &saved.join(part));
     }
 
-    let command = cluster.nodes()[hurt_node].command();
+    let command = cluster.nodes()[damaged].command();
     for (pattern, damage, named) in REFUSED {
-        let path = found(&directory, pattern);
-        hurt(&path, *damage);
+        let path = largest_match(&directory, pattern);
+        damage_file(&path, *damage);
         let ended = rakit(&command[1..]).await;
         let line = ended.stderr.lines().last().unwrap_or_default();
         assert_eq!(ended.code, 5, "{damage:?} of {}: {ended:?}", path.display());
@@ -147,13 +143,12 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
         restore(&saved, &directory);
     }
     // Damage to an unused file is harmless: the node starts with all its data.
-    hurt(&found(&directory, "data/log/OPTIONS-"), Damage::Flip);
-    hurt(&found(&directory, "data/state-000001/OPTIONS-"), Damage::Cut);
+    damage_file(&largest_match(&directory, "data/log/OPTIONS-"), Damage::Flip);
+    damage_file(&largest_match(&directory, "data/state-000001/OPTIONS-"), Damage::Cut);
     write_file(&directory.join("data/log/IDENTITY"), "another");
 
     let index = report(&cluster, leader, 20..25).await;
-    cluster.start(hurt_node);
-    cluster.ready(hurt_node).await;
+    cluster.restart(damaged).await;
     for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
         assert_eq!(answer["totals"]["votes"]["100027"], 25 * 7, "{answer}");
     }
@@ -169,9 +164,7 @@ async fn log_segments_survive_kills_and_a_missing_one_is_named() {
         cluster.uses_segments(node).await;
     }
     let index = report(&cluster, (cluster.leader().await + 1) % 3, 5..20).await;
-    for node in 0..3 {
-        cluster.kill(node).await;
-    }
+    cluster.kill_all().await;
     for node in 0..3 {
         cluster.start(node);
     }
@@ -181,7 +174,7 @@ async fn log_segments_survive_kills_and_a_missing_one_is_named() {
     cluster.terminate(0).await;
     let node = &cluster.nodes()[0];
     rakit(["fsck", node.dir.join("data").to_str().unwrap()]).await.expect_code(0);
-    hurt(&found(&node.dir, "data/segments/log-"), Damage::Remove);
+    damage_file(&largest_match(&node.dir, "data/segments/log-"), Damage::Remove);
     let ended = rakit(&node.command()[1..]).await.expect_code(5);
     assert!(ended.stderr.contains("segments/") && ended.stderr.contains("join again"), "{ended:?}");
 }

@@ -3,24 +3,18 @@
 //! Invariant: files and commands are used as shipped. A test prints a notice if the machine lacks a tool, since such a
 //! run proves less.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use kit::command::CommandOutput;
 use tests::cluster::Cluster;
+use tests::files::project;
 use tests::program::{path_of, rakit, run, run_within, write_file};
 use tests::wait;
 use tokio::process::Command;
 
 /// Timeout for all pages of one run. A page may take five minutes; nextest kills the test after ten.
 const PAGES_PATIENCE: Duration = Duration::from_secs(570);
-
-/// A file of the project.
-fn project(path: &str) -> PathBuf {
-    // Read at run time, not at build time, because checkouts may share a target directory.
-    let own = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo tells where the package lies");
-    Path::new(&own).parent().expect("tests/ lies in the workspace").join(path)
-}
 
 /// Finds a program where `.ci/setup deploying` installs it, then in `PATH`.
 #[expect(clippy::print_stderr, reason = "a skip must be seen")]
@@ -173,10 +167,8 @@ async fn container_probe_checks_a_running_node() {
     for path in ["/livez", "/readyz", "/readyz/public", "/readyz/officer"] {
         wait::until(path, async || (probed(path, port).await.code == 0).then_some(())).await;
     }
-    let file = cluster.file_path();
     let status = wait::until("a cluster without an alarm", async || {
-        let status = rakit(["status", "--cluster", file.to_str().unwrap()]).await;
-        (status.code == 0).then_some(status)
+        Some(cluster.rakit(&["status"]).await).filter(CommandOutput::done)
     })
     .await;
     pictured("terminal-status.png", "rakit status", &status.stdout).await;

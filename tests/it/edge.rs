@@ -6,7 +6,6 @@ use std::net::TcpStream;
 
 use futures_util::StreamExt as _;
 use kit::country::{CONTEST, stations};
-use kit::form;
 use kit::node::Node;
 use kit::process::Process;
 use reqwest::header::LINK;
@@ -94,9 +93,7 @@ async fn serves_everything(world: &World) {
 async fn edge_serves_only_the_public() {
     let world = World::new().await;
     let officer = world.cluster.admin(0).await;
-    let body = form::body(&form::of_votes([30, 20, 10], 1));
-    let stored = officer.put(&stations()[0], 0, &body).await.expect_status(201);
-    let index = stored.json()["receipt"]["index"].as_u64().unwrap();
+    let index = officer.report(&stations()[0], [30, 20, 10], 1).await;
     world.shows(30).await;
     serves_everything(&world).await;
     let results = format!("/api/v1/results/{CONTEST}/0");
@@ -109,7 +106,7 @@ async fn edge_serves_only_the_public() {
     let ready = wait::until("the edge to be ready", async || {
         world.readiness("/readyz").await.filter(|answer| answer.status == 200)
     });
-    drop(ready.await);
+    ready.await;
     let officers = world.readiness("/readyz/officer").await.expect("an answer");
     assert!(officers.status == 503 && officers.text.contains("[-]role"), "{officers:?}");
     let status = world.get("/api/v1/status").await.json();
@@ -124,9 +121,7 @@ async fn edge_serves_only_the_public() {
     assert!(voters.iter().any(|url| link == format!("<{url}>; rel=\"alternate\"")), "{link} of {voters:?}");
 
     // With all voters gone, the edge keeps serving and reports the age of its data.
-    for node in 0..3 {
-        world.cluster.kill(node).await;
-    }
+    world.cluster.kill_all().await;
     let mut before = age_ms(&world.get(&results).await.expect_status(200));
     for _ in 0..3 {
         let later = wait::until("an age that has grown", async || {

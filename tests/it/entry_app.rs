@@ -10,8 +10,7 @@ use kit::country::{contests_json, regions_csv};
 use serde_json::{Value, json};
 use tests::browser;
 use tests::cluster::Cluster;
-use tests::program::{path_of, rakit, write_file};
-use tests::register::load_tables;
+use tests::program::path_of;
 use tokio::process::Command;
 
 /// The officer's village and its station count.
@@ -58,17 +57,9 @@ async fn cluster(environment: Vec<(String, String)>) -> Cluster {
 async fn cluster_at(environment: Vec<(String, String)>, level: Option<u32>) -> Cluster {
     let cluster = Cluster::create(&std::env::temp_dir(), 3, environment, level).await;
     let rows = ACCOUNTS.map(|row| row.join(",")).join("\n");
-    let files = [
-        ("regions", "regions.csv", regions_csv(&[VILLAGE, NEIGHBOUR_VILLAGE])),
-        ("contests", "contests.json", contests().to_string()),
-        ("accounts", "accounts.csv", format!("username,password,role,scope\n{rows}\n")),
-    ];
-    for (what, name, text) in files {
-        let path = cluster.folder().join(name);
-        write_file(&path, &text);
-        let (path, file) = (path.display().to_string(), cluster.file_path().display().to_string());
-        rakit(["import", what, &path, "--cluster", &file, "--json"]).await.expect_code(0);
-    }
+    cluster.load_tables(&regions_csv(&[VILLAGE, NEIGHBOUR_VILLAGE]), &contests()).await;
+    let accounts = cluster.write("accounts.csv", &format!("username,password,role,scope\n{rows}\n"));
+    cluster.rakit_json(&["import", "accounts", &accounts]).await.expect_code(0);
     cluster
 }
 
@@ -170,7 +161,7 @@ async fn play_with_outage(file: &str, stations: u32) {
     let cluster =
         cluster(vec![("RAKIT_SCANNER_ADDRESS".to_owned(), format!("unix:{}", link.display()))]).await;
     let table = regions_csv(&[(VILLAGE.0, stations), NEIGHBOUR_VILLAGE]);
-    load_tables(cluster.folder(), &cluster.file_path(), (&table, &contests())).await;
+    cluster.load_tables(&table, &contests()).await;
     let mut settings = settings(&cluster);
     settings["stations"] = (1..=stations).map(|number| format!("{}{number:03}", VILLAGE.0)).collect();
     settings["scanner"] = json!({"socket": scanner.address().strip_prefix("unix:"), "link": link});

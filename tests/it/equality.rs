@@ -2,42 +2,26 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
 use kit::command::CommandOutput;
 use kit::country::stations;
-use kit::form;
-use rustix::process::Signal;
 use serde_json::Value;
 use tests::cluster::Cluster;
+use tests::files::{files_below, flip_bits};
 use tests::program::rakit;
-use tests::{process, wait};
+use tests::wait;
 
 /// Forms counted before the corruption, enough to fill several blocks of the file.
 const FORMS: usize = 120;
 
 /// All files below a directory with size and time of change.
 fn files(directory: &Path) -> BTreeMap<PathBuf, (u64, std::time::SystemTime)> {
-    let mut found = BTreeMap::new();
-    for entry in fs::read_dir(directory).unwrap() {
-        let path = entry.unwrap().path();
+    let entry = |path: PathBuf| {
         let meta = fs::metadata(&path).unwrap();
-        if meta.is_dir() {
-            found.extend(files(&path));
-        } else {
-            found.insert(path, (meta.len(), meta.modified().unwrap()));
-        }
-    }
-    found
-}
-
-/// Flips a bit of a file.
-fn flip(path: &Path, place: u64) {
-    let mut byte = [0];
-    let file = fs::File::options().read(true).write(true).open(path).unwrap();
-    file.read_exact_at(&mut byte, place).unwrap();
-    file.write_all_at(&[byte[0] ^ 4], place).unwrap();
+        (path, (meta.len(), meta.modified().unwrap()))
+    };
+    files_below(directory).into_iter().map(entry).collect()
 }
 
 /// Flips a bit in stored forms that neither startup nor writes to other stations read. Returns the file and the report
@@ -53,12 +37,12 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
         (size / 10..size * 3 / 4).step_by(512).map(move |place| (path.clone(), place))
     };
     for (path, place) in tables.iter().rev().flat_map(places) {
-        flip(&path, place);
+        flip_bits(&path, place, 4);
         let found = fsck(data).await.expect_code(3).json();
         if rows(&found).contains("after row Some(Tally(") {
             return (path, found);
         }
-        flip(&path, place);
+        flip_bits(&path, place, 4);
     }
     panic!("no block of forms in {tables:?}");
 }
@@ -74,7 +58,7 @@ async fn fsck(data: &Path) -> CommandOutput {
 }
 
 async fn state_hash(cluster: &Cluster) -> CommandOutput {
-    rakit(["state-hash", "--all", "--cluster", cluster.file_path().to_str().unwrap(), "--json"]).await
+    cluster.rakit_json(&["state-hash", "--all"]).await
 }
 
 #[tokio::test]
@@ -84,8 +68,7 @@ async fn corrupted_state_is_detected_and_never_served() {
     let wrong = (leader + 1) % 3;
     let officer = cluster.admin(leader).await;
     for station in stations().iter().take(FORMS) {
-        let body = form::body(&form::of_votes([30, 20, 10], 1));
-        officer.put(station, 0, &body).await.expect_status(201);
+        officer.report(station, [30, 20, 10], 1).await;
     }
     let equal = state_hash(&cluster).await.expect_code(0).json();
     assert_eq!((equal["equal"].as_bool(), equal["nodes"].as_array().unwrap().len()), (Some(true), 3));
@@ -93,9 +76,7 @@ async fn corrupted_state_is_detected_and_never_served() {
     let data = cluster.nodes()[wrong].dir.join("data");
     let open = fsck(&data).await.expect_code(5);
     assert!(open.stderr.contains("stop it first"), "{open:?}");
-    let pid = cluster.pid(wrong).expect("a process id");
-    process::signal(pid, Signal::TERM);
-    process::gone(pid).await;
+    cluster.terminate(wrong).await;
 
     let before = files(&data);
     let sound = fsck(&data).await.expect_code(0).json();
@@ -117,8 +98,7 @@ async fn corrupted_state_is_detected_and_never_served() {
     assert!(line.contains("join again under a new number"), "{line}");
 
     // The other nodes continue, and every tool names the damaged one.
-    let body = form::body(&form::of_votes([1, 2, 3], 0));
-    officer.put(&stations()[FORMS], 0, &body).await.expect_status(201);
+    officer.report(&stations()[FORMS], [1, 2, 3], 0).await;
     let unequal = state_hash(&cluster).await.expect_code(3);
     assert!(unequal.json()["nodes"][wrong]["error"].is_string(), "{unequal:?}");
 }

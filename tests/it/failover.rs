@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use kit::country::{CONTEST, stations};
 use kit::form;
 use serde_json::{Value, json};
-use tests::client::{Officer, send};
+use tests::client::{Officer, batch_item, send};
 use tests::cluster::Cluster;
 use tests::wait;
 use uuid::Uuid;
@@ -29,15 +29,8 @@ fn form_of(place: usize) -> Value {
 async fn send_batch(officers: &[Officer], first: usize, acknowledged: &AtomicU64) -> BTreeMap<usize, u64> {
     let places: Vec<usize> = (first..first + BATCH).collect();
     let stations = stations();
-    let keys: Vec<Uuid> = places.iter().map(|_| Uuid::new_v4()).collect();
-    let items: Vec<Value> = places
-        .iter()
-        .zip(&keys)
-        .map(|(place, key)| {
-            json!({"key": key.to_string(), "contest": CONTEST, "station": stations[*place], "if_revision": 0,
-                   "form": form_of(*place), "confirm": [], "reason": null, "attachments": [], "observed_at": null})
-        })
-        .collect();
+    let items: Vec<Value> =
+        places.iter().map(|place| batch_item(&stations[*place], &form_of(*place))).collect();
     let body = json!({"items": items});
     let envelope = Uuid::new_v4().to_string();
     let mut indexes = BTreeMap::new();
@@ -107,8 +100,7 @@ async fn killed_leader_loses_no_acknowledged_write() {
     );
     assert_ne!(cluster.leader().await, leader, "another node leads");
 
-    cluster.start(leader);
-    cluster.ready(leader).await;
+    cluster.restart(leader).await;
     everything_is_there(&cluster, *indexes.values().max().unwrap()).await;
 }
 

@@ -4,11 +4,10 @@ use std::path::Path;
 
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
-use kit::form;
 use kit::node::Node;
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::program::{rakit, run};
+use tests::program::run;
 use tests::wait;
 
 pub(crate) async fn join(guest: &Node, invitation: &Path, flags: &[&str]) -> CommandOutput {
@@ -16,8 +15,7 @@ pub(crate) async fn join(guest: &Node, invitation: &Path, flags: &[&str]) -> Com
 }
 
 async fn node(cluster: &Cluster, verb: &str, id: u64) -> CommandOutput {
-    let file = cluster.file_path();
-    rakit(["node", verb, &id.to_string(), "--cluster", file.to_str().unwrap()]).await
+    cluster.rakit(&["node", verb, &id.to_string()]).await
 }
 
 async fn role(cluster: &Cluster, id: u64) -> Option<String> {
@@ -44,8 +42,7 @@ async fn node_joins_votes_rejoins_and_leaves() {
     let process = guest.start().unwrap();
     node(&cluster, "promote", 4).await.expect_code(0);
     assert_eq!(role(&cluster, 4).await.as_deref(), Some("voter"));
-    let body = form::body(&form::of_votes([30, 20, 10], 1));
-    officer.put(&stations()[0], 0, &body).await.expect_status(201);
+    officer.report(&stations()[0], [30, 20, 10], 1).await;
     let url = format!("{}/api/v1/results/{CONTEST}/0?consistency=linearizable", guest.public);
     let read = wait::until("a linearizable read at the new node", async || {
         send(cluster.http().get(&url)).await.ok().filter(|answer| answer.status == 200)
@@ -74,5 +71,5 @@ async fn node_joins_votes_rejoins_and_leaves() {
     assert_eq!((role(&cluster, 4).await, role(&cluster, 5).await.as_deref()), (None, Some("voter")));
     let refused = node(&cluster, "promote", 4).await.expect_code(5);
     assert!(refused.stderr.contains("not a member"), "{refused:?}");
-    officer.put(&stations()[1], 0, &body).await.expect_status(201);
+    officer.report(&stations()[1], [30, 20, 10], 1).await;
 }

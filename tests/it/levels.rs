@@ -13,8 +13,7 @@ const NO_LOG: &str = "belum punya catatan publik";
 
 /// Standard output of a command that must succeed on the cluster.
 async fn output(cluster: &Cluster, line: &str) -> String {
-    let file = cluster.file_path();
-    rakit(line.split(' ').chain(["--cluster", file.to_str().unwrap()])).await.expect_code(0).stdout
+    cluster.rakit(&line.split(' ').collect::<Vec<_>>()).await.expect_code(0).stdout
 }
 
 async fn answer(cluster: &Cluster, line: &str) -> Value {
@@ -46,9 +45,8 @@ async fn new_cluster_signs_imported_forms_without_a_level_command() {
     cluster.signed_by_all(2).await;
     let results = cluster.public(0, &format!("/api/v1/results/{CONTEST}/0?consistency=linearizable")).await;
     assert_eq!(results.json()["totals"]["votes"], json!({"100025": 30, "100026": 11, "100027": 3}));
-    let keys = cluster.folder().join("keys");
-    write_file(&keys, &cluster.public(0, "/log/keys").await.text);
-    let words = ["verify", "results", &cluster.nodes()[0].public, "--json", "--keys", keys.to_str().unwrap()];
+    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
+    let words = ["verify", "results", &cluster.nodes()[0].public, "--json", "--keys", &keys];
     let report = rakit(words).await.expect_code(0).json();
     assert_eq!((&report["verified"], &report["forms"]), (&json!(true), &json!(2)), "{report}");
     wait::until("/periksa without the warning", async || {

@@ -15,9 +15,9 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use tests::client::send;
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::process;
 use tests::program::{path_of, rakit, run, write_file};
-use tests::register;
 use tests::wait;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::UnixDatagram;
@@ -26,14 +26,8 @@ use uuid::Uuid;
 
 const UNHEALTHY: i32 = 3;
 const PRECONDITION: i32 = 5;
-/// Timeout for a notification to the service manager.
-const WORD_MAX: Duration = Duration::from_secs(30);
-
-/// Runs a command against the cluster with JSON output.
-async fn typed(cluster: &Cluster, words: &[&str]) -> CommandOutput {
-    let file = cluster.file_path();
-    rakit(words.iter().copied().chain(["--json", "--cluster", file.to_str().unwrap()])).await
-}
+/// Timeout for a notification, a line of output or the end of a process.
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Codes of the concerns about stopping a node.
 fn codes(answer: &Value, id: u64) -> Vec<&str> {
@@ -48,7 +42,7 @@ async fn cluster_check_names_the_risk_and_blocks_a_rollout() {
     for node in 0..3 {
         cluster.healthy(node, "/readyz").await;
     }
-    let whole = typed(&cluster, &["cluster", "check"]).await.expect_code(0).json();
+    let whole = cluster.rakit_json(&["cluster", "check"]).await.expect_code(0).json();
     assert!((1..=3).all(|id| codes(&whole, id).is_empty()), "{whole}");
     let leader = cluster.nodes()[cluster.leader().await].id;
     // Only one node is queried. The others are unknown, which is not an error.
@@ -57,25 +51,25 @@ async fn cluster_check_names_the_risk_and_blocks_a_rollout() {
         (&one["leader"], &one["alarms"], &one["nodes"][1]["asked"]),
         (&json!(leader), &json!([]), &json!(false))
     );
-    let plan = typed(&cluster, &["rollout", "--plan", "--for", "settings"]).await.expect_code(0).json();
+    let plan = cluster.rakit_json(&["rollout", "--plan", "--for", "settings"]).await.expect_code(0).json();
     assert_eq!((plan["order"].as_array().unwrap().len(), &plan["order"][2]), (3, &json!(leader)), "{plan}");
 
     let gone = (0..3).find(|node| cluster.nodes()[*node].id != leader).unwrap();
     let id = cluster.nodes()[gone].id;
     cluster.kill(gone).await;
-    let broken = typed(&cluster, &["cluster", "check"]).await.expect_code(UNHEALTHY).json();
+    let broken = cluster.rakit_json(&["cluster", "check"]).await.expect_code(UNHEALTHY).json();
     assert!(codes(&broken, leader).contains(&"no-majority"), "{broken}");
     // Stopping a node that is already down is safe while the others are healthy.
     assert!(codes(&broken, id).is_empty(), "{broken}");
-    let shown = typed(&cluster, &["status"]).await.expect_code(UNHEALTHY).json();
+    let shown = cluster.rakit_json(&["status"]).await.expect_code(UNHEALTHY).json();
     assert!(shown["alarms"].as_array().unwrap().iter().any(|alarm| alarm["code"] == "silent"), "{shown}");
 
     let (begun, state) = (cluster.folder().join("begun"), cluster.folder().join("state.json"));
     let hook = format!("touch {}", begun.display());
     let words =
         ["rollout", "--apply", "--for", "settings", "--restart", &hook, "--settle", "0", "--patience", "1"];
-    let words: Vec<&str> = words.into_iter().chain(["--state", state.to_str().unwrap()]).collect();
-    let ended = typed(&cluster, &words).await.expect_code(UNHEALTHY);
+    let ended =
+        cluster.rakit_json(&[&words[..], &["--state", text(&state)]].concat()).await.expect_code(UNHEALTHY);
     assert!(ended.stderr.contains(&format!("node {id}")) && !begun.exists(), "{ended:?}");
 }
 
@@ -86,7 +80,7 @@ async fn drained(cluster: &Cluster, node: usize) -> Option<bool> {
 }
 
 /// Waits for a drained node and returns its position.
-async fn out_of_use(cluster: &Cluster) -> usize {
+async fn drained_node(cluster: &Cluster) -> usize {
     wait::until("a drained node", async || {
         for node in 0..3 {
             if drained(cluster, node).await == Some(true) {
@@ -101,14 +95,12 @@ async fn out_of_use(cluster: &Cluster) -> usize {
 #[tokio::test]
 async fn drain_finds_a_node_by_its_id_through_any_listener() {
     let cluster = Cluster::empty().await;
-    for node in 0..3 {
-        cluster.ready(node).await;
-    }
+    cluster.all_ready().await;
     let id = cluster.nodes()[2].id.to_string();
     let all: Vec<&str> = cluster.nodes().iter().flat_map(|node| ["--ops", &node.ops]).collect();
     let ordered = async |verb, ops: &[&str]| rakit(["node", verb, &id].iter().chain(ops)).await;
     ordered("drain", &all).await.expect_code(0);
-    assert_eq!(out_of_use(&cluster).await, 2);
+    assert_eq!(drained_node(&cluster).await, 2);
     let refused = ordered("resume", &all[..2]).await.expect_code(PRECONDITION);
     assert!(refused.stderr.contains(&format!("node {id}")), "{refused:?}");
     assert_eq!(drained(&cluster, 2).await, Some(true));
@@ -119,9 +111,7 @@ async fn drain_finds_a_node_by_its_id_through_any_listener() {
 #[tokio::test]
 async fn aborted_rollout_leaves_no_node_drained() {
     let cluster = Cluster::empty().await;
-    for node in 0..3 {
-        cluster.ready(node).await;
-    }
+    cluster.all_ready().await;
     let (folder, begun) = (cluster.folder(), cluster.folder().join("begun"));
     let rollout = |settle: &str, state: &str| {
         let mut command = Command::new(path_of("rakit"));
@@ -135,13 +125,13 @@ async fn aborted_rollout_leaves_no_node_drained() {
     run(&mut rollout("0", "nowhere/state.json")).await.expect_code(PRECONDITION);
     let ended = async |child: tokio::process::Child| {
         let output =
-            tokio::time::timeout(WORD_MAX, child.wait_with_output()).await.expect("it ends").unwrap();
+            tokio::time::timeout(PATIENCE, child.wait_with_output()).await.expect("it ends").unwrap();
         (output.status.code(), String::from_utf8(output.stderr).unwrap())
     };
 
     for signal in [Signal::INT, Signal::TERM] {
         let interrupted = rollout("3600", "state.json").spawn().unwrap();
-        let node = out_of_use(&cluster).await;
+        let node = drained_node(&cluster).await;
         // Two concurrent rollouts could stop two nodes.
         let mut another = rollout("0", "state.json");
         let refused = run(another.args(["--patience", "1"])).await.expect_code(PRECONDITION);
@@ -154,7 +144,7 @@ async fn aborted_rollout_leaves_no_node_drained() {
 
     // The delay leaves time to kill another node before this one would restart.
     let endangered = rollout("10", "state.json").spawn().unwrap();
-    let (node, leader) = (out_of_use(&cluster).await, cluster.leader().await);
+    let (node, leader) = (drained_node(&cluster).await, cluster.leader().await);
     let dies = (0..3).find(|other| ![node, leader].contains(other)).unwrap();
     cluster.kill(dies).await;
     let (code, said) = ended(endangered).await;
@@ -177,7 +167,7 @@ async fn moved_node_is_reached_at_its_new_address() {
     write_file(&settings, &text.replace(&cluster.peer_address(moved), &address));
     cluster.start(moved);
     let words = ["node", "move", &node.id.to_string(), "--peer", &address];
-    typed(&cluster, &words).await.expect_code(0);
+    cluster.rakit_json(&words).await.expect_code(0);
     // The node becomes ready only if the leader reaches it at its new address.
     cluster.ready(moved).await;
     cluster.equal_state().await;
@@ -185,7 +175,7 @@ async fn moved_node_is_reached_at_its_new_address() {
 
 #[tokio::test]
 async fn status_watch_repeats_until_ctrl_c() {
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    let cluster = Cluster::single().await;
     let mut command = Command::new(path_of("rakit"));
     command.args(["status", "--watch", "--json", "--cluster"]).arg(cluster.file_path());
     let mut status = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
@@ -195,12 +185,12 @@ async fn status_watch_repeats_until_ctrl_c() {
         read.map_while(Result::ok).collect::<Vec<_>>()
     };
     while screens(&shown).len() < 2 {
-        let read = tokio::time::timeout(WORD_MAX, stdout.read_buf(&mut shown)).await;
+        let read = tokio::time::timeout(PATIENCE, stdout.read_buf(&mut shown)).await;
         assert!(read.expect("another screen").unwrap() > 0, "it ended by itself");
     }
     assert!(screens(&shown).iter().all(|screen| screen["leader"] == cluster.nodes()[0].id));
     process::signal(i32::try_from(status.id().unwrap()).unwrap(), Signal::INT);
-    assert!(tokio::time::timeout(WORD_MAX, status.wait()).await.expect("it ends").unwrap().success());
+    assert!(tokio::time::timeout(PATIENCE, status.wait()).await.expect("it ends").unwrap().success());
 }
 
 #[tokio::test]
@@ -208,7 +198,7 @@ async fn logs_trace_a_form_by_its_idempotency_key() {
     let settings = [("RAKIT_TELEMETRY_FILTER", "info,cluster=debug"), ("RAKIT_TELEMETRY_FORMAT", "json")];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, settings).await;
-    register::load(cluster.folder(), &cluster.file_path(), &country::VILLAGES).await;
+    cluster.load(&country::VILLAGES).await;
     let leader = cluster.leader().await;
     let other = (leader + 1) % 3;
     let (key, body) = (Uuid::new_v4(), form::body(&form::of_votes([30, 20, 10], 1)));
@@ -235,10 +225,8 @@ async fn logs_trace_a_form_by_its_idempotency_key() {
 #[tokio::test]
 async fn level_is_not_raised_unless_all_nodes_support_it() {
     let mut cluster = Cluster::empty_at(1).await;
-    for node in 0..3 {
-        cluster.ready(node).await;
-    }
-    let levels = typed(&cluster, &["level"]).await.expect_code(0).json();
+    cluster.all_ready().await;
+    let levels = cluster.rakit_json(&["level"]).await.expect_code(0).json();
     let active = levels["level"].as_u64().unwrap();
     assert_eq!(levels["members"].as_array().unwrap().len(), 3, "{levels}");
     assert!(
@@ -247,17 +235,19 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     // An offline node's earlier report does not count: it may return with another release.
     let away = (cluster.leader().await + 1) % 3;
     cluster.kill(away).await;
-    let refused = typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(PRECONDITION);
+    let refused = cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(PRECONDITION);
     assert!(refused.stderr.contains(&format!("node {}", cluster.nodes()[away].id)), "{refused:?}");
-    cluster.start(away);
-    cluster.ready(away).await;
+    cluster.restart(away).await;
     let possible = levels["possible"].as_u64().unwrap();
-    let raised = typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(0).json();
+    let raised = cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(0).json();
     assert_eq!(raised["level"], active + 1, "{raised}");
-    let raised = typed(&cluster, &["level", "raise", "--all", "--yes"]).await.expect_code(0).json();
+    let raised = cluster.rakit_json(&["level", "raise", "--all", "--yes"]).await.expect_code(0).json();
     assert_eq!(raised["level"], possible, "{raised}");
-    assert_eq!(typed(&cluster, &["level", "raise", "--yes"]).await.expect_code(0).json()["level"], possible);
-    assert_eq!(typed(&cluster, &["level"]).await.expect_code(0).json()["level"], possible);
+    assert_eq!(
+        cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(0).json()["level"],
+        possible
+    );
+    assert_eq!(cluster.rakit_json(&["level"]).await.expect_code(0).json()["level"], possible);
 
     // A finished rollout records a previous release that does not support this level.
     let (begun, state) = (cluster.folder().join("begun"), cluster.folder().join("state.json"));
@@ -270,8 +260,7 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     write_file(&state, &ended.to_string());
     let hook = format!("touch {}", begun.display());
     let words = ["rollout", "--apply", "--release", "0.0.9", "--restart", &hook, "--state"];
-    let words: Vec<&str> = words.into_iter().chain([state.to_str().unwrap()]).collect();
-    let refused = typed(&cluster, &words).await.expect_code(PRECONDITION);
+    let refused = cluster.rakit_json(&[&words[..], &[text(&state)]].concat()).await.expect_code(PRECONDITION);
     assert!(refused.stderr.contains("no node was touched") && !begun.exists(), "{refused:?}");
 }
 
@@ -325,7 +314,7 @@ async fn passed(cluster: &Cluster, name: &str) -> CommandOutput {
 
 #[tokio::test]
 async fn unusable_inherited_sockets_are_named() {
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    let cluster = Cluster::single().await;
     let nameless = passed(&cluster, "elsewhere").await.expect_code(PRECONDITION);
     assert!(nameless.stderr.contains("FileDescriptorName"), "{nameless:?}");
     let unfit = passed(&cluster, "officer").await.expect_code(PRECONDITION);
@@ -343,7 +332,7 @@ async fn await_notification(socket: &UnixDatagram, word: &str) {
             }
         }
     };
-    tokio::time::timeout(WORD_MAX, heard).await.unwrap_or_else(|_| panic!("no notification: {word}"));
+    tokio::time::timeout(PATIENCE, heard).await.unwrap_or_else(|_| panic!("no notification: {word}"));
 }
 
 #[tokio::test]
@@ -364,7 +353,7 @@ async fn service_manager_gets_ready_watchdog_and_stopping_messages() {
     }
     process::signal(i32::try_from(node.id().unwrap()).unwrap(), Signal::TERM);
     await_notification(&socket, "STOPPING=1").await;
-    assert!(tokio::time::timeout(WORD_MAX, node.wait()).await.expect("it ends").unwrap().success());
+    assert!(tokio::time::timeout(PATIENCE, node.wait()).await.expect("it ends").unwrap().success());
 }
 
 /// Public requests that a node has started to answer.

@@ -1,7 +1,6 @@
 //! The public listener: results, pages, caching, and refusal of writes.
 
 use kit::country::{CONTEST, stations};
-use kit::form;
 use reqwest::Method;
 use tests::client::send;
 use tests::cluster::Cluster;
@@ -11,9 +10,7 @@ use tests::wait;
 async fn results_and_pages_come_from_every_node() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
-    let body = form::body(&form::of_votes([90, 50, 30], 4));
-    let stored = officer.put(&stations()[0], 0, &body).await.expect_status(201);
-    let index = stored.json()["receipt"]["index"].as_u64().unwrap();
+    let index = officer.report(&stations()[0], [90, 50, 30], 4).await;
 
     for path in
         ["0", "31", "3101", "310101", "3101011001"].map(|code| format!("/api/v1/results/{CONTEST}/{code}"))

@@ -1,10 +1,10 @@
 //! Commands that query a running cluster: result files, accounts and speed.
 
 use kit::country;
-use kit::form;
 use serde_json::Value;
 use tests::client::send;
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::program::rakit;
 
 const FAILED: i32 = 1;
@@ -13,24 +13,21 @@ const UNAVAILABLE: i32 = 4;
 
 async fn with_form() -> Cluster {
     let cluster = Cluster::with_register().await;
-    let body = form::body(&form::of_votes([30, 20, 10], 1));
-    let stored = cluster.admin(0).await.put(&country::stations()[0], 0, &body).await.expect_status(201);
-    cluster.everywhere("/api/v1/results/ppwp/0", stored.json()["receipt"]["index"].as_u64().unwrap()).await;
+    let index = cluster.admin(0).await.report(&country::stations()[0], [30, 20, 10], 1).await;
+    cluster.everywhere("/api/v1/results/ppwp/0", index).await;
     cluster
 }
 
 #[tokio::test]
 async fn export_fails_over_to_a_live_node() {
     let cluster = with_form().await;
-    let file = cluster.file_path();
-    let file = file.to_str().unwrap();
     cluster.kill(0).await;
     for (format, begins) in
         [("csv", "station,"), ("json", "{"), ("pdf", "%PDF-"), ("xlsx", "PK"), ("cdf", "{")]
     {
         let to = cluster.folder().join(format!("hasil.{format}"));
-        let words = ["export", "ppwp", "--cluster", file, "--format", format, "--json", "--output"];
-        let printed = rakit(words.into_iter().chain([to.to_str().unwrap()])).await.expect_code(0).json();
+        let words = ["export", "ppwp", "--format", format, "--output", text(&to)];
+        let printed = cluster.rakit_json(&words).await.expect_code(0).json();
         let bytes = std::fs::read(&to).unwrap();
         assert_eq!(printed["bytes"], bytes.len(), "{printed}");
         assert!(printed["index"].as_u64() > Some(0), "{printed}");
@@ -40,35 +37,27 @@ async fn export_fails_over_to_a_live_node() {
             String::from_utf8_lossy(&bytes[..20])
         );
     }
-    let printed = rakit(["export", "ppwp", "0", "--cluster", file, "--output", "-"]).await.expect_code(0);
+    let printed = cluster.rakit(&["export", "ppwp", "0", "--output", "-"]).await.expect_code(0);
     assert_eq!(printed.stdout.into_bytes(), std::fs::read(cluster.folder().join("hasil.csv")).unwrap());
 
     let to = cluster.folder().join("tidak-ada.csv");
-    let missing = ["export", "ppwp", "99", "--cluster", file, "--output", to.to_str().unwrap()];
-    let ended = rakit(missing).await.expect_code(FAILED);
+    let ended = cluster.rakit(&["export", "ppwp", "99", "--output", text(&to)]).await.expect_code(FAILED);
     assert!(ended.stderr.contains("not-found"), "{ended:?}");
     assert!(!to.exists(), "half a file is left");
-    rakit(["export", "../x", "--cluster", file]).await.expect_code(USAGE);
+    cluster.rakit(&["export", "../x"]).await.expect_code(USAGE);
     cluster.kill(1).await;
     cluster.kill(2).await;
-    let unreachable =
-        ["export", "ppwp", "--cluster", file, "--patience", "1", "--output", to.to_str().unwrap()];
-    rakit(unreachable).await.expect_code(UNAVAILABLE);
+    cluster
+        .rakit(&["export", "ppwp", "--patience", "1", "--output", text(&to)])
+        .await
+        .expect_code(UNAVAILABLE);
     assert!(!to.exists(), "half a file is left");
 }
 
 #[tokio::test]
 async fn accounts_command_creates_changes_resets_and_signs_out() {
     let cluster = Cluster::with_register().await;
-    let file = cluster.file_path();
-    let typed = async |words: &[&str]| {
-        rakit(["accounts"].into_iter().chain(words.iter().copied()).chain([
-            "--cluster",
-            file.to_str().unwrap(),
-            "--json",
-        ]))
-        .await
-    };
+    let typed = async |words: &[&str]| cluster.rakit_json(&[&["accounts"], words].concat()).await;
     let made =
         typed(&["add", "pemeriksa-1", "--role", "reviewer", "--scope", "31"]).await.expect_code(0).json();
     let code = made["code"].as_str().expect("a code").to_owned();
@@ -107,25 +96,14 @@ async fn accounts_command_creates_changes_resets_and_signs_out() {
 #[tokio::test]
 async fn bench_leaves_the_count_unchanged() {
     let cluster = with_form().await;
-    let file = cluster.file_path();
     let results = async || {
         let answer = cluster.admin(0).await.get("/api/v1/results/ppwp/0").await.expect_status(200).json();
         (answer["totals"].clone(), answer["progress"].clone(), answer["as_of"].clone())
     };
     let before = results().await;
-    let words = [
-        "bench",
-        "cluster",
-        "--seconds",
-        "1",
-        "--clients",
-        "4",
-        "--json",
-        "--cluster",
-        file.to_str().unwrap(),
-    ];
-    rakit(words).await.expect_code(USAGE);
-    let printed = rakit(words.into_iter().chain(["--yes"])).await.expect_code(0).json();
+    let words = ["bench", "cluster", "--seconds", "1", "--clients", "4"];
+    cluster.rakit_json(&words).await.expect_code(USAGE);
+    let printed = cluster.rakit_json(&[&words[..], &["--yes"]].concat()).await.expect_code(0).json();
     for kind in ["writes", "reads"] {
         assert_eq!(printed[kind]["failed"], 0, "{printed}");
         assert!(printed[kind]["times"]["p50_us"].as_u64() > Some(0), "{printed}");

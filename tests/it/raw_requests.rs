@@ -23,7 +23,7 @@ const ANSWER_PATIENCE: Duration = Duration::from_secs(5);
 /// Exceeds any allowed header size. A node's buffer is 64 KiB, and a single read may overshoot it.
 const HEAD_BYTES: usize = 256 * 1024;
 /// Concurrent slow connections.
-const SLOW_LINES: usize = 12;
+const SLOW_CONNECTIONS: usize = 12;
 
 /// The officer listener of the only node.
 struct OfficerEndpoint {
@@ -45,7 +45,7 @@ impl OfficerEndpoint {
     }
 
     /// Opens an HTTP/1.1 connection.
-    fn line(&self) -> RawConnection {
+    fn connect(&self) -> RawConnection {
         let mut command = self.client();
         command.args(["-quiet", "-verify_return_error", "-alpn", "http/1.1"]);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
@@ -53,19 +53,19 @@ impl OfficerEndpoint {
         let mut output = child.stdout.take().expect("piped");
         let input = child.stdin.take().expect("piped");
         // Read until the connection closes.
-        let said = tokio::spawn(async move {
-            let mut said = Vec::new();
-            output.read_to_end(&mut said).await.expect("what the node says");
-            String::from_utf8_lossy(&said).into_owned()
+        let received = tokio::spawn(async move {
+            let mut received = Vec::new();
+            output.read_to_end(&mut received).await.expect("what the node says");
+            String::from_utf8_lossy(&received).into_owned()
         });
-        RawConnection { input, said, _child: child }
+        RawConnection { input, received, _child: child }
     }
 }
 
 /// A raw TLS connection.
 struct RawConnection {
     input: ChildStdin,
-    said: JoinHandle<String>,
+    received: JoinHandle<String>,
     _child: Child,
 }
 
@@ -77,15 +77,16 @@ impl RawConnection {
 
     /// Everything received until the node closed the connection.
     async fn closed(self, patience: Duration, what: &str) -> String {
-        let said = tokio::time::timeout(patience, self.said).await;
-        said.unwrap_or_else(|_| panic!("not closed after {} s: {what}", patience.as_secs()))
+        let received = tokio::time::timeout(patience, self.received).await;
+        received
+            .unwrap_or_else(|_| panic!("not closed after {} s: {what}", patience.as_secs()))
             .expect("no panic")
     }
 }
 
 /// The status of each answer in the received text.
-fn statuses(said: &str) -> Vec<u16> {
-    let heads = said.split("HTTP/1.1 ").skip(1);
+fn statuses(received: &str) -> Vec<u16> {
+    let heads = received.split("HTTP/1.1 ").skip(1);
     heads.map(|head| head.get(..3).and_then(|status| status.parse().ok()).unwrap_or(0)).collect()
 }
 
@@ -103,6 +104,8 @@ fn refused_streams() -> Vec<(&'static str, Vec<u8>)> {
     let stream =
         |what, lines: String, body: &str| (what, [head(&lines), body.to_owned()].concat().into_bytes());
     let chunked = |sizes: &str| format!("{sizes}\r\n{HIDDEN}\r\n0\r\n\r\n");
+    let with_chunk_size =
+        |what, size: &str| stream(what, "Transfer-Encoding: chunked\r\n".to_owned(), &chunked(size));
     vec![
         stream("two lengths", format!("Content-Length: 0\r\nContent-Length: {length}\r\n"), HIDDEN),
         stream("a list of lengths", format!("Content-Length: 0, {length}\r\n"), HIDDEN),
@@ -126,22 +129,10 @@ fn refused_streams() -> Vec<(&'static str, Vec<u8>)> {
             "Transfer-Encoding: chunked\r\nContent-Length: 4\r\n".to_owned(),
             &chunked(&format!("{length:x}")),
         ),
-        stream("a chunk of no size", "Transfer-Encoding: chunked\r\n".to_owned(), &chunked("")),
-        stream(
-            "a chunk of a huge size",
-            "Transfer-Encoding: chunked\r\n".to_owned(),
-            &chunked("fffffffffffffffff"),
-        ),
-        stream(
-            "a chunk with a sign",
-            "Transfer-Encoding: chunked\r\n".to_owned(),
-            &chunked(&format!("+{length:x}")),
-        ),
-        stream(
-            "a chunk's extension with a bare line feed",
-            "Transfer-Encoding: chunked\r\n".to_owned(),
-            &chunked(&format!("{length:x};a\nb")),
-        ),
+        with_chunk_size("a chunk of no size", ""),
+        with_chunk_size("a chunk of a huge size", "fffffffffffffffff"),
+        with_chunk_size("a chunk with a sign", &format!("+{length:x}")),
+        with_chunk_size("a chunk's extension with a bare line feed", &format!("{length:x};a\nb")),
         (
             "chunks for an old client",
             format!("POST /api/v1/session HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n{HIDDEN}")
@@ -155,12 +146,12 @@ async fn ambiguous_request_framing_is_refused() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
     let endpoint = OfficerEndpoint::of(&cluster);
     for (what, stream) in refused_streams() {
-        let mut line = endpoint.line();
+        let mut line = endpoint.connect();
         line.send(&stream).await;
-        let said = line.closed(HEAD_PATIENCE, what).await;
-        let statuses = statuses(&said);
-        assert!(matches!(statuses.as_slice(), [] | [400]), "{what}: {said}");
-        assert!(!said.contains("/api/v1/hidden"), "{what}: {said}");
+        let received = line.closed(HEAD_PATIENCE, what).await;
+        let statuses = statuses(&received);
+        assert!(matches!(statuses.as_slice(), [] | [400]), "{what}: {received}");
+        assert!(!received.contains("/api/v1/hidden"), "{what}: {received}");
     }
     well_formed(&endpoint).await;
 }
@@ -169,42 +160,22 @@ async fn ambiguous_request_framing_is_refused() {
 async fn well_formed(endpoint: &OfficerEndpoint) {
     let next = "GET /api/v1/me HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
     let length = HIDDEN.len();
+    let chunked = head("Transfer-Encoding: chunked\r\n");
     for (what, stream) in [
-        (
-            "a body that looks like a request",
-            [&head(&format!("Content-Length: {length}\r\n")), HIDDEN].concat(),
-        ),
-        (
-            "a chunk with an extension",
-            [
-                &head("Transfer-Encoding: chunked\r\n"),
-                &format!("{length:x};a=b;c\r\n"),
-                HIDDEN,
-                "\r\n0\r\n\r\n",
-            ]
-            .concat(),
-        ),
-        (
-            "trailers",
-            [
-                &head("Transfer-Encoding: chunked\r\n"),
-                &format!("{length:x}\r\n"),
-                HIDDEN,
-                "\r\n0\r\nX: y\r\n\r\n",
-            ]
-            .concat(),
-        ),
+        ("a body that looks like a request", head(&format!("Content-Length: {length}\r\n")) + HIDDEN),
+        ("a chunk with an extension", format!("{chunked}{length:x};a=b;c\r\n{HIDDEN}\r\n0\r\n\r\n")),
+        ("trailers", format!("{chunked}{length:x}\r\n{HIDDEN}\r\n0\r\nX: y\r\n\r\n")),
         (
             "bare line feeds",
             format!("GET /api/v1/me HTTP/1.1\nHost: x\nContent-Length: {length}\n\n{HIDDEN}"),
         ),
     ] {
-        let mut line = endpoint.line();
+        let mut line = endpoint.connect();
         line.send([&stream, next].concat().as_bytes()).await;
-        let said = line.closed(HEAD_PATIENCE, what).await;
-        let statuses = statuses(&said);
-        assert_eq!(statuses.len(), 2, "{what}: {said}");
-        assert_eq!(statuses.last(), Some(&401), "{what}: {said}");
+        let received = line.closed(HEAD_PATIENCE, what).await;
+        let statuses = statuses(&received);
+        assert_eq!(statuses.len(), 2, "{what}: {received}");
+        assert_eq!(statuses.last(), Some(&401), "{what}: {received}");
     }
 }
 
@@ -242,8 +213,8 @@ async fn slow_clients_time_out_without_delaying_others() {
     let cluster = Cluster::alone(Path::new("/tmp"), Vec::new()).await;
     let endpoint = OfficerEndpoint::of(&cluster);
     let mut lines = Vec::new();
-    for number in 0..SLOW_LINES {
-        let mut line = endpoint.line();
+    for number in 0..SLOW_CONNECTIONS {
+        let mut line = endpoint.connect();
         let slow_head = number % 2 == 0;
         let begin = if slow_head {
             "GET /api/v1/me HTTP/1.1\r\nX: ".to_owned()
@@ -259,13 +230,13 @@ async fn slow_clients_time_out_without_delaying_others() {
         for (_, line) in &mut lines {
             line.send(b"a").await;
         }
-        lines.iter().all(|(_, line)| line.said.is_finished()).then_some(())
+        lines.iter().all(|(_, line)| line.received.is_finished()).then_some(())
     })
     .await;
     for (slow_head, line) in lines {
-        let said = line.closed(ANSWER_PATIENCE, "it is already").await;
+        let received = line.closed(ANSWER_PATIENCE, "it is already").await;
         let allowed: &[u16] = if slow_head { &[408] } else { &[400, 401, 408] };
-        assert!(statuses(&said).iter().all(|status| allowed.contains(status)), "{said}");
+        assert!(statuses(&received).iter().all(|status| allowed.contains(status)), "{received}");
     }
 }
 
@@ -277,10 +248,10 @@ async fn oversized_request_heads_are_refused() {
     let many = format!("GET /api/v1/me HTTP/1.1\r\n{}\r\n", "X: a\r\n".repeat(500));
     let target = format!("GET /{} HTTP/1.1\r\nHost: x\r\n\r\n", "a".repeat(HEAD_BYTES));
     for (what, stream) in [("a long line", long), ("many lines", many), ("a long target", target)] {
-        let mut line = endpoint.line();
+        let mut line = endpoint.connect();
         line.send(stream.as_bytes()).await;
-        let said = line.closed(HEAD_PATIENCE, what).await;
-        assert!(matches!(statuses(&said).as_slice(), [] | [414 | 431]), "{what}: {said}");
+        let received = line.closed(HEAD_PATIENCE, what).await;
+        assert!(matches!(statuses(&received).as_slice(), [] | [414 | 431]), "{what}: {received}");
     }
     // The limit also holds for HTTP/2, and other clients are unaffected.
     let url = format!("{}/api/v1/me", cluster.nodes()[0].officer);

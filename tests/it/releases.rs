@@ -4,33 +4,27 @@
 use std::path::Path;
 
 use kit::country;
-use kit::form;
 use serde_json::{Value, json};
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::program::{path_of, rakit, run};
+use tests::files::text;
+use tests::program::{chaos, path_of, rakit, run};
 use tests::releases;
 use tests::wait;
 use tokio::process::Command;
 
 const PRECONDITION: i32 = 5;
 
-fn text(path: &Path) -> &str {
-    path.to_str().expect("test paths are UTF-8")
-}
-
 #[tokio::test]
 async fn rollout_to_another_release_and_back_fails_no_request() {
     let said = rakit(["--version"]).await.expect_code(0).stdout;
     let here = said.split_whitespace().last().unwrap();
     for release in releases::with_programs() {
-        let place = tempfile::tempdir().unwrap();
-        let mut command = Command::new(path_of("rakit-chaos"));
-        command.args(["live", "upgrades", "--seconds", "20", "--unjudged", "--json"]);
         // The level at which clusters of that release run.
-        command.args(["--level", &release.level.to_string(), "--other"]);
-        let ended = run(command.arg(release.program()).arg("--dir").arg(place.path())).await.expect_well();
-        let recorded = ended.json();
+        let (level, other) = (release.level.to_string(), release.program());
+        let scenario = ["live", "upgrades", "--seconds", "20", "--unjudged", "--json"];
+        let arguments = [&scenario[..], &["--level", &level, "--other", text(&other)]].concat();
+        let recorded = chaos(&arguments).await.expect_well().json();
         // Success means that all promises held. Also check that the run did enough work.
         let numbers = recorded["numbers"].as_array().unwrap();
         let ran = numbers.iter().find(|number| number[0] == "releases that all nodes ran").unwrap();
@@ -53,14 +47,11 @@ async fn held(data: &Path) -> Value {
 #[tokio::test]
 async fn older_release_refuses_a_raised_level_and_changes_nothing() {
     let mut cluster = Cluster::with_register_at(1).await;
-    let file = cluster.file_path();
-    let typed =
-        async |words: &[&str]| rakit(words.iter().copied().chain(["--json", "--cluster", text(&file)])).await;
-    let before = typed(&["level"]).await.expect_code(0).json();
+    let before = cluster.rakit_json(&["level"]).await.expect_code(0).json();
     let raised = before["possible"].as_u64().unwrap();
-    typed(&["level", "raise"]).await.expect_code(2);
+    cluster.rakit_json(&["level", "raise"]).await.expect_code(2);
     for level in before["level"].as_u64().unwrap() + 1..=raised {
-        let after = typed(&["level", "raise", "--yes"]).await.expect_code(0).json();
+        let after = cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(0).json();
         assert_eq!(after["level"], level, "{after}");
     }
     cluster.equal_state().await;
@@ -93,10 +84,8 @@ async fn older_release_refuses_a_raised_level_and_changes_nothing() {
         assert!(ended.stderr.contains("level") && ended.stderr.contains("nothing was changed"), "{ended:?}");
         assert_eq!(held(&node.dir.join("data")).await, before, "{} changed the data", release.version);
     }
-    cluster.start(gone);
-    cluster.ready(gone).await;
-    let body = form::body(&form::of_votes([30, 20, 10], 1));
-    let _stored = cluster.admin(gone).await.put(&country::stations()[0], 0, &body).await.expect_status(201);
+    cluster.restart(gone).await;
+    cluster.admin(gone).await.report(&country::stations()[0], [30, 20, 10], 1).await;
     cluster.equal_state().await;
     assert_eq!(starts().await.len(), 3, "a restart with the same release is no news");
 }
@@ -120,8 +109,7 @@ async fn each_release_continues_a_state_that_the_other_one_compacted() {
         };
         for program in [release.program(), path_of("rakit")] {
             for (votes, station) in (30..).zip(stations.by_ref().take(FLUSHES)) {
-                let body = form::body(&form::of_votes([votes, 20, 10], 1));
-                cluster.admin(2).await.put(&station, 0, &body).await.expect_status(201);
+                cluster.admin(2).await.report(&station, [votes, 20, 10], 1).await;
                 cluster.equal_state().await;
                 let snapshot =
                     cluster.http().post(format!("{}/api/v1/cluster/snapshot", cluster.nodes()[2].ops));

@@ -20,21 +20,17 @@ async fn data_and_idempotency_keys_survive_killing_all_nodes() {
         let key = Uuid::new_v4();
         let body = form::body(&form::of_votes([30, 20, 10], 1));
         let stored = send(officer.put_request(station, 0, key, &body)).await.unwrap().expect_status(201);
-        index = stored.json()["receipt"]["index"].as_u64().unwrap();
+        index = stored.index();
         keys.push((station.clone(), key, stored.json()));
     }
     let before = cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
     let (hash_index, _) = cluster.equal_state().await;
 
-    for node in 0..3 {
-        cluster.kill(node).await;
-    }
+    cluster.kill_all().await;
     for node in 0..3 {
         cluster.start(node);
     }
-    for node in 0..3 {
-        cluster.ready(node).await;
-    }
+    cluster.all_ready().await;
 
     let after = cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
     for (before, after) in before.iter().zip(&after) {
@@ -68,12 +64,9 @@ async fn restarted_follower_catches_up() {
     let officer = cluster.admin(leader).await;
     let mut index = 0;
     for station in stations().iter().take(10) {
-        let stored =
-            officer.put(station, 0, &form::body(&form::of_votes([5, 6, 7], 0))).await.expect_status(201);
-        index = stored.json()["receipt"]["index"].as_u64().unwrap();
+        index = officer.report(station, [5, 6, 7], 0).await;
     }
-    cluster.start(away);
-    cluster.ready(away).await;
+    cluster.restart(away).await;
     for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
         assert_eq!(answer["totals"]["votes"]["100027"], 70, "{answer}");
     }
@@ -101,8 +94,6 @@ async fn idle_connections_at_the_peer_listener_do_not_block_a_node() {
     for address in (0..3).flat_map(|node| vec![cluster.peer_address(node); 160]) {
         strangers.spawn(stranger(address));
     }
-    cluster.start(follower);
-    cluster.ready(follower).await;
-    let form = form::body(&form::of_votes([30, 20, 10], 1));
-    cluster.admin(follower).await.put(&stations()[0], 0, &form).await.expect_status(201);
+    cluster.restart(follower).await;
+    cluster.admin(follower).await.report(&stations()[0], [30, 20, 10], 1).await;
 }

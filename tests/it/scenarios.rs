@@ -1,49 +1,36 @@
 //! Short runs of the `rakit-chaos` scenarios other than crashes; `make chaos` runs them for longer.
 
-use kit::command::CommandOutput;
-use tests::program::{path_of, run};
+use tests::program::chaos;
 use tests::releases;
-use tokio::process::Command;
-
-async fn chaos(arguments: &[&str]) -> CommandOutput {
-    ended(arguments).await.expect_code(0)
-}
-
-async fn ended(arguments: &[&str]) -> CommandOutput {
-    let place = tempfile::tempdir().unwrap();
-    let mut command = Command::new(path_of("rakit-chaos"));
-    command.args(arguments).arg("--dir").arg(place.path());
-    run(&mut command).await
-}
 
 #[tokio::test]
 async fn members_change_under_load_and_invalid_changes_are_refused() {
-    let ended = chaos(&["members", "--short", "--interruptions", "1"]).await;
+    let ended = chaos(&["members", "--short", "--interruptions", "1"]).await.expect_code(0);
     assert!(ended.stdout.contains("2 changes interrupted"), "{ended:?}");
 }
 
 #[tokio::test]
 async fn interrupted_snapshot_transfer_resumes() {
     // Latency is not judged: it is meaningful only on an idle machine.
-    let ended = chaos(&["snapshot", "--megabytes", "16", "--cuts", "3", "--unjudged"]).await;
+    let ended = chaos(&["snapshot", "--megabytes", "16", "--cuts", "3", "--unjudged"]).await.expect_code(0);
     assert!(ended.stdout.contains("with 3 cuts"), "{ended:?}");
 }
 
 #[tokio::test]
 async fn backup_and_recovery_hold_the_writes_that_they_report() {
-    let ended = chaos(&["backup", "--writes", "300"]).await;
+    let ended = chaos(&["backup", "--writes", "300"]).await.expect_code(0);
     assert!(ended.stdout.contains("all of them announced"), "{ended:?}");
 }
 
 #[tokio::test]
 async fn all_users_can_continue_after_each_runbook() {
-    let ended = chaos(&["drill", "--writes", "20"]).await;
+    let ended = chaos(&["drill", "--writes", "20"]).await.expect_code(0);
     assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
 }
 
 #[tokio::test]
 async fn checkers_catch_bugs_injected_into_the_transparency_log() {
-    let ended = chaos(&["log", "--hours-offline", "1"]).await;
+    let ended = chaos(&["log", "--hours-offline", "1"]).await.expect_code(0);
     for verdict in [
         "other-tree: witness: tile",
         "other-tree: verify: tile",
@@ -70,7 +57,7 @@ async fn promises_hold_under_mixed_faults() {
     let report = place.path().join("report");
     // `make chaos` judges latency, on an idle machine.
     let arguments = ["live", "mixed", "--seconds", "12", "--unjudged", "--report", report.to_str().unwrap()];
-    let ended = chaos(&arguments).await;
+    let ended = chaos(&arguments).await.expect_code(0);
     assert!(ended.stdout.contains("kept   writes and linearizable reads have an order"), "{ended:?}");
     for promise in [
         "a photo is where its form says, and a virus nowhere",
@@ -95,7 +82,7 @@ async fn promises_hold_under_mixed_faults() {
 async fn checkers_catch_bugs_injected_into_photos() {
     for plant in ["blind-scanner", "lost-photo"] {
         let arguments = ["live", "hand-overs", "--seconds", "8", "--unjudged", "--plant", plant];
-        let ended = ended(&arguments).await.expect_code(1);
+        let ended = chaos(&arguments).await.expect_code(1);
         assert!(ended.stderr.contains("VIOLATION: a photo is where its form says"), "{ended:?}");
     }
 }
@@ -112,7 +99,7 @@ async fn notices(scenario: &str, planted: &[PlantCase]) {
 async fn notices_with(scenario: &[&str], planted: &[PlantCase]) {
     let mut arguments = [&["live"][..], scenario, &["--seconds", "6", "--unjudged"]].concat();
     arguments.extend(planted.iter().flat_map(|(plant, ..)| ["--plant", plant]));
-    let ended = ended(&arguments).await.expect_code(1);
+    let ended = chaos(&arguments).await.expect_code(1);
     for (plant, promise, words) in planted {
         let promise = format!("BROKEN {promise}");
         let noticed = ended.stdout.lines().any(|line| line.contains(&promise) && line.contains(words));
@@ -166,7 +153,7 @@ async fn checkers_catch_bugs_injected_into_public_responses() {
 #[tokio::test]
 async fn rollout_fails_no_request_unless_ports_close() {
     // Without a scanner, the run leaves out photos and says so.
-    let ended = ended(&["live", "upgrades", "--seconds", "6", "--unjudged"]).await.expect_well();
+    let ended = chaos(&["live", "upgrades", "--seconds", "6", "--unjudged"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
     notices("upgrades", &[("closed-ports", "maintenance is invisible (P9)", "Refused")]).await;
 }
@@ -176,7 +163,7 @@ async fn interrupted_rollout_resumes_or_rolls_back() {
     const ROUNDS: &str = "a roll-out goes on where it was, or leads back";
     let other = releases::newest().program();
     let other = other.to_str().unwrap();
-    let ended = ended(&["live", "interruptions", "--seconds", "25", "--unjudged", "--other", other])
+    let ended = chaos(&["live", "interruptions", "--seconds", "25", "--unjudged", "--other", other])
         .await
         .expect_well();
     assert!(ended.stdout.contains(&format!("kept   {ROUNDS}")), "{ended:?}");
@@ -191,7 +178,7 @@ async fn mixed_releases_have_equal_state_and_a_difference_is_caught() {
     let other = other.to_str().unwrap();
     let both = ["side-by-side", "--other", other];
     let ended =
-        ended(&[&["live"][..], &both, &["--seconds", "10", "--unjudged"]].concat()).await.expect_well();
+        chaos(&[&["live"][..], &both, &["--seconds", "10", "--unjudged"]].concat()).await.expect_well();
     assert!(ended.stdout.contains(&format!("kept   {STATE}")), "{ended:?}");
     assert!(ended.stdout.contains("kept   the signed log is one history"), "{ended:?}");
     notices_with(&both, &[("other-state", STATE, "at index")]).await;

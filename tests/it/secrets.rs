@@ -15,8 +15,9 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use tests::client::send;
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::pictures::hex;
-use tests::program::{rakit, run};
+use tests::program::run;
 use tokio::process::Command;
 use uuid::Uuid;
 
@@ -188,7 +189,7 @@ async fn no_response_log_metric_or_bundle_holds_a_secret() {
     let mut environment = tests::sms::environment();
     environment.push(("RAKIT_TELEMETRY_FILTER".to_owned(), "trace,openraft=trace".to_owned()));
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 2, environment).await;
-    tests::register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     let account =
         |name: &str, role: &str| json!({"username": name, "password": PASSWORD, "role": role, "scope": "0"});
     let callers = ROLES.map(|role| account(&format!("a.{role}"), role));
@@ -223,8 +224,8 @@ async fn no_response_log_metric_or_bundle_holds_a_secret() {
     assert!(successes > 300, "only {successes} calls succeeded");
 
     let bundle = cluster.folder().join("bundle.tar.gz");
-    let files = [&bundle, &node.settings(), &cluster.file_path()].map(|file| file.display().to_string());
-    rakit(["debug", "bundle", "--out", &files[0], "--config", &files[1], "--cluster", &files[2]])
+    cluster
+        .rakit(&["debug", "bundle", "--out", text(&bundle), "--config", text(&node.settings())])
         .await
         .expect_code(0);
     secrets

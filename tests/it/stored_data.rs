@@ -8,6 +8,7 @@ use kit::node::{self, Node};
 use serde_json::{Value, json};
 use tests::client;
 use tests::cluster::serve;
+use tests::files::text;
 use tests::program::{path_of, rakit, run, write_file};
 use tests::releases;
 use tests::wait;
@@ -18,10 +19,6 @@ use uuid::Uuid;
 const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 /// Fields that need the photo files, which backups do not contain.
 const PHOTO: [&str; 2] = ["media_type", "size"];
-
-fn text(path: &Path) -> &str {
-    path.to_str().expect("test paths are UTF-8")
-}
 
 #[tokio::test]
 async fn data_and_backups_of_every_release_give_the_recorded_answers() {
@@ -101,7 +98,7 @@ async fn went_on(folder: &Path, recorded: &Value) {
         "field": "/votes/100026", "read": 61, "text": "60 terbaca 61"});
     let request =
         http.post(format!("{}{path}", served.officer)).header("Idempotency-Key", Uuid::new_v4().to_string());
-    let _taken = client::send(request.json(&complaint)).await.expect("an answer").expect_status(201);
+    client::send(request.json(&complaint)).await.expect("an answer").expect_status(201);
     let complaints = recorded["answers"][&path]["complaints"].as_array().unwrap().len() + 1;
     wait::until("the complaint", async || {
         let answer = client::send(http.get(format!("{}{path}", served.public))).await.ok()?.json();

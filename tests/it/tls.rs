@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use kit::command::CommandOutput;
 use tests::client::{send, trusting};
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::program::{rakit, run};
 use tokio::process::Command;
 
@@ -60,9 +61,7 @@ fn refused(ended: &CommandOutput) -> bool {
 #[tokio::test]
 async fn peers_need_a_certificate_of_this_cluster() {
     let cluster = Cluster::empty().await;
-    let public: u16 =
-        cluster.nodes()[0].public.rsplit(':').next().unwrap().trim_end_matches('/').parse().unwrap();
-    let address = format!("127.0.0.1:{}", public + 2);
+    let address = cluster.peer_address(0);
     let authority = cluster.authority_path();
 
     let member = Identity::in_folder(&cluster.nodes()[1].dir.join("tls"));
@@ -77,20 +76,9 @@ async fn peers_need_a_certificate_of_this_cluster() {
 
     let folder = cluster.folder().join("other");
     let (dir, out) = (folder.join("ca"), folder.join("out"));
-    let dir_text = dir.to_str().unwrap();
-    rakit(["ca", "init", "--dir", dir_text, "--cluster", "lain"]).await.expect_code(0);
-    let issue = [
-        "ca",
-        "issue",
-        "--dir",
-        dir_text,
-        "--node",
-        "2",
-        "--host",
-        "127.0.0.1",
-        "--out",
-        out.to_str().unwrap(),
-    ];
+    rakit(["ca", "init", "--dir", text(&dir), "--cluster", "lain"]).await.expect_code(0);
+    let issue =
+        ["ca", "issue", "--dir", text(&dir), "--node", "2", "--host", "127.0.0.1", "--out", text(&out)];
     rakit(issue).await.expect_code(0);
     let stranger = connect(&address, authority, Some(&Identity::in_folder(&out)), true).await;
     assert!(refused(&stranger), "a peer of another cluster was let in: {stranger:?}");

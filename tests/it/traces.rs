@@ -11,7 +11,7 @@ use opentelemetry_proto::tonic::trace::v1::Span;
 use prost::Message as _;
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::{register, wait};
+use tests::wait;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use uuid::Uuid;
@@ -88,12 +88,12 @@ async fn one_write_is_one_trace_across_all_nodes() {
     let settings = vec![("RAKIT_TELEMETRY_OTLP_ENDPOINT".to_owned(), url)];
     let cluster = Cluster::with_settings(folder.path(), 3, settings).await;
     let (key, body) = (Uuid::new_v4(), form::body(&form::of_votes([30, 20, 10], 1)));
-    register::load(cluster.folder(), &cluster.file_path(), &country::VILLAGES).await;
+    cluster.load(&country::VILLAGES).await;
     let admin = cluster.admin(0).await;
     let asked = (cluster.leader().await + 1) % 3;
     let officer = admin.at(&cluster.nodes()[asked].officer);
     let answer = send(officer.put_request(&country::stations()[0], 0, key, &body)).await.unwrap();
-    let _stored = answer.expect_status(201);
+    answer.expect_status(201);
 
     let of_write = || {
         let spans = spans.lock().unwrap();

@@ -67,7 +67,7 @@ async fn form_is_stored_once_and_a_correction_adds_a_revision() {
         view["history"].as_array().unwrap().iter().map(|event| event["revision"].as_u64().unwrap()).collect();
     assert_eq!(history.len(), 2, "the overwritten form stays readable: {view}");
 
-    let index = corrected.json()["receipt"]["index"].as_u64().unwrap();
+    let index = corrected.index();
     for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
         assert_eq!(answer["totals"]["votes"], json!({"100025": 101, "100026": 60, "100027": 40}), "{answer}");
         assert_eq!(answer["progress"]["reported"], 1, "{answer}");
@@ -103,7 +103,7 @@ async fn rule_violations_are_confirmed_held_or_refused() {
     let held = officer.put(station, 0, &form::body(&wide)).await.expect_status(201);
     assert_eq!(held.json()["state"], "held", "{held:?}");
 
-    let index = held.json()["receipt"]["index"].as_u64().unwrap();
+    let index = held.index();
     for answer in cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await {
         assert_eq!(answer["totals"]["votes"]["100025"], 80, "only the confirmed form counts: {answer}");
         assert_eq!(
@@ -117,14 +117,8 @@ async fn rule_violations_are_confirmed_held_or_refused() {
 async fn officer_cannot_write_outside_the_scope() {
     let cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
-    let accounts = cluster.folder().join("accounts.csv");
-    tests::program::write_file(
-        &accounts,
-        "username,password,role,scope\npetugas-31,kata-sandi-petugas-31,officer,31\n",
-    );
-    let file = cluster.file_path();
-    let arguments = ["import", "accounts", accounts.to_str().unwrap(), "--cluster", file.to_str().unwrap()];
-    tests::program::rakit(arguments).await.expect_code(0);
+    let table = "username,password,role,scope\npetugas-31,kata-sandi-petugas-31,officer,31\n";
+    cluster.rakit(&["import", "accounts", &cluster.write("accounts.csv", table)]).await.expect_code(0);
 
     let base = &cluster.nodes()[2].officer;
     let officer = Officer::login(cluster.http(), base, "petugas-31", "kata-sandi-petugas-31").await;

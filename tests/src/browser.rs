@@ -38,8 +38,7 @@ async fn served(cluster: &mut Cluster, line: &Value) -> Option<Value> {
     if let Some(node) = node("kill") {
         cluster.kill(node).await;
     } else if let Some(node) = node("start") {
-        cluster.start(node);
-        cluster.ready(node).await;
+        cluster.restart(node).await;
     } else {
         return None;
     }
@@ -87,6 +86,6 @@ pub async fn play_with(file: &str, settings: &Value, mut serve: impl AsyncFnMut(
     })
     .await;
     assert!(failed.is_empty(), "{}", failed.join("\n\n"));
-    let ended = played.unwrap_or_else(|_| panic!("no end of {file} after {} s", FILE_PATIENCE.as_secs()));
+    let ended = played.unwrap_or_else(|_| panic!("no end of {file} after {} s", patience.as_secs()));
     assert!(ended.success() && passed > 0, "{file} ended with {ended} after {passed} cases");
 }

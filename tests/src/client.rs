@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use kit::country::CONTEST;
+use kit::form;
 use reqwest::header::HeaderMap;
 use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
@@ -33,6 +34,11 @@ impl Answer {
     /// The stable code of a problem; empty for anything else.
     pub fn code(&self) -> String {
         self.json()["code"].as_str().unwrap_or_default().to_owned()
+    }
+
+    /// The log index in the receipt of a write.
+    pub fn index(&self) -> u64 {
+        self.json()["receipt"]["index"].as_u64().unwrap_or_else(|| panic!("no receipt: {self:?}"))
     }
 
     /// Panics with the whole answer unless it has this status.
@@ -78,6 +84,14 @@ pub async fn send(request: RequestBuilder) -> Result<Answer, String> {
     let (status, headers) = (response.status().as_u16(), response.headers().clone());
     let text = response.text().await.map_err(|error| format!("{error:?}"))?;
     Ok(Answer { status, headers, text })
+}
+
+/// A first report as an item of a batch, with a fresh key.
+pub fn batch_item(station: &str, form: &Value) -> Value {
+    json!({
+        "key": Uuid::new_v4().to_string(), "contest": CONTEST, "station": station, "if_revision": 0,
+        "form": form, "confirm": [], "reason": null, "attachments": [], "observed_at": null,
+    })
 }
 
 /// An account that is logged in at one node.
@@ -159,5 +173,23 @@ impl Officer {
     /// Sends [`Officer::put_request`] with a fresh key.
     pub async fn put(&self, station: &str, revision: u64, body: &Value) -> Answer {
         send(self.put_request(station, revision, Uuid::new_v4(), body)).await.expect("an answer")
+    }
+
+    /// Reports a valid first form with these votes, and returns its log index. Panics unless it is stored.
+    pub async fn report(&self, station: &str, votes: [u32; 3], invalid: u32) -> u64 {
+        self.put(station, 0, &form::body(&form::of_votes(votes, invalid))).await.expect_status(201).index()
+    }
+
+    /// Takes a step such as `reviews` or `holds` on the first revision of a form, with a fresh key.
+    pub async fn step(&self, station: &str, step: &str, body: &Value) -> Answer {
+        let request = self.request(Method::POST, &format!("/api/v1/tallies/{CONTEST}/{station}/{step}"));
+        let request = request.header("Idempotency-Key", Uuid::new_v4().to_string());
+        send(request.header("If-Match", "\"1\"").json(body)).await.expect("an answer")
+    }
+
+    /// Uploads an attachment of this media type.
+    pub async fn upload(&self, media_type: &str, bytes: Vec<u8>) -> Answer {
+        let request = self.request(Method::POST, "/api/v1/attachments").header("Content-Type", media_type);
+        send(request.body(bytes)).await.expect("an answer")
     }
 }

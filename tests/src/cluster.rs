@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::client::{self, Answer, Officer};
-use crate::program::{command, path_of, rakit, write_file};
-use crate::{process, register, wait};
+use crate::program::{command, path_of, write_file};
+use crate::{process, wait};
 
 /// A running cluster, at the newest feature level unless a constructor names one. Field order is drop order.
 pub struct Cluster {
@@ -50,8 +50,18 @@ impl Cluster {
     }
 
     async fn registered(self) -> Self {
-        register::load(self.folder.path(), &self.file_path(), &VILLAGES).await;
+        self.load(&VILLAGES).await;
         self
+    }
+
+    /// [`Cluster::alone`] with the default settings, in the temporary folder.
+    pub async fn single() -> Self {
+        Self::alone(&std::env::temp_dir(), Vec::new()).await
+    }
+
+    /// [`Cluster::with_register`] with one node.
+    pub async fn single_with_register() -> Self {
+        Self::single().await.registered().await
     }
 
     /// A single empty node below `parent`, ready for officers. `environment` overrides its settings file.
@@ -157,6 +167,14 @@ impl Cluster {
         client::send(self.http.get(url)).await.expect("an answer of the public listener")
     }
 
+    /// Waits until a node's public page contains `text`, and returns the page. Cached pages follow a write shortly.
+    pub async fn shows(&self, node: usize, path: &str, text: &str) -> String {
+        wait::until(&format!("{text} in {path}"), async || {
+            Some(self.public(node, path).await.text).filter(|page| page.contains(text))
+        })
+        .await
+    }
+
     /// GET at a node's listener for operators; `None` while it does not answer.
     pub async fn ops(&self, node: usize, path: &str) -> Option<Answer> {
         let url = format!("{}{path}", self.nodes()[node].ops);
@@ -196,12 +214,25 @@ impl Cluster {
         process::gone(pid).await;
     }
 
-    /// Restarts a node that has exited.
+    /// Kills all running nodes.
+    pub async fn kill_all(&self) {
+        for node in (0..self.nodes.len()).filter(|node| self.pid(*node).is_some_and(process::runs)) {
+            self.kill(node).await;
+        }
+    }
+
+    /// [`Cluster::start`], then waits until the node is ready for officers.
+    pub async fn restart(&mut self, node: usize) {
+        self.start(node);
+        self.ready(node).await;
+    }
+
+    /// Starts a node that has exited.
     pub fn start(&mut self, node: usize) {
         self.start_as(node, &path_of("rakit"));
     }
 
-    /// Restarts it with another binary, such as an earlier release.
+    /// Starts it with another binary, such as an earlier release.
     pub fn start_as(&mut self, node: usize, program: &Path) {
         self.processes[node] =
             Node { program: program.to_owned(), ..self.nodes[node].clone() }.start().unwrap();
@@ -222,13 +253,12 @@ impl Cluster {
 
     /// Raises the feature level step by step, once all members have reported the levels they support.
     pub async fn raise_level(&self, level: u64) {
-        let file = self.file_path();
         wait::until(&format!("level {level}"), async || {
             let status = self.public(0, "/api/v1/status?consistency=linearizable").await.json();
             if status["level"].as_u64()? >= level {
                 return Some(());
             }
-            drop(rakit(["level", "raise", "--yes", "--cluster", file.to_str()?]).await);
+            self.rakit(&["level", "raise", "--yes"]).await;
             None
         })
         .await;
@@ -236,10 +266,8 @@ impl Cluster {
 
     /// Raises the feature level as far as the nodes' release goes.
     pub async fn raise_level_fully(&self) {
-        let file = self.file_path();
         wait::until("the newest level", async || {
-            let raised = rakit(["level", "raise", "--all", "--yes", "--cluster", file.to_str()?]).await;
-            (raised.code == 0).then_some(())
+            self.rakit(&["level", "raise", "--all", "--yes"]).await.done().then_some(())
         })
         .await;
     }
@@ -271,6 +299,13 @@ impl Cluster {
     /// Waits until a node is ready for officers.
     pub async fn ready(&self, node: usize) {
         self.healthy(node, "/readyz/officer").await;
+    }
+
+    /// Waits until every node is ready for officers.
+    pub async fn all_ready(&self) {
+        for node in 0..self.nodes.len() {
+            self.ready(node).await;
+        }
     }
 
     /// Waits until the given health check of a node passes.

@@ -15,11 +15,12 @@
 pub mod browser;
 pub mod client;
 pub mod cluster;
+mod commands;
+pub mod files;
 pub mod pictures;
 pub mod process;
 pub mod program;
 pub mod regions;
-pub mod register;
 pub mod releases;
 pub mod sms;
 pub mod wait;

@@ -33,6 +33,12 @@ pub async fn rakit<S: AsRef<std::ffi::OsStr>>(arguments: impl IntoIterator<Item 
     run(command().args(arguments)).await
 }
 
+/// Runs `rakit-chaos` to its end, with a temporary folder as its `--dir`.
+pub async fn chaos(arguments: &[&str]) -> CommandOutput {
+    let folder = tempfile::tempdir().unwrap();
+    run(Command::new(path_of("rakit-chaos")).args(arguments).arg("--dir").arg(folder.path())).await
+}
+
 /// [`kit::command::rakit`] for the built program, without arguments.
 pub fn command() -> Command {
     kit::command::rakit::<&str>(&path_of("rakit"), [])

@@ -52,6 +52,7 @@ pub fn newest() -> Release {
 }
 
 impl Release {
+    /// The path of its program.
     ///
     /// # Panics
     /// If it is not built, since upgrades cannot be tested without it.

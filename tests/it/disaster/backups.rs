@@ -6,16 +6,14 @@ use std::path::Path;
 use kit::command::CommandOutput;
 use kit::country::stations;
 use tests::cluster::Cluster;
-use tests::program::{rakit, write_file};
+use tests::files::text;
+use tests::program::{command, rakit, run, write_file};
 
-use super::{flip, report, restore, text, verify};
+use super::{flip, report, restore, verify};
 
 async fn take(dir: &Path, cluster: &Cluster, nodes: &[usize], flags: &[&str]) -> CommandOutput {
     let named = nodes.iter().flat_map(|node| ["--ops", &cluster.nodes()[*node].ops]);
-    tests::program::run(
-        tests::program::command().arg("backup").arg(dir).arg("--json").args(named).args(flags),
-    )
-    .await
+    run(command().arg("backup").arg(dir).arg("--json").args(named).args(flags)).await
 }
 
 async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
@@ -27,9 +25,8 @@ async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
 #[tokio::test]
 async fn backup_skips_a_removed_node_and_is_stale_only_on_request() {
     let cluster = Cluster::with_register().await;
-    let (dir, file) = (cluster.folder().join("backups"), text(&cluster.file_path()));
-    let remove = ["node", "remove", "1", "--force", "--name", "rakit", "--cluster", &file];
-    rakit(remove).await.expect_code(0);
+    let dir = cluster.folder().join("backups");
+    cluster.rakit(&["node", "remove", "1", "--force", "--name", "rakit"]).await.expect_code(0);
     let officer = cluster.admin(1).await;
     for station in &stations()[..3] {
         report(&officer, station).await;
@@ -66,7 +63,7 @@ async fn backup_tolerates_a_fresh_disk_and_a_damaged_manifest() {
     flip(&manifest(&first));
     let damaged = fs::read(manifest(&first)).unwrap();
     let prune =
-        async |keep| rakit(["backup", "prune", &text(&dir), "--keep", keep, "--json"]).await.expect_code(0);
+        async |keep| rakit(["backup", "prune", text(&dir), "--keep", keep, "--json"]).await.expect_code(0);
     assert_eq!(prune("1").await.json()["kept"][0], *first);
     let second = take(&dir, &cluster, &[0], &[]).await;
     assert!(second.stderr.contains(&format!("{first} is damaged")), "{second:?}");
@@ -79,25 +76,17 @@ async fn backup_tolerates_a_fresh_disk_and_a_damaged_manifest() {
 
 #[tokio::test]
 async fn restore_keeps_the_old_settings_or_warns() {
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-    let path = |name: &str| text(&cluster.folder().join(name));
-    take(Path::new(&path("backups")), &cluster, &[0], &[]).await.expect_code(0);
+    let cluster = Cluster::single().await;
+    let [backups, plain, new] = ["backups", "plain", "new"].map(|name| cluster.folder().join(name));
+    take(&backups, &cluster, &[0], &[]).await.expect_code(0);
     let old = fs::read_to_string(cluster.nodes()[0].settings()).unwrap();
     let old = old.replace("[listeners.officer]\n", "[listeners.officer]\nproxies = \"127.0.0.9\"\n")
         + "[timers]\nprofile = \"wan\"\n[sms]\nnumbers = \"+628110000001\"\n";
-    write_file(Path::new(&path("old.toml")), &old);
-    let plain = rakit(["restore", &path("backups"), "--cluster-dir", &path("plain")]).await.expect_code(0);
+    let old = cluster.write("old.toml", &old);
+    let plain = rakit(["restore", text(&backups), "--cluster-dir", text(&plain)]).await.expect_code(0);
     assert!(plain.stdout.contains("all settings have their defaults"), "{plain:?}");
 
-    let words = [
-        "restore",
-        &path("backups"),
-        "--json",
-        "--cluster-dir",
-        &path("new"),
-        "--settings",
-        &path("old.toml"),
-    ];
+    let words = ["restore", text(&backups), "--json", "--cluster-dir", text(&new), "--settings", &old];
     let made = rakit(words).await.expect_code(0).json();
     let file = made["nodes"][1]["settings"].as_str().unwrap();
     let new = rakit(["config", "show", file, "--json"]).await.expect_code(0).json();

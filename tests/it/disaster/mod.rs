@@ -10,12 +10,12 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
-use kit::form;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tests::client::{self, Officer};
 use tests::cluster::{Cluster, ready, serve};
-use tests::program::{path_of, rakit};
+use tests::files::{files_below, flip_bits, text};
+use tests::program::{command, path_of, rakit, run};
 use tests::wait;
 
 /// Minimum jump of the log index in a new epoch.
@@ -25,9 +25,7 @@ const LEAP: u64 = 1_000_000_000;
 type Receipt = (String, u64);
 
 async fn report(officer: &Officer, station: &str) -> Receipt {
-    let stored = officer.put(station, 0, &form::body(&form::of_votes([30, 20, 10], 1))).await;
-    let stored = stored.expect_status(201);
-    (station.to_owned(), stored.json()["receipt"]["index"].as_u64().unwrap())
+    (station.to_owned(), officer.report(station, [30, 20, 10], 1).await)
 }
 
 /// Reports one station after another until `stop` is set.
@@ -43,41 +41,21 @@ async fn report_on(officer: Officer, done: Arc<AtomicUsize>, stop: Arc<AtomicBoo
     receipts
 }
 
-fn text(path: &Path) -> String {
-    path.to_str().expect("test paths are UTF-8").to_owned()
-}
-
-async fn backup(dir: &Path, more: [String; 2]) -> Value {
-    let words = ["backup".to_owned(), text(dir), "--json".to_owned()];
-    rakit(words.into_iter().chain(more)).await.expect_code(0).json()
+async fn backup(dir: &Path, [flag, source]: [&str; 2]) -> Value {
+    rakit(["backup", text(dir), "--json", flag, source]).await.expect_code(0).json()
 }
 
 async fn verify(dir: &Path) -> CommandOutput {
-    rakit(["backup", "verify", &text(dir), "--json"]).await
+    rakit(["backup", "verify", text(dir), "--json"]).await
 }
 
 async fn restore(dir: &Path, to: &Path, base_port: u16) -> CommandOutput {
     let port = base_port.to_string();
-    rakit(["restore", &text(dir), "--cluster-dir", &text(to), "--base-port", &port, "--json"]).await
-}
-
-/// All files below a directory, by path.
-fn files_below(dir: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()) {
-        if entry.is_dir() { found.extend(files_below(&entry)) } else { found.push(entry) }
-    }
-    found.sort();
-    found
+    rakit(["restore", text(dir), "--cluster-dir", text(to), "--base-port", &port, "--json"]).await
 }
 
 fn flip(file: &Path) {
-    use std::os::unix::fs::FileExt as _;
-    let opened = fs::File::options().read(true).write(true).open(file).unwrap();
-    let mut byte = [0];
-    let place = opened.metadata().unwrap().len() / 2;
-    opened.read_exact_at(&mut byte, place).unwrap();
-    opened.write_all_at(&[byte[0] ^ 0x10], place).unwrap();
+    flip_bits(file, file.metadata().unwrap().len() / 2, 0x10);
 }
 
 /// The stations among `receipts` whose form a node shows.
@@ -136,8 +114,9 @@ async fn backed_up_under_load(cluster: &Cluster) -> (PathBuf, Value, Vec<Receipt
     let writing = tokio::spawn(report_on(officer, Arc::clone(&done), Arc::clone(&stop)));
     wait::until("forms to come in", async || (done.load(Ordering::Relaxed) >= 10).then_some(())).await;
     let kept = cluster.folder().join("backups");
-    let from = ["--cluster".to_owned(), text(&cluster.file_path())];
-    let first = backup(&kept, from.clone()).await;
+    let file = cluster.file_path();
+    let from = ["--cluster", text(&file)];
+    let first = backup(&kept, from).await;
     let at_first = verify(&kept).await.expect_code(0).json();
     assert_eq!(first["sha256"], at_first["sha256"], "{first} {at_first}");
     stop.store(true, Ordering::Relaxed);
@@ -182,7 +161,7 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
         if belongs {
             let refused = restore(kept, &target, 20_000).await.expect_code(1);
             for ended in [found.expect_code(1), refused] {
-                assert!(ended.stderr.contains(&text(name)), "{ended:?} does not name {}", name.display());
+                assert!(ended.stderr.contains(text(name)), "{ended:?} does not name {}", name.display());
             }
             assert!(!target.exists(), "nothing is made of a damaged backup");
         }
@@ -194,7 +173,7 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
 /// Checks that the restored cluster at `ops` has the level and the content of the backup.
 async fn same_content(cluster: &Cluster, ops: &str, verified: &Value, made: &Value) {
     let second = cluster.folder().join("backups-of-restored");
-    backup(&second, ["--ops".to_owned(), ops.to_owned()]).await;
+    backup(&second, ["--ops", ops]).await;
     let now = verify(&second).await.expect_code(0).json();
     let before = level(cluster.http(), &cluster.nodes()[0].ops).await;
     assert_eq!(level(cluster.http(), ops).await, before);
@@ -250,7 +229,7 @@ async fn lose_majority(cluster: &Cluster, receipts: &mut Vec<Receipt>) -> usize 
 
 /// Runs `plan` on the survivor. Returns the plan, the last index it keeps and the voters it drops.
 async fn planned(cluster: &Cluster, survivor: usize, old: &Path) -> (Value, u64, Vec<u64>) {
-    let plan = rakit(["recover", "plan", &text(old), "--json"]).await.expect_code(0).json();
+    let plan = rakit(["recover", "plan", text(old), "--json"]).await.expect_code(0).json();
     let kept = plan["kept_through"].as_u64().unwrap();
     assert_eq!(plan["may_be_lost_after"], kept, "{plan}");
     let missing: Vec<u64> =
@@ -261,13 +240,12 @@ async fn planned(cluster: &Cluster, survivor: usize, old: &Path) -> (Value, u64,
 }
 
 async fn apply(old: &Path, config: &str, name: &str, unreachable: &[u64]) -> CommandOutput {
-    let mut words = ["recover", "apply", "--from", &text(old), "--config", config, "--name", name, "--json"]
-        .map(str::to_owned)
-        .to_vec();
+    let mut apply = command();
+    apply.args(["recover", "apply", "--from", text(old), "--config", config, "--name", name, "--json"]);
     for id in unreachable {
-        words.extend(["--unreachable".to_owned(), id.to_string()]);
+        apply.arg("--unreachable").arg(id.to_string());
     }
-    rakit(words).await
+    run(&mut apply).await
 }
 
 async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec<Receipt>) {
@@ -330,7 +308,7 @@ async fn deleted_log_stops_a_node_and_its_state_can_be_recovered() {
     let (node, old) = (&cluster.nodes()[0], folder(0, "data-old"));
     fs::rename(folder(0, "data"), &old).unwrap();
     let (name, _, given_up) = planned(&cluster, 0, &old).await;
-    apply(&old, &text(&node.settings()), name.as_str().unwrap(), &given_up).await.expect_code(0);
+    apply(&old, text(&node.settings()), name.as_str().unwrap(), &given_up).await.expect_code(0);
     let _process = serve(std::slice::from_ref(node)).await;
     assert_eq!(shown(cluster.http(), &node.public, &receipts).await.len(), 5);
 }

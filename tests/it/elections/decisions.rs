@@ -4,8 +4,7 @@ use serde_json::{Value, json};
 use tests::cluster::Cluster;
 use tests::{releases, wait};
 
-use super::reading::shows;
-use super::{BANDUNG, command, counted, counted_on, example, file};
+use super::{BANDUNG, counted, counted_on, example};
 
 async fn read(cluster: &Cluster, path: &str) -> Value {
     cluster.public(0, &format!("/api/v1/{path}?consistency=linearizable")).await.expect_status(200).json()
@@ -17,11 +16,11 @@ async fn seats(cluster: &Cluster) -> [u64; 3] {
 }
 
 async fn run(cluster: &Cluster, words: &str, code: i32) -> kit::command::CommandOutput {
-    command(cluster, &words.split(' ').collect::<Vec<_>>()).await.expect_code(code)
+    cluster.rakit_json(&words.split(' ').collect::<Vec<_>>()).await.expect_code(code)
 }
 
 async fn verify(cluster: &Cluster, site: &str) -> kit::command::CommandOutput {
-    let keys = file(cluster, "keys", &cluster.public(0, "/log/keys").await.text);
+    let keys = cluster.write("keys", &cluster.public(0, "/log/keys").await.text);
     tests::program::rakit(["verify", "results", site, "--keys", &keys, "--strict", "--json"]).await
 }
 
@@ -33,13 +32,13 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
     cluster.start_as(2, &release.program());
     cluster.ready(2).await;
     let mut cluster = counted_on(cluster).await;
-    command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0);
+    cluster.rakit_json(&["import", "seats", &example("dapil.csv")]).await.expect_code(0);
     assert_eq!(seats(&cluster).await, [9, 7, 0]);
 
     let rows =
         format!("station,votes.1,votes.1-1,votes.2,votes.2-1,votes.3,psu\n{BANDUNG},20,30,30,80,40,ya\n");
-    let rows = file(&cluster, "psu.csv", &rows);
-    drop(run(&cluster, &format!("import tallies {rows} --contest pdpr-3201 --corrections"), 0).await);
+    let rows = cluster.write("psu.csv", &rows);
+    run(&cluster, &format!("import tallies {rows} --contest pdpr-3201 --corrections"), 0).await;
     // Votes of 50, 110 and 40 split 7 seats as 2, 4 and 1. Votes of 110, 75 and 15 split 9 seats as 5, 3 and 1.
     assert_eq!(seats(&cluster).await, [7, 7, 2]);
     let disqualify = "contests disqualify pdpr --number 2 --region 0 --reason LADK";
@@ -47,8 +46,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
     cluster.equal_state().await;
 
     cluster.terminate(2).await;
-    cluster.start(2);
-    cluster.ready(2).await;
+    cluster.restart(2).await;
     cluster.raise_level_fully().await;
     assert_eq!(run(&cluster, disqualify, 0).await.json()["changed"], 2);
     // Without party 2, votes of 50 and 40 win 4 and 3 seats. Votes of 110 and 15 win 8 and 1.
@@ -58,8 +56,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
     assert_eq!(totals["votes"], json!({"1": 160, "2": 185, "3": 55}));
     assert_eq!(totals["counted_votes"], json!({"1": 160, "2": 0, "3": 55}));
     cluster.kill(0).await;
-    cluster.start(0);
-    cluster.ready(0).await;
+    cluster.restart(0).await;
     for (path, text) in [
         ("/pdpr/0", "Nomor 2. Partai Pinisi dibatalkan di 2 dapil."),
         ("/pdpr/0", "74,42%"),
@@ -67,7 +64,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
         ("/kursi/pdpr/0", "Dibatalkan; di formulir 185 suara"),
         ("/tren/pdpr/0", "74,42%"),
     ] {
-        shows(&cluster, path, text).await;
+        cluster.shows(0, path, text).await;
     }
     cluster.equal_state().await;
     cluster.signed_by_all(4).await;
@@ -75,7 +72,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
         let report = verify(&cluster, &node.public).await.expect_code(0).json();
         assert_eq!(report["disqualified"], json!(["pdpr-3201/2", "pdpr-3205/2"]));
     }
-    drop(run(&cluster, &disqualify.replace("disqualify", "reinstate"), 0).await);
+    run(&cluster, &disqualify.replace("disqualify", "reinstate"), 0).await;
     assert_eq!(seats(&cluster).await, [7, 7, 2]);
 }
 
@@ -93,7 +90,7 @@ async fn disqualification_is_local_to_its_constituency_and_verifiable() {
         );
     }
     for words in ["pdpr-3205 --number 1.2", "pdpr-3205 --number 2", "pdpd-32 --option 1"] {
-        drop(run(&cluster, &format!("contests disqualify {words} --reason <b>SK</b>"), 0).await);
+        run(&cluster, &format!("contests disqualify {words} --reason <b>SK</b>"), 0).await;
     }
     let counted =
         async |path: &str| read(&cluster, &format!("results/{path}")).await["totals"]["counted_votes"].take();
@@ -113,13 +110,13 @@ async fn disqualification_is_local_to_its_constituency_and_verifiable() {
         ("/pdpr-3205/3201", "Status pilihan 1-2: semula aktif, sekarang dibatalkan"),
         ("/api/v1/exports/pdpd-32/32.cdf.json", r#""PostElectionStatus":"withdrawn""#),
     ] {
-        shows(&cluster, path, text).await;
+        cluster.shows(0, path, text).await;
     }
     let audit = cluster.admin(0).await.get("/api/v1/audit?limit=1000").await.text;
     assert!(audit.contains("options.1-2.status"), "{audit}");
     cluster.signed_by_all(3).await;
     let site = cluster.folder().join("situs").display().to_string();
-    drop(run(&cluster, &format!("publish --dir {site} --depth village"), 0).await);
+    run(&cluster, &format!("publish --dir {site} --depth village"), 0).await;
     verify(&cluster, &site).await.expect_code(0);
     let list = cluster.public(0, "/api/v1/contests").await.text;
     let path = std::path::Path::new(&site).join("current/api/v1/results/pdpr/0");
@@ -130,7 +127,7 @@ async fn disqualification_is_local_to_its_constituency_and_verifiable() {
     let forged = std::fs::read_to_string(&page).unwrap().replace(r#""2":80"#, r#""2":155"#);
     tests::program::write_file(&page, &forged);
     assert!(verify(&cluster, &site).await.stdout.contains("counted_votes.2"));
-    let refused = command(&cluster, &["import", "contests", &file(&cluster, "semua.json", &list)]).await;
+    let refused = cluster.rakit_json(&["import", "contests", &cluster.write("semua.json", &list)]).await;
     assert!(refused.expect_code(1).stderr.contains("contests disqualify"));
 }
 
@@ -139,22 +136,19 @@ async fn replaced_constituency_keeps_its_seats_and_a_retired_one_is_named() {
     let cluster = counted().await;
     let table = std::fs::read_to_string(example("dapil.csv")).unwrap();
     let import = async |text: &str| {
-        run(&cluster, &format!("import seats {}", file(&cluster, "kursi.csv", text)), 0).await
+        run(&cluster, &format!("import seats {}", cluster.write("kursi.csv", text)), 0).await
     };
-    drop(import(&format!("{table}Total,5,,36,\n")).await);
-    drop(run(&cluster, "contests disqualify pdpr-3205 --number 3 --reason LADK", 0).await);
+    import(&format!("{table}Total,5,,36,\n")).await;
+    run(&cluster, "contests disqualify pdpr-3205 --number 3 --reason LADK", 0).await;
     let mut successor = read(&cluster, "contests").await["contests"].take();
     successor.as_array_mut().unwrap().retain(|contest| contest["id"] == "pdpr-3205");
     successor[0]["id"] = "pdpr-3205-psu".into();
-    let successor = file(&cluster, "psu.json", &successor.to_string());
-    drop(
-        run(&cluster, &format!("contests replace pdpr-3205 {successor} --set-forms-aside --reason MK"), 0)
-            .await,
-    );
+    let successor = cluster.write("psu.json", &successor.to_string());
+    run(&cluster, &format!("contests replace pdpr-3205 {successor} --set-forms-aside --reason MK"), 0).await;
     assert_eq!(read(&cluster, "contests/pdpr-3205-psu").await["disqualified"][0]["reason"], "LADK");
     for text in [None, Some(table.clone()), Some(table.replace("3205", "3205-PSU"))] {
         if let Some(text) = text {
-            drop(import(&text).await);
+            import(&text).await;
         }
         let page = read(&cluster, "seats/pdpr/0").await;
         let part = &page["constituencies"][1];
@@ -163,13 +157,13 @@ async fn replaced_constituency_keeps_its_seats_and_a_retired_one_is_named() {
             [&json!("pdpr-3205-psu"), &json!(9), &Value::Null]
         );
     }
-    shows(&cluster, "/wilayah/pemilu/pdpr/dapil_dpr.json", r#""kode":"3205-psu""#).await;
-    shows(&cluster, "/pemilu/caleg/partai/3205-psu.json", "Eka Kenari").await;
-    shows(&cluster, "/pemilu/hhcd/pdpr/3205-psu.json", "jml_suara_total").await;
+    cluster.shows(0, "/wilayah/pemilu/pdpr/dapil_dpr.json", r#""kode":"3205-psu""#).await;
+    cluster.shows(0, "/pemilu/caleg/partai/3205-psu.json", "Eka Kenari").await;
+    cluster.shows(0, "/pemilu/hhcd/pdpr/3205-psu.json", "jml_suara_total").await;
     let retired = run(&cluster, "contests retire pdpr-3205-psu --reason MK", 0).await;
     assert!(retired.json()["notes"][0].as_str().unwrap().contains("lacks the seats of pdpr-3205-psu"));
-    shows(&cluster, "/kursi/pdpr/0", "sudah ditutup: 9 kursinya").await;
-    drop(run(&cluster, "contests restore pdpr-3205-psu --reason MK", 0).await);
+    cluster.shows(0, "/kursi/pdpr/0", "sudah ditutup: 9 kursinya").await;
+    run(&cluster, "contests restore pdpr-3205-psu --reason MK", 0).await;
     wait::until("a whole estimate", async || {
         (!cluster.public(0, "/kursi/pdpr/0").await.text.contains("tidak lengkap")).then_some(())
     })

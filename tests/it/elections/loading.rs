@@ -3,9 +3,8 @@
 use serde_json::{Value, json};
 use tests::client::send;
 use tests::cluster::Cluster;
-use tests::register;
 
-use super::{VILLAGES, command, file};
+use super::VILLAGES;
 
 fn contest(number: u32) -> Value {
     let options: Vec<Value> = (1..=160)
@@ -17,12 +16,12 @@ fn contest(number: u32) -> Value {
 #[tokio::test]
 async fn contest_file_larger_than_a_request_loads_whole_or_not_at_all() {
     let cluster = Cluster::empty().await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     let get = async |path: &str| {
         cluster.public(0, &format!("/api/v1/{path}consistency=linearizable")).await.expect_status(200).json()
     };
     let import = async |body: &Value| {
-        command(&cluster, &["import", "contests", &file(&cluster, "banyak.json", &body.to_string())]).await
+        cluster.rakit_json(&["import", "contests", &cluster.write("banyak.json", &body.to_string())]).await
     };
     let body = json!({"contests": (0..150).map(contest).collect::<Vec<_>>()});
     assert!(body.to_string().len() > 4 << 20);

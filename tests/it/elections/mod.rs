@@ -8,12 +8,11 @@ mod sirekap;
 use std::fmt::Write as _;
 
 use kit::clamd::Clamd;
-use kit::command::CommandOutput;
 use kit::form;
 use serde_json::{Value, json};
+use tests::browser;
 use tests::cluster::Cluster;
-use tests::program::{rakit, write_file};
-use tests::{browser, register, releases};
+use tests::files::project;
 
 /// Villages and their station counts. The first village has five ballots.
 const VILLAGES: [(&str, u32); 3] = [("3273021001", 3), ("3277011001", 1), ("3201011001", 2)];
@@ -21,24 +20,14 @@ const BANDUNG: &str = "3273021001001";
 const BOGOR: &str = "3201011001001";
 
 fn example(name: &str) -> String {
-    releases::folder().join("../docs/contests").join(name).display().to_string()
-}
-
-fn file(cluster: &Cluster, name: &str, text: &str) -> String {
-    let path = cluster.folder().join(name);
-    write_file(&path, text);
-    path.display().to_string()
-}
-
-async fn command(cluster: &Cluster, words: &[&str]) -> CommandOutput {
-    rakit(words.iter().copied().chain(["--json", "--cluster", cluster.file_path().to_str().unwrap()])).await
+    project("docs/contests").join(name).display().to_string()
 }
 
 async fn load(cluster: &Cluster, candidates: &str, parties: &str) {
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     let words =
         ["import", "candidates", candidates, "--constituencies", &example("dapil.csv"), "--parties", parties];
-    assert_eq!(command(cluster, &words).await.expect_code(0).json()["created"], 5);
+    assert_eq!(cluster.rakit_json(&words).await.expect_code(0).json()["created"], 5);
     cluster.equal_state().await;
 }
 
@@ -60,22 +49,13 @@ pub(crate) async fn counted() -> Cluster {
 
 pub(crate) async fn counted_on(cluster: Cluster) -> Cluster {
     load(&cluster, &example("calon.csv"), &example("partai.csv")).await;
-    assert_eq!(
-        report(&cluster, "pdpr-3201", BANDUNG, json!({"1": 20, "1-1": 100, "2": 30, "2-1": 50, "3": 0}))
-            .await,
-        201
-    );
-    assert_eq!(
-        report(
-            &cluster,
-            "pdpr-3205",
-            BOGOR,
-            json!({"1": 10, "1-1": 60, "1-2": 40, "2": 75, "3": 5, "3-1": 10})
-        )
-        .await,
-        201
-    );
-    assert_eq!(report(&cluster, "pdpd-32", BANDUNG, json!({"1": 120, "2": 80})).await, 201);
+    for (contest, station, votes) in [
+        ("pdpr-3201", BANDUNG, json!({"1": 20, "1-1": 100, "2": 30, "2-1": 50, "3": 0})),
+        ("pdpr-3205", BOGOR, json!({"1": 10, "1-1": 60, "1-2": 40, "2": 75, "3": 5, "3-1": 10})),
+        ("pdpd-32", BANDUNG, json!({"1": 120, "2": 80})),
+    ] {
+        assert_eq!(report(&cluster, contest, station, votes).await, 201, "{contest}");
+    }
     cluster.equal_state().await;
     cluster
 }
@@ -93,16 +73,11 @@ async fn five_ballots_can_be_entered_and_read_in_a_browser() {
             writeln!(list, "{code},{party},{number},Calon {code} {party}x{number}").unwrap();
         }
     }
-    load(&cluster, &file(&cluster, "calon.csv", &list), &example("../../node/assets/parties.csv")).await;
-    let accounts = file(
-        &cluster,
-        "akun.csv",
-        &format!(
-            "username,password,role,scope\nkpps,sandi-bandung-24,officer,{BANDUNG}\nprovinsi,sandi-bandung-24,officer,32\n"
-        ),
-    );
-    command(&cluster, &["import", "accounts", &accounts]).await.expect_code(0);
-    command(&cluster, &["import", "seats", &example("dapil.csv")]).await.expect_code(0);
+    load(&cluster, &cluster.write("calon.csv", &list), &example("../../node/assets/parties.csv")).await;
+    let rows = format!("kpps,sandi-bandung-24,officer,{BANDUNG}\nprovinsi,sandi-bandung-24,officer,32");
+    let accounts = cluster.write("akun.csv", &format!("username,password,role,scope\n{rows}\n"));
+    cluster.rakit_json(&["import", "accounts", &accounts]).await.expect_code(0);
+    cluster.rakit_json(&["import", "seats", &example("dapil.csv")]).await.expect_code(0);
     let settings = json!({
         "officers": cluster.nodes().iter().map(|node| &node.officer).collect::<Vec<_>>(),
         "public": cluster.nodes().iter().map(|node| &node.public).collect::<Vec<_>>(),

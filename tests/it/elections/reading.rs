@@ -3,18 +3,10 @@
 use serde_json::json;
 use tests::cluster::Cluster;
 use tests::program::run;
-use tests::{releases, wait};
+use tests::releases;
 use tokio::process::Command;
 
-use super::{command, counted, counted_on, example, report};
-
-/// Waits until a page contains `text`. Cached pages are updated shortly after a write.
-pub(super) async fn shows(cluster: &Cluster, path: &str, text: &str) {
-    wait::until(&format!("{text} in {path}"), async || {
-        cluster.public(0, path).await.text.contains(text).then_some(())
-    })
-    .await;
-}
+use super::{counted, counted_on, example, report};
 
 #[tokio::test]
 async fn party_totals_are_the_same_in_every_format() {
@@ -36,15 +28,14 @@ async fn party_totals_are_the_same_in_every_format() {
         ("/cari?q=meranti+andre", "/pdpr-3201/32#nomor-2.1"),
         ("/cari?q=rajaw", "/pdpr/0#nomor-3"),
     ] {
-        shows(&cluster, path, text).await;
+        cluster.shows(0, path, text).await;
     }
     assert!(!cluster.public(0, "/ppwp/3201").await.expect_status(200).text.contains("DPRD"));
     cluster.public(0, "/api/v1/results/pdprdk/3201").await.expect_status(404);
     assert_eq!(report(&cluster, "pdpr", "3273021001002", json!({"1": 90, "2": 80, "3": 10})).await, 404);
     cluster.kill(0).await;
-    cluster.start(0);
-    cluster.ready(0).await;
-    shows(&cluster, "/api/v1/results/pdpr/0", totals).await;
+    cluster.restart(0).await;
+    cluster.shows(0, "/api/v1/results/pdpr/0", totals).await;
     let script = releases::folder().join("it/elections/recount.py");
     run(Command::new("python3").arg(script).arg(&cluster.nodes()[0].public)).await.expect_code(0);
 }
@@ -53,8 +44,8 @@ async fn party_totals_are_the_same_in_every_format() {
 async fn new_form_refreshes_election_and_station_pages() {
     let cluster = counted().await;
     let page = "/tps/3273021001002/ppwp";
-    shows(&cluster, page, "DPR <small>Belum masuk").await;
-    shows(&cluster, "/pdpr/32", "230 suara").await;
+    cluster.shows(0, page, "DPR <small>Belum masuk").await;
+    cluster.shows(0, "/pdpr/32", "230 suara").await;
     let address = format!("{}/api/v1/events?contest=pdpr&region=0", cluster.nodes()[0].public);
     let mut events = cluster.http().get(address).send().await.unwrap();
     assert_eq!(
@@ -62,14 +53,15 @@ async fn new_form_refreshes_election_and_station_pages() {
             .await,
         201
     );
-    shows(&cluster, page, "DPR <small>Diterima").await;
-    shows(&cluster, "/pdpr/32", "321 suara").await;
+    cluster.shows(0, page, "DPR <small>Diterima").await;
+    cluster.shows(0, "/pdpr/32", "321 suara").await;
     let mut received = String::new();
     while !received.contains(r#""1":321"#) {
         received.push_str(str::from_utf8(&events.chunk().await.unwrap().unwrap()).unwrap());
     }
     let site = cluster.folder().join("situs");
-    command(&cluster, &["publish", "--dir", site.to_str().unwrap(), "--depth", "station"])
+    cluster
+        .rakit_json(&["publish", "--dir", site.to_str().unwrap(), "--depth", "station"])
         .await
         .expect_code(0);
     for (file, text) in [("pdpr/0/index.html", "321 suara"), ("pdpr-3205/3201/index.html", "Gaharu")] {
@@ -82,7 +74,7 @@ async fn seats_are_estimated_only_while_enabled() {
     let cluster = counted_on(Cluster::empty_at(2).await).await;
     let table = example("dapil.csv");
     let import =
-        async |more: &[&str]| command(&cluster, &[&["import", "seats", &table], more].concat()).await;
+        async |more: &[&str]| cluster.rakit_json(&[&["import", "seats", &table], more].concat()).await;
     let estimate = async || cluster.public(0, "/api/v1/seats/pdpr/0?consistency=linearizable").await;
     let seats = async || {
         let page = estimate().await.expect_status(200).json();
@@ -96,8 +88,8 @@ async fn seats_are_estimated_only_while_enabled() {
     import(&[]).await.expect_code(0);
     // Votes of 120 and 80 split 7 seats as 4 and 3. Votes of 110 and 75 split 9 seats as 5 and 4.
     assert_eq!(seats().await, [9, 7, 0]);
-    shows(&cluster, "/pdpr/0", "/kursi/pdpr/0").await;
-    shows(&cluster, "/kursi/pdpr/0", "10,71<small>75 : 7").await;
+    cluster.shows(0, "/pdpr/0", "/kursi/pdpr/0").await;
+    cluster.shows(0, "/kursi/pdpr/0", "10,71<small>75 : 7").await;
     import(&["--threshold", "3,75"]).await.expect_code(0);
     assert_eq!(seats().await, [9, 6, 1]);
     import(&["--off"]).await.expect_code(0);

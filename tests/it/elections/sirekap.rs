@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tests::wait;
 
-use super::{BANDUNG, command, counted};
+use super::{BANDUNG, counted};
 
 /// Paths, JSON pointers and their values.
 fn expectations() -> Vec<(String, &'static str, Value)> {
@@ -71,7 +71,7 @@ async fn scrapers_find_parties_and_candidates_on_a_node_and_in_published_files()
     }
     let site = cluster.folder().join("situs");
     let words = ["publish", "--dir", site.to_str().unwrap(), "--depth", "station", "--sirekap"];
-    assert_eq!(command(&cluster, &words).await.expect_code(0).json()["whole"], true);
+    assert_eq!(cluster.rakit_json(&words).await.expect_code(0).json()["whole"], true);
     for (path, pointer, value) in expectations() {
         let file = std::fs::read(site.join("current").join(&path[1..])).expect(&path);
         assert_eq!(serde_json::from_slice::<Value>(&file).unwrap().pointer(pointer), Some(&value), "{path}");

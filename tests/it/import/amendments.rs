@@ -5,11 +5,10 @@ use kit::country::{contests_json, regions_csv};
 use kit::form;
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
-use tests::program::{path_of, rakit};
-use tests::register;
+use tests::program::path_of;
 use tests::{releases, wait};
 
-use super::{HEADER, alone, load, read, row};
+use super::{HEADER, load, read, row};
 
 const VILLAGES: [(&str, u32); 3] = [("3101011001", 400), ("3101011002", 400), ("3101021001", 201)];
 const WITHDRAWN: &str = "3101021001001";
@@ -18,9 +17,8 @@ const HELD: &str = "3101021001002";
 
 /// A command with a reason; the words are split at spaces.
 async fn amend(cluster: &Cluster, words: &str) -> CommandOutput {
-    let file = cluster.file_path();
-    let more = ["--reason", "SK <1>", "--json", "--cluster", file.to_str().unwrap()];
-    rakit(words.split(' ').chain(more)).await
+    let words: Vec<&str> = words.split(' ').chain(["--reason", "SK <1>"]).collect();
+    cluster.rakit_json(&words).await
 }
 
 /// Forms with 100 votes for the first option, for all stations but the last.
@@ -42,18 +40,9 @@ async fn counted(cluster: &Cluster, region: &str) -> Value {
         let lead = votes("100025") - votes("100026");
         let lead =
             if lead < 1_000 { lead.to_string() } else { format!("{}.{:03}", lead / 1_000, lead % 1_000) };
-        drop(shows(cluster, "/tren/ppwp/0", &format!("unggul {lead} suara dari PASANGAN 2")).await);
+        cluster.shows(0, "/tren/ppwp/0", &format!("unggul {lead} suara dari PASANGAN 2")).await;
     }
     json!([progress["stations"], progress["reported"], progress["held"], page["totals"]["votes"]["100025"]])
-}
-
-/// Waits until a cached page or file contains a text, and returns it.
-async fn shows(cluster: &Cluster, path: &str, text: &str) -> String {
-    wait::until(&format!("{text} in {path}"), async || {
-        let body = cluster.public(0, path).await.text;
-        body.contains(text).then_some(body)
-    })
-    .await
 }
 
 async fn correct(cluster: &Cluster, contests: &Value) -> CommandOutput {
@@ -66,7 +55,7 @@ async fn upgraded_cluster() -> Cluster {
     cluster.kill(2).await;
     cluster.start_as(2, &releases::newest().program());
     cluster.ready(2).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     for voters in [300, 20] {
         load(&cluster, "stations", &format!("code,registered\n{HELD},{voters}\n"), &[]).await.expect_code(0);
     }
@@ -74,7 +63,7 @@ async fn upgraded_cluster() -> Cluster {
     load(&cluster, "accounts", accounts, &[]).await.expect_code(0);
     cluster.raise_level(2).await;
     amend(&cluster, "rehearsal begin").await.expect_code(5);
-    drop(cluster.equal_state().await);
+    cluster.equal_state().await;
     cluster.kill(2).await;
     cluster.start_as(2, &path_of("rakit"));
     cluster.ready(2).await;
@@ -96,16 +85,16 @@ async fn rehearse(cluster: &Cluster) {
     load(cluster, "tallies", &forms(), &[]).await.expect_code(0);
     assert_eq!(counted(cluster, "0").await, json!([1_001, 1_000, 1, 99_900]));
     assert_eq!(read(cluster, "changes").await["changes"], json!([]));
-    drop(shows(cluster, "/ppwp/0", "LATIHAN").await);
-    let exported = shows(cluster, "/api/v1/exports/ppwp/0.csv", ",reported,").await;
+    cluster.shows(0, "/ppwp/0", "LATIHAN").await;
+    let exported = cluster.shows(0, "/api/v1/exports/ppwp/0.csv", ",reported,").await;
     assert_eq!(amend(cluster, "rehearsal end --yes").await.expect_code(0).json()["removed"], 1_000);
     let late = load(cluster, "tallies", &exported, &[]).await.expect_code(2);
     assert!(late.stderr.contains("export of a rehearsal"), "{late:?}");
     assert_eq!(public().await, before);
     assert_eq!(read(cluster, "changes").await["changes"], json!([]));
-    assert!(!shows(cluster, "/api/v1/exports/ppwp/0.csv", HELD).await.contains(",reported,"));
+    assert!(!cluster.shows(0, "/api/v1/exports/ppwp/0.csv", HELD).await.contains(",reported,"));
     wait::until("a page without the rehearsal", async || {
-        (!shows(cluster, "/ppwp/0", "0 dari 1.001 TPS").await.contains("LATIHAN")).then_some(())
+        (!cluster.shows(0, "/ppwp/0", "0 dari 1.001 TPS").await.contains("LATIHAN")).then_some(())
     })
     .await;
 }
@@ -123,7 +112,7 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
     let change =
         json!({"key": "ppwp", "column": "options.100025.name", "stored": "PASANGAN 1", "new": "ANI"});
     assert_eq!(correct(&cluster, &contests).await.expect_code(0).json()["changes"], json!([change]));
-    assert!(shows(&cluster, "/ppwp/0", "Alasan: salah ketik").await.contains(">ANI<"));
+    assert!(cluster.shows(0, "/ppwp/0", "Alasan: salah ketik").await.contains(">ANI<"));
     assert_eq!(read(&cluster, "contests").await["contests"][0]["options"][0]["name"], "ANI");
 
     let merged =
@@ -141,10 +130,10 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
         load(&cluster, "regions", &regions_csv(&VILLAGES), &["--dry-run"]).await.expect_code(0).json();
     assert_eq!((&again["created"], &again["changed"]), (&json!(0), &json!(0)));
     assert_eq!(counted(&cluster, "0").await, json!([999, 999, 0, 99_900]));
-    drop(shows(&cluster, "/ppwp/0", "999 dari 999 TPS").await);
-    drop(shows(&cluster, "/pemilu/hhcw/ppwp.json", "\"total\":999").await);
-    assert!(!shows(&cluster, &format!("/tps/{WITHDRAWN}"), "TPS ini ditarik").await.contains("SK <1>"));
-    assert!(!shows(&cluster, "/api/v1/exports/ppwp/0.csv", HELD).await.contains(WITHDRAWN));
+    cluster.shows(0, "/ppwp/0", "999 dari 999 TPS").await;
+    cluster.shows(0, "/pemilu/hhcw/ppwp.json", "\"total\":999").await;
+    assert!(!cluster.shows(0, &format!("/tps/{WITHDRAWN}"), "TPS ini ditarik").await.contains("SK <1>"));
+    assert!(!cluster.shows(0, "/api/v1/exports/ppwp/0.csv", HELD).await.contains(WITHDRAWN));
 
     let admin = cluster.admin(1).await;
     admin
@@ -158,12 +147,12 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
     assert_eq!(line.unwrap()["details"], details);
     amend(&cluster, &format!("stations restore {WITHDRAWN}")).await.expect_code(0);
     assert_eq!(counted(&cluster, "0").await, json!([1_000, 1_000, 0, 100_000]));
-    drop(cluster.equal_state().await);
+    cluster.equal_state().await;
 }
 
 #[tokio::test]
 async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let table = format!("{HEADER}\n{}\n", row("3101011002007", [100, 50, 30], 180, 5));
     load(&cluster, "tallies", &table, &[]).await.expect_code(0);
     let taken = amend(&cluster, "regions merge 310101 --into 310102 --yes").await.expect_code(1);
@@ -183,15 +172,13 @@ async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
     contests["contests"][0]["options"].as_array_mut().unwrap().pop();
     assert!(correct(&cluster, &contests).await.expect_code(5).stderr.contains("100027"));
     contests["contests"][0]["id"] = json!("ppwp-2");
-    let file = cluster.folder().join("new.json");
-    tests::program::write_file(&file, &contests.to_string());
-    let replace = format!("contests replace ppwp {}", file.display());
+    let replace = format!("contests replace ppwp {}", cluster.write("new.json", &contests.to_string()));
     amend(&cluster, &replace).await.expect_code(2);
     amend(&cluster, &format!("{replace} --set-forms-aside")).await.expect_code(0);
     let listed = read(&cluster, "contests").await["contests"].take();
     assert_eq!((listed.as_array().unwrap().len(), &listed[0]["id"]), (1, &json!("ppwp-2")));
     assert_eq!(counted(&cluster, "0").await, json!([240, 1, 0, 100]));
-    assert!(shows(&cluster, "/ppwp/0", "sudah ditutup").await.contains("/ppwp-2/0"));
+    assert!(cluster.shows(0, "/ppwp/0", "sudah ditutup").await.contains("/ppwp-2/0"));
     assert_eq!(
         read(&cluster, "amendments/contests/ppwp").await["amendments"][0]["changes"][0]["after"],
         "retired"

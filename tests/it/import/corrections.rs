@@ -2,8 +2,9 @@
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
+use tests::files::write_bytes;
 
-use super::{alone, counts, load, read, run};
+use super::{counts, load, read, run};
 
 const HEADER: &str = "kode_tps;suara_p1;suara_p2;suara_p3\n";
 
@@ -13,7 +14,7 @@ async fn votes(cluster: &Cluster) -> Value {
 
 #[tokio::test]
 async fn broken_file_stores_nothing_wherever_its_fault_is() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let sound = format!("{HEADER}3101011001001;10;5;1\n");
     for (last, words) in [
         ("3101011001002;\"10;5;1\n3101011001003;1;1;1", "quote"),
@@ -37,7 +38,7 @@ async fn broken_file_stores_nothing_wherever_its_fault_is() {
 
 #[tokio::test]
 async fn rejects_are_named_and_load_once_they_are_corrected() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let text = format!(
         "Hasil\n\n{HEADER}3101011001001;10;5;1\n3101011001777;20;5;1\n3101011001003;4O;5;1\nJumlah;70;15;3\n"
     );
@@ -56,7 +57,7 @@ async fn rejects_are_named_and_load_once_they_are_corrected() {
 
 #[tokio::test]
 async fn changed_table_corrects_forms_only_on_request() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let day = |votes: u32| format!("{HEADER}3101011001001;{votes};5;1\n3101011001002;20;5;1\n");
     let change = json!([{ "key": "3101011001001", "column": "suara_p1", "stored": "91", "new": "41" }]);
     assert_eq!(
@@ -82,26 +83,23 @@ async fn changed_table_corrects_forms_only_on_request() {
 
 #[tokio::test]
 async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
-    let source = alone().await;
+    let source = Cluster::single_with_register().await;
     load(&source, "stations", "code,name,registered\n3101011001001,=Balai; RW 1,250\n", &[])
         .await
         .expect_code(0);
     load(&source, "tallies", &super::table(), &["--confirm"]).await.expect_code(1);
-    let release =
-        source.admin(0).await.request(reqwest::Method::POST, "/api/v1/tallies/ppwp/3101011001005/releases");
-    let release =
-        release.header("Idempotency-Key", uuid::Uuid::new_v4().to_string()).header("If-Match", "\"1\"");
-    tests::client::send(release.json(&json!({ "reason": "sesuai foto" }))).await.unwrap().expect_status(200);
+    let reason = json!({ "reason": "sesuai foto" });
+    source.admin(0).await.step("3101011001005", "releases", &reason).await.expect_status(200);
     let download = async |path: &str| {
         let answer =
             source.http().get(format!("{}/api/v1/{path}", source.nodes()[0].public)).send().await.unwrap();
         let file = source.folder().join(path.replace('/', "-"));
         let bytes = answer.error_for_status().unwrap().bytes().await.unwrap();
-        std::io::Write::write_all(&mut std::fs::File::create(&file).unwrap(), &bytes).unwrap();
+        write_bytes(&file, &bytes);
         file
     };
     for ending in ["csv", "xlsx", "json", "people.csv", "people.xlsx"] {
-        let copy = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+        let copy = Cluster::single().await;
         run(&copy, "stations", &download("exports/ppwp/0.stations.csv").await, &[]).await.expect_code(0);
         run(&copy, "contests", &download("contests").await, &[]).await.expect_code(0);
         let forms = download(&format!("exports/ppwp/0.{ending}")).await;
@@ -117,16 +115,13 @@ async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
 
 #[tokio::test]
 async fn reimport_is_unchanged_only_while_its_forms_are_stored() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let rows = "3101011001001;91;5;1;a\n3101011001002;20;5;1;b\n3101011001003;30;5;1;c\n";
     let first = format!("{};catatan\n{rows}", HEADER.trim_end());
     let loaded = load(&cluster, "tallies", &first, &[]).await.expect_code(0).json();
     assert!(loaded["notes"][0].as_str().unwrap().ends_with("columns that are not read: catatan"), "{loaded}");
     load(&cluster, "tallies", &first.replace(";91;", ";41;"), &["--corrections"]).await.expect_code(0);
-    let file = cluster.file_path();
-    let withdraw =
-        ["stations", "withdraw", "3101011001002", "--reason", "uji", "--cluster", file.to_str().unwrap()];
-    tests::program::rakit(withdraw).await.expect_code(0);
+    cluster.rakit(&["stations", "withdraw", "3101011001002", "--reason", "uji"]).await.expect_code(0);
     let again = load(&cluster, "tallies", &first, &[]).await.expect_code(1).json();
     assert_eq!((&again["unchanged"], &again["refused"]), (&json!(1), &json!(2)), "{again}");
     assert!(again["rejects"].to_string().contains("differs from the stored revision 2"), "{again}");
@@ -139,7 +134,7 @@ async fn reimport_is_unchanged_only_while_its_forms_are_stored() {
 
 #[tokio::test]
 async fn export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let export = |contest: &str, rehearsal: bool| {
         let form = json!({"votes": {"100025": 10, "100026": 5, "100027": 1}});
         json!({"contest": contest, "as_of": {"rehearsal": rehearsal}, "stations": [{"station": "3101011001001", "form": form}]})
@@ -168,10 +163,9 @@ async fn export_of_another_contest_or_a_rehearsal_loads_only_when_allowed() {
 
 #[tokio::test]
 async fn nist_report_of_a_rehearsal_is_marked_as_a_test() {
-    let cluster = alone().await;
-    let (path, file) = ("exports/ppwp/0.cdf.json", cluster.file_path());
+    let cluster = Cluster::single_with_register().await;
+    let path = "exports/ppwp/0.cdf.json";
     assert_eq!(read(&cluster, path).await["IsTest"], Value::Null);
-    let begin = ["rehearsal", "begin", "--reason", "gladi", "--cluster", file.to_str().unwrap()];
-    tests::program::rakit(begin).await.expect_code(0);
+    cluster.rakit(&["rehearsal", "begin", "--reason", "gladi"]).await.expect_code(0);
     assert_eq!(read(&cluster, path).await["IsTest"], true);
 }

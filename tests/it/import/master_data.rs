@@ -2,13 +2,14 @@
 
 use kit::country::{VILLAGES, regions_csv};
 use serde_json::json;
+use tests::cluster::Cluster;
 use tests::program::{rakit, write_file};
 
-use super::{alone, load, read};
+use super::{load, read};
 
 #[tokio::test]
 async fn import_keeps_fields_that_its_file_omits() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let station = async || {
         let page = read(&cluster, "regions/3101011001").await;
         json!([page["children"][0]["name"], page["children"][0]["registered"]])
@@ -32,7 +33,7 @@ async fn import_keeps_fields_that_its_file_omits() {
 
 #[tokio::test]
 async fn invalid_row_rejects_the_whole_file() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let before = read(&cluster, "regions/0").await["children"].take();
     for (verb, text) in [
         ("regions", "kode,nama,tps_maks\n33,JATENG,\n3101011003,PULAU UNTUNG, JAWA,901\n"),
@@ -57,7 +58,7 @@ async fn invalid_row_rejects_the_whole_file() {
 
 #[tokio::test]
 async fn password_file_with_a_byte_order_mark_opens_new_and_old_accounts() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let account = |name: &str, password: &str| json!({ "username": name, "password": password, "role": "super_admin", "scope": "0" });
     let accounts =
         json!({ "accounts": [account("baru", "rahasia-sekali"), account("lama", "\u{feff}rahasia-sekali")] });

@@ -13,7 +13,7 @@ use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
 use serde_json::Value;
 use tests::cluster::Cluster;
-use tests::program::{rakit, write_file};
+use tests::program::write_file;
 
 const HEADER: &str = "kode_tps,suara_p1,suara_p2,suara_p3,dpt_j,dpt_l,dpt_p,pengguna_dpt_j,pengguna_dpt_l,pengguna_dpt_p,\
 pengguna_dptb_j,pengguna_dptb_l,pengguna_dptb_p,pengguna_dpk_j,pengguna_dpk_l,pengguna_dpk_p,pengguna_total_j,\
@@ -53,25 +53,15 @@ fn table() -> String {
 
 /// `rakit import VERB FILE --json`.
 async fn run(cluster: &Cluster, verb: &str, file: &Path, more: &[&str]) -> CommandOutput {
-    let cluster_file = cluster.file_path();
-    let mut arguments = vec!["import", verb, file.to_str().unwrap(), "--json"];
-    arguments.extend(["--cluster", cluster_file.to_str().unwrap()]);
+    let mut arguments = vec!["import", verb, file.to_str().unwrap()];
     arguments.extend(if verb == "tallies" { &["--contest", CONTEST][..] } else { &[] });
     arguments.extend(more);
-    rakit(arguments).await
+    cluster.rakit_json(&arguments).await
 }
 
 /// Writes `text` to a file and imports it.
 async fn load(cluster: &Cluster, verb: &str, text: &str, more: &[&str]) -> CommandOutput {
-    let file = cluster.folder().join(format!("{verb}.csv"));
-    write_file(&file, text);
-    run(cluster, verb, &file, more).await
-}
-
-async fn alone() -> Cluster {
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-    tests::register::load(cluster.folder(), &cluster.file_path(), &kit::country::VILLAGES).await;
-    cluster
+    run(cluster, verb, Path::new(&cluster.write(&format!("{verb}.csv"), text)), more).await
 }
 
 async fn read(cluster: &Cluster, path: &str) -> Value {

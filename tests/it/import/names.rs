@@ -1,8 +1,9 @@
 //! Tables, files and the API normalise names alike. An earlier election's totals must name known regions and options.
 
 use serde_json::{Value, json};
+use tests::cluster::Cluster;
 
-use super::{alone, load, read};
+use super::{load, read};
 
 /// One name with a no-break space, two spaces, an invisible mark and a combining accent.
 const DIRTY: &str = " Partai\u{a0} Pe\u{301}\u{200b}nisi ";
@@ -16,7 +17,7 @@ fn contests(options: &[(&str, &str)]) -> Value {
 
 #[tokio::test]
 async fn names_are_normalised_alike_from_table_file_and_api() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let admin = cluster.admin(0).await;
     load(&cluster, "regions", &format!("kode,nama\n41,{DIRTY}\n"), &[]).await.expect_code(0);
     let regions = json!({"regions": [{"code": "42", "name": DIRTY}]});
@@ -46,7 +47,7 @@ async fn names_are_normalised_alike_from_table_file_and_api() {
 
 #[tokio::test]
 async fn earlier_totals_are_validated_and_added_to_those_stored() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     load(&cluster, "regions", "kode,nama\n3171,Selatan\n", &[]).await.expect_code(0);
     let import = async |rows: &str, more: &[&str]| {
         let text = format!("kode_wilayah,peserta,suara,nomor_sekarang\n{rows}\n");

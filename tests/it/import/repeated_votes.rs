@@ -1,16 +1,16 @@
 //! A repeated vote at a station: it replaces all numbers, stays marked, and shows wherever the station does.
 
 use serde_json::{Value, json};
-use tests::wait;
+use tests::cluster::Cluster;
 
-use super::{HEADER, alone, load, read, row};
+use super::{HEADER, load, read, row};
 
 const STATION: &str = "3101011001001";
 const VOTES: &str = "kode_tps,suara_p1,suara_p2,suara_p3";
 
 #[tokio::test]
 async fn revote_replaces_all_numbers_and_stays_marked() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let form = async || read(&cluster, &format!("stations/{STATION}/ppwp")).await;
     let first = format!("{HEADER}\n{}\n", row(STATION, [100, 60, 35], 195, 5));
     load(&cluster, "tallies", &first, &[]).await.expect_code(0);
@@ -47,11 +47,11 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
         ("/api/v1/exports/ppwp/0.json".to_owned(), r#""count_kind":"revote""#),
         ("/api/v1/exports/ppwp/3101011001.cdf.json".to_owned(), "TPS 001 (Pemungutan Suara Ulang)."),
     ] {
-        wait::until(&path, async || cluster.public(0, &path).await.text.contains(text).then_some(())).await;
+        cluster.shows(0, &path, text).await;
     }
     for ending in ["csv", "people.csv", "json"] {
-        let (export, copy) =
-            (cluster.public(0, &format!("/api/v1/exports/ppwp/0.{ending}")).await.text, alone().await);
+        let export = cluster.public(0, &format!("/api/v1/exports/ppwp/0.{ending}")).await.text;
+        let copy = Cluster::single_with_register().await;
         load(&copy, "tallies", &export, &[]).await.expect_code(0);
         assert_eq!(
             read(&copy, &format!("stations/{STATION}/ppwp")).await["count_kind"],
@@ -66,7 +66,7 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
 
 #[tokio::test]
 async fn revote_row_is_unchanged_only_if_its_form_is_stored() {
-    let cluster = alone().await;
+    let cluster = Cluster::single_with_register().await;
     let rows = format!("{STATION},5,4,2\n3101011001777,5,4,2\n").repeat(2);
     let summary = load(&cluster, "tallies", &format!("{VOTES}\n{rows}"), &[]).await.expect_code(1).json();
     assert_eq!(super::counts(&summary), [4, 1, 1, 0, 0, 1, 1]);

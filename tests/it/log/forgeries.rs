@@ -3,10 +3,11 @@
 use std::fs;
 
 use serde_json::{Value, json};
+use tests::files::text;
 use tests::program::{rakit, write_file};
 
 use super::sample_site::{LIST, NATION, STATIONS, SampleSite, add, gzip};
-use super::verify_fixture::{FileServer, Tampered, command, text};
+use super::verify_fixture::{FileServer, Tampered};
 
 const PROVINCE: &str = "api/v1/results/ppwp/32/index.json";
 const VILLAGE: &str = "api/v1/results/ppwp/3273021001/index.json";
@@ -181,7 +182,7 @@ async fn verifier_rejects_every_forged_site() {
                 output.code, report["verified"], output.stderr
             ));
         } else if code == 0 {
-            drop(site.verify(source, &["--strict"]).await.expect_code(if kind == "stale" { 4 } else { 3 }));
+            site.verify(source, &["--strict"]).await.expect_code(if kind == "stale" { 4 } else { 3 });
         }
     }
     assert!(missed.is_empty(), "{missed:#?}");
@@ -232,7 +233,7 @@ async fn honest_sites_are_verified_only_with_trusted_keys() {
     receipt(&[]).await.expect_code(3);
 
     for contest in ["ppwp", "pdpr-3205"] {
-        command(cluster, &["contests", "retire", contest, "--reason", "Putusan MK"]).await.expect_code(0);
+        cluster.rakit_json(&["contests", "retire", contest, "--reason", "Putusan MK"]).await.expect_code(0);
     }
     let version = site.publish("village").await;
     for source in [text(&version), live] {

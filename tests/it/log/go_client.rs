@@ -1,8 +1,7 @@
 //! A client that is not ours verifies the log: `go/main.go`, built on the packages of Go's checksum database.
 
 use std::ffi::OsStr;
-use std::fs::{self, File};
-use std::io::Write as _;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use futures_util::future::join_all;
@@ -11,6 +10,7 @@ use kit::country::{CONTEST, stations};
 use kit::form;
 use tests::client::Officer;
 use tests::cluster::Cluster;
+use tests::files::write_bytes;
 use tests::program::{run, write_file};
 use tests::{releases, wait};
 use tokio::process::Command;
@@ -60,10 +60,6 @@ pub(super) async fn write(officer: &Officer, stations: &[String], revision: u32)
     }
 }
 
-fn overwrite(file: &Path, bytes: &[u8]) {
-    File::create(file).unwrap().write_all(bytes).unwrap();
-}
-
 #[tokio::test]
 async fn go_client_verifies_proofs_and_rejects_changed_files() {
     let cluster = Cluster::with_register().await;
@@ -104,10 +100,10 @@ async fn go_client_verifies_proofs_and_rejects_changed_files() {
         let original = fs::read(&file).unwrap();
         let mut changed = original.clone();
         changed[byte] = if changed[byte] == b'a' { b'b' } else { b'a' };
-        overwrite(&file, &changed);
+        write_bytes(&file, &changed);
         let output = go.run(&[&"-earlier", &earlier, &copy, &first]).await;
         assert_eq!(output.code, 1, "{}: {output:?}", file.display());
-        overwrite(&file, &original);
+        write_bytes(&file, &original);
     }
     go.run(&[&"-earlier", &earlier, &copy, &first]).await.expect_code(0);
 }

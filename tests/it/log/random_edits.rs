@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use serde_json::{Value, json};
+use tests::files::{files_below, text};
 
-use super::sample_site::{SampleSite, files_in, gzip};
-use super::verify_fixture::text;
+use super::sample_site::{SampleSite, gzip};
 
 const SEED: u64 = 0x2024_0214;
 const EDITS: usize = 100;
@@ -113,7 +113,7 @@ fn edit_sirekap(before: &str, random: &mut Random) -> (String, Option<String>) {
 /// The JSON pages; the HTML pages of the nation and the province; Sirekap's national sums.
 fn files_by_kind(version: &Path) -> [Vec<String>; 3] {
     let mut kinds: [Vec<String>; 3] = Default::default();
-    for file in files_in(version) {
+    for file in files_below(version) {
         let file = text(file.strip_prefix(version).unwrap());
         let kind = match file.split('/').collect::<Vec<_>>()[..] {
             ["api", "v1", "results", _, _, "index.json"] => 0,

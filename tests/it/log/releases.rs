@@ -43,8 +43,7 @@ async fn raising_the_level_logs_earlier_forms_in_order() {
         }
     }
     if release.level < LOG_LEVEL {
-        let file = cluster.file_path();
-        drop(rakit(["level", "raise", "--all", "--yes", "--cluster", file.to_str().unwrap()]).await);
+        cluster.rakit(&["level", "raise", "--all", "--yes"]).await;
     } else {
         cluster.raise_level(u64::from(LOG_LEVEL) - 1).await;
     }
@@ -53,8 +52,7 @@ async fn raising_the_level_logs_earlier_forms_in_order() {
 
     for node in [1, 2] {
         cluster.terminate(node).await;
-        cluster.start(node);
-        cluster.ready(node).await;
+        cluster.restart(node).await;
     }
     cluster.raise_level(LOG_LEVEL.into()).await;
     write(&admin, &stations[20..21], 0).await;

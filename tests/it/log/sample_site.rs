@@ -2,17 +2,17 @@
 
 use std::fs;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use kit::command::CommandOutput;
-use kit::country::{CONTEST, contests_json};
+use kit::country::contests_json;
 use kit::form;
 use serde_json::{Value, json};
-use tests::client::send;
 use tests::cluster::Cluster;
+use tests::files::{files_below, text};
 use tests::program::{rakit, write_file};
 
-use super::verify_fixture::{Tampered, command, text, totals_of};
+use super::verify_fixture::{Tampered, totals_of};
 use crate::elections;
 
 pub(super) const NATION: &str = "api/v1/results/ppwp/0/index.json";
@@ -45,13 +45,13 @@ async fn amend_ballots(cluster: &Cluster) {
     ]});
     for (contests, flags) in [(swapped, &["--corrections", "--reason", "undian ulang"][..]), (mayor, &[])] {
         write_file(&file, &contests.to_string());
-        command(cluster, &[&["import", "contests", text(&file)], flags].concat()).await.expect_code(0);
+        cluster.rakit_json(&[&["import", "contests", text(&file)], flags].concat()).await.expect_code(0);
     }
 }
 
 impl SampleSite {
     pub(super) async fn start() -> Self {
-        let cluster = elections::counted_on(Cluster::alone(&std::env::temp_dir(), Vec::new()).await).await;
+        let cluster = elections::counted_on(Cluster::single().await).await;
         let admin = cluster.admin(0).await;
         for (number, station) in (0..).zip(STATIONS) {
             let mut form = form::of_votes([90 + number, 50 - number, 30], 4);
@@ -65,14 +65,10 @@ impl SampleSite {
         let tied = json!({"1": 60, "2": 60, "3": 9, "4": 8, "5": 7, "6": 6, "7": 5, "8": 0});
         assert_eq!(elections::report(&cluster, "pkwkk-3273", STATIONS[0], tied).await, 201);
         for (station, step) in [(STATIONS[0], "certifications"), (STATIONS[1], "holds")] {
-            let request =
-                admin.request(reqwest::Method::POST, &format!("/api/v1/tallies/{CONTEST}/{station}/{step}"));
-            let request = request.header("Idempotency-Key", uuid::Uuid::new_v4().to_string());
-            let request = request.header("If-Match", "\"1\"").json(&json!({"reason": "rapat pleno"}));
-            send(request).await.unwrap().expect_status(200);
+            admin.step(station, step, &json!({"reason": "rapat pleno"})).await.expect_status(200);
         }
         for words in [&["withdraw", STATIONS[2]][..], &["move", STATIONS[3], "--to", "3277011001009"]] {
-            command(&cluster, &[&["stations"], words, &["--reason", "SK 1"]].concat()).await.expect_code(0);
+            cluster.rakit_json(&[&["stations"], words, &["--reason", "SK 1"]].concat()).await.expect_code(0);
         }
         assert!(admin.put(STATIONS[4], 1, &form::body(&form::of_votes([70, 80, 20], 3))).await.status < 300);
         totals_of(&cluster, 15).await;
@@ -87,7 +83,7 @@ impl SampleSite {
     pub(super) async fn publish(&self, depth: &str) -> PathBuf {
         let dir = self.cluster.folder().join(depth);
         let words = ["publish", "--sirekap", "--dir", text(&dir), "--depth", depth];
-        command(&self.cluster, &words).await.expect_code(0);
+        self.cluster.rakit_json(&words).await.expect_code(0);
         fs::canonicalize(dir.join("current")).unwrap()
     }
 
@@ -123,7 +119,7 @@ impl SampleSite {
 
     /// Removes all files below a folder.
     pub(super) fn remove(&self, folder: &str) -> Vec<Tampered> {
-        files_in(&self.version.join(folder)).into_iter().map(|file| Tampered::file(file, None)).collect()
+        files_below(&self.version.join(folder)).into_iter().map(|file| Tampered::file(file, None)).collect()
     }
 
     /// Leaves a contest out of the list.
@@ -147,11 +143,4 @@ pub(super) fn gzip(plain: &[u8]) -> Vec<u8> {
     let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
     encoder.write_all(plain).unwrap();
     encoder.finish().unwrap()
-}
-
-/// All files below a folder, in order.
-pub(super) fn files_in(folder: &Path) -> Vec<PathBuf> {
-    let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
-    paths.sort();
-    paths.into_iter().flat_map(|path| if path.is_dir() { files_in(&path) } else { vec![path] }).collect()
 }

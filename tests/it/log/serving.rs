@@ -1,12 +1,13 @@
 //! Nodes keep signing when one fails, and the routes of the log refuse what they cannot serve.
 
-use kit::country::{CONTEST, VILLAGES, stations};
+use kit::country::{CONTEST, stations};
 use tests::cluster::Cluster;
+use tests::files::write_bytes;
 use tests::program::{rakit, write_file};
-use tests::{client, register, wait};
+use tests::{client, wait};
 
 use super::go_client::{checkpoint_of, write};
-use super::verify_fixture::{command, totals_of};
+use super::verify_fixture::totals_of;
 
 fn signatures(note: &str) -> usize {
     note.lines().filter(|line| line.starts_with('\u{2014}')).count()
@@ -36,11 +37,10 @@ async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     write_file(&data.join("log.key"), &"07".repeat(32));
     let checked = rakit(["fsck", data.to_str().unwrap()]).await.expect_code(3);
     assert!(checked.stderr.contains("only the log key is damaged"), "{checked:?}");
-    cluster.start(first);
-    cluster.ready(first).await;
+    cluster.restart(first).await;
     let number = cluster.nodes()[first].id.to_string();
     wait::until("the node without a key leads", async || {
-        (command(&cluster, &["node", "transfer", &number]).await.code == 0).then_some(())
+        (cluster.rakit_json(&["node", "transfer", &number]).await.code == 0).then_some(())
     })
     .await;
     write(&officer, &stations[5..6], 0).await;
@@ -48,10 +48,10 @@ async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
     assert_eq!(cluster.public(other, "/log/keys").await.text, keys);
 
     for verb in ["health", "status"] {
-        let report = command(&cluster, &[verb]).await.expect_code(3);
+        let report = cluster.rakit_json(&[verb]).await.expect_code(3);
         assert!(report.stdout.contains(&format!("rakit node replace-key {number}")), "{report:?}");
     }
-    command(&cluster, &["node", "replace-key", &number]).await.expect_code(0);
+    cluster.rakit_json(&["node", "replace-key", &number]).await.expect_code(0);
     wait::until("three signatures", async || {
         (signatures(&cluster.public(first, "/log/checkpoint").await.text) == 3).then_some(())
     })
@@ -65,8 +65,7 @@ async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
 async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     /// The byte range of the log index in `totals.tree`.
     const INDEX: std::ops::Range<usize> = 37..45;
-    let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    let mut cluster = Cluster::single_with_register().await;
     let (stations, node) = (stations(), cluster.nodes()[0].clone());
     let file = node.dir.join("data/totals.tree");
     write(&cluster.admin(0).await, &stations[..1], 0).await;
@@ -88,9 +87,8 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
         } else {
             cluster.terminate(0).await;
         }
-        std::io::Write::write_all(&mut std::fs::File::create(&file).unwrap(), &bytes).unwrap();
-        cluster.start(0);
-        cluster.ready(0).await;
+        write_bytes(&file, &bytes);
+        cluster.restart(0).await;
         assert_eq!(totals_of(&cluster, 2).await, signed);
         let proof = format!("/log/totals/{CONTEST}/{}", stations[200]);
         wait::until("a proof", async || (cluster.public(0, &proof).await.status == 200).then_some(())).await;
@@ -103,8 +101,7 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
 
 #[tokio::test]
 async fn restarted_node_continues_its_saved_trends() {
-    let mut cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    let mut cluster = Cluster::single_with_register().await;
     let (stations, node, path) =
         (stations(), cluster.nodes()[0].clone(), format!("/api/v1/trend/{CONTEST}/0"));
     write(&cluster.admin(0).await, &stations[..2], 0).await;
@@ -113,8 +110,7 @@ async fn restarted_node_continues_its_saved_trends() {
     let before = cluster.public(0, &path).await.expect_status(200).json();
     assert_eq!(before["points"].as_array().unwrap().len(), 5);
     cluster.kill(0).await;
-    cluster.start(0);
-    cluster.ready(0).await;
+    cluster.restart(0).await;
     let after = wait::until("the trend", async || {
         Some(cluster.public(0, &path).await).filter(|page| page.status == 200)
     });

@@ -8,10 +8,11 @@ use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
+use tests::files::text;
 use tests::program::{rakit, write_file};
 
 use super::go_client::{checkpoint_of, write};
-use super::verify_fixture::{Tampered, command, publish, single_node, text, totals_of};
+use super::verify_fixture::{Tampered, publish, totals_of};
 use crate::elections;
 
 const FAILED_CHECK: i32 = 3;
@@ -33,7 +34,7 @@ fn flip_last(bytes: &mut [u8]) {
 
 #[tokio::test]
 async fn published_directory_verifies_and_changed_files_are_named() {
-    let cluster = single_node().await;
+    let cluster = Cluster::single_with_register().await;
     let (officer, stations, dir) = (cluster.admin(0).await, stations(), cluster.folder().join("site"));
     write(&officer, &stations, 0).await;
     write(&officer, &stations[..30], 1).await;
@@ -46,7 +47,7 @@ async fn published_directory_verifies_and_changed_files_are_named() {
     let live = results(&cluster.nodes()[0].public, &[]);
     let (live, ()) = tokio::join!(live, write(&officer, &stations[30..60], 1));
     assert_eq!(live.expect_code(0).json()["forms"], 240);
-    command(&cluster, &["stations", "withdraw", &stations[239], "--reason", "SK 1"]).await.expect_code(0);
+    cluster.rakit_json(&["stations", "withdraw", &stations[239], "--reason", "SK 1"]).await.expect_code(0);
     totals_of(&cluster, 301).await;
     let second = publish(&cluster, &dir).await;
     let inode = |version: &Path, file: &str| fs::metadata(version.join(file)).unwrap().ino();
@@ -167,16 +168,16 @@ async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
 
 #[tokio::test]
 async fn ending_a_rehearsal_replaces_the_published_log() {
-    let cluster = single_node().await;
+    let cluster = Cluster::single_with_register().await;
     let (stations, dir) = (stations(), cluster.folder().join("site"));
-    command(&cluster, &["rehearsal", "begin", "--reason", "gladi"]).await.expect_code(0);
+    cluster.rakit_json(&["rehearsal", "begin", "--reason", "gladi"]).await.expect_code(0);
     write(&cluster.admin(0).await, &stations[..3], 0).await;
     totals_of(&cluster, 3).await;
     publish(&cluster, &dir).await;
     let rehearsed = results(text(&dir), &[]).await.expect_code(0).json();
     assert_eq!(rehearsed["rehearsal"], true);
 
-    command(&cluster, &["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
+    cluster.rakit_json(&["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
     // Write as many entries as in the rehearsal, so that every new tile has the path of an old tile.
     write(&cluster.admin(0).await, &stations[10..13], 0).await;
     tests::wait::until("totals of the real count", async || {

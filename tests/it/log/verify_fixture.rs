@@ -3,31 +3,13 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kit::command::CommandOutput;
-use kit::country::VILLAGES;
 use serde_json::Value;
 use tests::cluster::Cluster;
-use tests::program::rakit;
-use tests::{register, wait};
+use tests::files::text;
+use tests::wait;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
-
-pub(super) fn text(path: &Path) -> &str {
-    path.to_str().unwrap()
-}
-
-/// One node at the newest level, with the sample country.
-pub(super) async fn single_node() -> Cluster {
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
-    cluster
-}
-
-/// Runs a verb against the cluster, with `--json`.
-pub(super) async fn command(cluster: &Cluster, words: &[&str]) -> CommandOutput {
-    rakit(words.iter().copied().chain(["--json", "--cluster", text(&cluster.file_path())])).await
-}
 
 /// Waits until every node serves a checkpoint and signed totals of `entries`, and returns the note.
 pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
@@ -46,7 +28,7 @@ pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
 
 /// Publishes down to the villages. Returns the current version.
 pub(super) async fn publish(cluster: &Cluster, dir: &Path) -> PathBuf {
-    command(cluster, &["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0);
+    cluster.rakit_json(&["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0);
     fs::canonicalize(dir.join("current")).unwrap()
 }
 

@@ -8,14 +8,15 @@ use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
 use serde_json::{Value, json};
 use tests::cluster::{Cluster, serve};
+use tests::files::text;
 use tests::program::{self, path_of, rakit, run, write_file};
 use tests::wait;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
-use super::go_client::write;
+use super::go_client::{checkpoint_of, write};
 use super::sample_site::{NATION, SampleSite, gzip};
-use super::verify_fixture::{FileServer, Tampered, command, publish, single_node, text, totals_of};
+use super::verify_fixture::{FileServer, Tampered, publish, totals_of};
 
 const NAME: &str = "kampus.example/saksi";
 
@@ -68,13 +69,13 @@ fn has_notice(report: &Value, kind: &str) -> bool {
 
 async fn listed(cluster: &Cluster, what: &str, wanted: impl Fn(&Value) -> bool) {
     wait::until(what, async || {
-        wanted(&command(cluster, &["witnesses", "list"]).await.json()["witnesses"]).then_some(())
+        wanted(&cluster.rakit_json(&["witnesses", "list"]).await.json()["witnesses"]).then_some(())
     })
     .await;
 }
 
 /// The witness has cosigned all entries, and has stopped.
-async fn a_receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
+async fn receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
     cluster.equal_state().await;
     let (file, keys) = (cluster.folder().join("receipt"), cluster.folder().join("keys"));
     write_file(&keys, &cluster.public(0, "/log/keys").await.text);
@@ -110,8 +111,8 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     totals_of(&cluster, 200).await;
     let (key, refused) = (witness.key().await, witness.once(&words).await.expect_code(5));
     assert!(refused.stderr.contains(&format!("rakit witnesses add {key}")), "{refused:?}");
-    command(&cluster, &["witnesses", "add", &key[..key.len() - 4]]).await.expect_code(2);
-    command(&cluster, &["witnesses", "add", &key]).await.expect_code(0);
+    cluster.rakit_json(&["witnesses", "add", &key[..key.len() - 4]]).await.expect_code(2);
+    cluster.rakit_json(&["witnesses", "add", &key]).await.expect_code(0);
     cluster.equal_state().await;
 
     let mut running = witness.command(&words);
@@ -130,16 +131,16 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
         .await;
     assert!(witness.once(&words).await.expect_code(5).stderr.contains("another `rakit witness`"));
     assert_eq!(witness.key().await, key);
-    command(&cluster, &["node", "replace-key", "2"]).await.expect_code(0);
+    cluster.rakit_json(&["node", "replace-key", "2"]).await.expect_code(0);
     write(&officer, &stations[..100], 1).await;
     cosigned("the new key list", &|report| has_notice(report, "keys-changed")).await;
     cosigned("all entries", &|report| report["size"] == 300).await;
     running.kill().await.unwrap();
     listed(&cluster, "the cosignature", |list| list[0]["name"] == NAME && list[0]["size"] == 300).await;
-    a_receipt_carries_the_cosignature(&cluster, &key).await;
+    receipt_carries_the_cosignature(&cluster, &key).await;
 
     assert_eq!(witness.passes(&words).await["outcome"], "cosigned", "after a restart");
-    command(&cluster, &["witnesses", "remove", NAME]).await.expect_code(0);
+    cluster.rakit_json(&["witnesses", "remove", NAME]).await.expect_code(0);
     listed(&cluster, "no witness", |list| *list == json!([])).await;
     let audit =
         officer.get("/api/v1/audit?limit=1000&consistency=linearizable").await.expect_status(200).json();
@@ -152,7 +153,7 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
 }
 
 /// The site serves older totals with a wrong page. Then it serves newer totals with the right page.
-async fn a_page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
+async fn page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
     let older = fs::read(cluster.folder().join("old/current/log/totals")).unwrap();
     let totals = Tampered::bytes(version.join("log/totals"), |bytes| *bytes = older);
     let nation = version.join(format!("api/v1/results/{CONTEST}/0/index.json"));
@@ -178,7 +179,7 @@ async fn copy(from: &Path, to: &Path) {
 
 #[tokio::test]
 async fn witness_refuses_changed_files_rollbacks_and_forks() {
-    let mut cluster = single_node().await;
+    let mut cluster = Cluster::single_with_register().await;
     let (stations, live) = (stations(), cluster.nodes()[0].public.clone());
     let (data, kept) = (cluster.nodes()[0].dir.join("data"), cluster.folder().join("kept"));
     let (witness, other) = (Witness::new(&cluster, "saksi.json"), Witness::new(&cluster, "lain.json"));
@@ -190,8 +191,7 @@ async fn witness_refuses_changed_files_rollbacks_and_forks() {
     witness.once(&["--url", &live, "--patience", "1"]).await.expect_code(4);
     copy(&data, &kept).await;
 
-    cluster.start(0);
-    cluster.ready(0).await;
+    cluster.restart(0).await;
     write(&cluster.admin(0).await, &stations[5..8], 0).await;
     totals_of(&cluster, 8).await;
     let version = publish(&cluster, &cluster.folder().join("first")).await;
@@ -204,7 +204,7 @@ async fn witness_refuses_changed_files_rollbacks_and_forks() {
     let changed = Tampered::json(nation, |page| page["totals"]["valid"] = json!(1));
     witness.finds("total", &["--url", &live, "--url", &first.url]).await;
     drop(changed);
-    a_page_ahead_of_the_totals_is_kept_for_the_next_round(&cluster, &version).await;
+    page_ahead_of_the_totals_is_kept_for_the_next_round(&cluster, &version).await;
     assert_eq!(witness.passes(&at_first).await["size"], 8);
     witness.finds("went-back", &["--url", &old.url]).await;
     assert!(has_notice(&witness.passes(&["--url", &old.url, "--url", &live]).await, "stale"));
@@ -212,8 +212,7 @@ async fn witness_refuses_changed_files_rollbacks_and_forks() {
     cluster.terminate(0).await;
     fs::remove_dir_all(&data).unwrap();
     fs::rename(&kept, &data).unwrap();
-    cluster.start(0);
-    cluster.ready(0).await;
+    cluster.restart(0).await;
     write(&cluster.admin(0).await, &stations[20..22], 0).await;
     let second_history = totals_of(&cluster, 7).await;
     let listing = json!([{"name": "lain", "key": "", "checkpoint": second_history}]);
@@ -256,17 +255,14 @@ async fn witness_refuses_hidden_contests_and_forged_pages() {
 
 #[tokio::test]
 async fn restored_log_stops_the_witness_which_names_the_missing_entries() {
-    let cluster = single_node().await;
+    let cluster = Cluster::single_with_register().await;
     let (officer, stations, old) = (cluster.admin(0).await, stations(), &cluster.nodes()[0].public);
     let [backups, target, keys] = ["backups", "restored", "keys"].map(|name| cluster.folder().join(name));
     let witness = Witness::new(&cluster, "saksi.json");
     write(&officer, &stations[..4], 0).await;
     // The leader starts the log a moment after the founding. An earlier backup has no log to continue.
-    wait::until("a checkpoint of four entries", async || {
-        (cluster.public(0, "/log/checkpoint").await.text.lines().nth(1)? == "4").then_some(())
-    })
-    .await;
-    command(&cluster, &["backup", text(&backups)]).await.expect_code(0);
+    checkpoint_of(&cluster, 0, 4).await;
+    cluster.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
     write(&officer, &stations[4..7], 0).await;
     totals_of(&cluster, 7).await;
     write_file(&keys, &cluster.public(0, "/log/keys").await.text);

@@ -1,8 +1,10 @@
 //! Rules, their tests, runbook and example settings, without a cluster.
 
+use tests::files::project;
+
 use std::collections::BTreeSet;
 
-use super::{PROMTOOL, folder, installed, promtool, text};
+use super::{PROMTOOL, installed, promtool, text};
 
 const RULES: &str = "docs/operating/prometheus/rules.yml";
 const RULES_TEST: &str = "docs/operating/prometheus/rules-test.yml";
@@ -23,7 +25,7 @@ async fn alert_rules_pass_promtool_tests() {
     if !installed(&[PROMTOOL]) {
         return;
     }
-    let at = folder("docs/operating/prometheus");
+    let at = project("docs/operating/prometheus");
     for words in [
         &["check", "rules", "rules.yml"][..],
         // Each alert fires when it should, and not before.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use super::{PROMTOOL, families, figure, installed, named, scrape, text};
 use kit::country::stations;
-use kit::form;
 use tests::cluster::Cluster;
 use tests::program::write_file;
 use tests::wait;
@@ -25,8 +24,7 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
     let leader = cluster.leader().await;
     let officer = cluster.admin(leader).await;
     for station in stations().iter().take(FORMS) {
-        let body = form::body(&form::of_votes([30, 20, 10], 1));
-        officer.put(station, 0, &body).await.expect_status(201);
+        officer.report(station, [30, 20, 10], 1).await;
     }
     let mut metrics = Vec::new();
     for node in 0..3 {

@@ -8,10 +8,11 @@ mod exposition;
 mod prometheus;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use kit::command::CommandOutput;
 use tests::cluster::Cluster;
+use tests::files::project;
 use tests::program::run;
 use tokio::process::Command;
 
@@ -21,14 +22,8 @@ use crate::proxies::installed;
 const PROMTOOL: &str = "/usr/bin/promtool";
 const PROMETHEUS: &str = "/usr/bin/prometheus";
 
-/// A folder of the project.
-fn folder(path: &str) -> PathBuf {
-    let own = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo tells where the package lies");
-    Path::new(&own).parent().expect("tests/ lies in the workspace").join(path)
-}
-
 fn text(path: &str) -> String {
-    std::fs::read_to_string(folder(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
+    std::fs::read_to_string(project(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
 /// Runs promtool in a folder.

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use kit::country;
-use kit::form;
 use serde_json::Value;
 use tests::client::send;
 use tests::cluster::Cluster;
@@ -104,8 +103,7 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(cluster.leader().await).await;
     for station in country::stations().iter().take(3) {
-        let body = form::body(&form::of_votes([30, 20, 10], 1));
-        officer.put(station, 0, &body).await.expect_status(201);
+        officer.report(station, [30, 20, 10], 1).await;
     }
     let backups = cluster.folder().join("backups");
     let words = ["backup", backups.to_str().unwrap(), "--ops", &cluster.nodes()[0].ops];
@@ -126,7 +124,7 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
         }
         // Rates need a second scrape.
         let what = format!("panel \"{title}\" to show anything: {expression}");
-        drop(wait::until(&what, async || prometheus.query(&cluster, expression).await).await);
+        wait::until(&what, async || prometheus.query(&cluster, expression).await).await;
     }
     let rules = wait::until("every rule to be judged", async || {
         let rules = prometheus.ask(&cluster, "/api/v1/rules").await?;
@@ -148,7 +146,7 @@ async fn prometheus_scrapes_remotely_with_the_configured_certificate() {
     if !installed(&[PROMETHEUS, PROMTOOL]) {
         return;
     }
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    let cluster = Cluster::single().await;
     cluster.kill(0).await;
     // A listener that is not limited to loopback requires client certificates.
     let (public, target) = (&cluster.nodes()[0].public, address(&cluster.nodes()[0].ops).to_owned());

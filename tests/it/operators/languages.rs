@@ -40,7 +40,7 @@ async fn refusals_of_the_api_the_leader_and_readiness_follow_the_locale() {
             ["without node 2 only 2 voters are left", "tanpa simpul 2 hanya tersisa 2 pemilik suara"],
         );
     }
-    run(command().args(["node", "drain", "3", "--cluster"]).arg(cluster.file_path())).await.expect_code(0);
+    cluster.rakit(&["node", "drain", "3"]).await.expect_code(0);
     shows(
         refusal(&cluster, &["health"]).await,
         ["draining: an operator is draining this node", "operator sedang mengistirahatkan simpul ini"],

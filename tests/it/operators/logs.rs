@@ -5,7 +5,6 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use kit::country::stations;
-use kit::form;
 use rustix::process::Signal;
 use serde_json::json;
 use tests::client::{send, trusting};
@@ -24,27 +23,25 @@ async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
     let leader = cluster.leader().await;
     let (lost, other) = ((leader + 1) % 3, (leader + 2) % 3);
     let logs = [leader, other].map(|node| cluster.nodes()[node].log.clone());
-    let (officer, file) = (cluster.admin(other).await, cluster.file_path().display().to_string());
+    let officer = cluster.admin(other).await;
     let before = logs.each_ref().map(|log| fs::read_to_string(log).unwrap().len());
     cluster.kill(lost).await;
 
     // 240 forms at four a second.
-    let (body, mut pace) =
-        (form::body(&form::of_votes([30, 20, 10], 1)), tokio::time::interval(Duration::from_millis(250)));
+    let mut pace = tokio::time::interval(Duration::from_millis(250));
     for station in stations() {
         pace.tick().await;
-        officer.put(&station, 0, &body).await.expect_status(201);
+        officer.report(&station, [30, 20, 10], 1).await;
     }
     let (id, address) = (cluster.nodes()[lost].id, cluster.peer_address(lost));
     for (words, code) in [("health", 3), ("status", 3), ("members", 0)] {
-        let shown = rakit([words, "--cluster", &file]).await.expect_code(code).stdout;
+        let shown = cluster.rakit(&[words]).await.expect_code(code).stdout;
         assert!(
             shown.contains(&address) && shown.contains(&format!("rakit node replace {id} NEW")),
             "{shown}"
         );
     }
-    cluster.start(lost);
-    cluster.ready(lost).await;
+    cluster.restart(lost).await;
     for (log, before) in logs.iter().zip(before) {
         let written = until("the peer's return", async || {
             Some(fs::read_to_string(log).unwrap().split_off(before))
@@ -66,8 +63,7 @@ async fn cloned_node_exits_and_the_original_keeps_running() {
     cluster.kill(original).await;
     let copy = cluster.folder().join("copy");
     run(Command::new("cp").arg("-a").args([&cluster.nodes()[original].dir, &copy])).await.expect_code(0);
-    cluster.start(original);
-    cluster.ready(original).await;
+    cluster.restart(original).await;
 
     let mut words = vec!["serve".to_owned(), format!("--config={}/rakit.toml", copy.display())];
     for (port, listener) in (kit::ports::free(1).unwrap()..).zip(["public", "officer", "peer", "ops"]) {

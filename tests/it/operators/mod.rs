@@ -15,6 +15,7 @@ use std::process::Stdio;
 use kit::command::CommandOutput;
 use tempfile::TempDir;
 use tests::client::{send, trusting};
+use tests::files::project;
 use tests::program::{command, run, write_file};
 use tests::wait;
 use tokio::process::{Child, Command};
@@ -99,7 +100,7 @@ async fn logged(log: &Path, words: &str) -> String {
 
 /// The environment of a process whose clock is off by the seconds in `FOLDER/clock`.
 async fn wrong_clock(folder: &Path) -> Vec<(String, String)> {
-    let source = Path::new(&std::env::var_os("CARGO_MANIFEST_DIR").unwrap()).join("newcomer/clock.c");
+    let source = project("tests/newcomer/clock.c");
     let library = folder.join("clock.so");
     run(Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source])).await.expect_code(0);
     let variables = [("LD_PRELOAD", library), ("RAKIT_TEST_CLOCK", folder.join("clock"))];

@@ -7,7 +7,6 @@ use kit::node::Node;
 use rustix::process::Signal;
 use tests::cluster::Cluster;
 use tests::process;
-use tests::program::rakit;
 use tokio::time::Instant;
 
 use crate::joining::join;
@@ -58,10 +57,9 @@ async fn killed_join_resumes_and_an_abandoned_one_is_replaced() {
     assert_eq!(join(&guest, &invitation, &["--json"]).await.expect_code(0).json()["id"], 5);
     assert_eq!((host.guest().await.unwrap(), members(&cluster).await), (5, vec![1, 2, 3, 5]));
 
-    let file = cluster.file_path().display().to_string();
-    let silent = rakit(["node", "promote", "5", "--cluster", &file]).await.expect_code(4);
+    let silent = cluster.rakit(&["node", "promote", "5"]).await.expect_code(4);
     assert!(silent.stderr.contains("does not answer at 127.0.0.1:"), "{silent:?}");
     let _process = guest.start().unwrap();
-    rakit(["node", "promote", "5", "--cluster", &file]).await.expect_code(0);
+    cluster.rakit(&["node", "promote", "5"]).await.expect_code(0);
     assert!(join(&guest, &invitation, &[]).await.expect_code(5).stderr.contains("--again"));
 }

@@ -4,7 +4,6 @@ use std::fs;
 use std::net::TcpListener;
 
 use kit::country::{CONTEST, stations};
-use kit::form;
 use rustix::process::Signal;
 use tests::cluster::Cluster;
 use tests::program::{command, path_of, run, write_file};
@@ -51,14 +50,11 @@ async fn public_pages_are_served_with_expired_certificates() {
     let folder = tempfile::tempdir().unwrap();
     let clock = wrong_clock(folder.path()).await;
     let mut cluster = Cluster::with_settings(folder.path(), 3, clock.clone()).await;
-    tests::register::load(cluster.folder(), &cluster.file_path(), &kit::country::VILLAGES).await;
-    let body = form::body(&form::of_votes([30, 20, 10], 1));
-    cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201);
+    cluster.load(&kit::country::VILLAGES).await;
+    cluster.admin(0).await.report(&stations()[0], [30, 20, 10], 1).await;
     cluster.equal_state().await;
     for node in 0..3 {
-        let pid = cluster.pid(node).unwrap();
-        process::signal(pid, Signal::TERM);
-        process::gone(pid).await;
+        cluster.terminate(node).await;
     }
     let settings = cluster.nodes()[0].dir.join("rakit.toml");
     let check = async |days: i64| {

@@ -9,13 +9,12 @@ use tests::pictures::{pdf, sha256};
 use tests::program::{command, path_of, rakit, run, write_file};
 use tests::wait;
 
-use super::{World, key, name, named_photo, object_store, report, upload, upload_photo};
+use super::{World, key, name, named_photo, object_store, report, upload_photo};
 use crate::joining::join;
 
 #[tokio::test]
 async fn config_check_tries_the_bucket_and_shows_no_credential() {
-    let (mut store, cluster) =
-        (object_store().await, Cluster::alone(&std::env::temp_dir(), Vec::new()).await);
+    let (mut store, cluster) = (object_store().await, Cluster::single().await);
     let (settings, file) = (store.settings(), cluster.folder().join("kunci"));
     let check = async |more: &[(&str, &str)]| {
         let mut check = command();
@@ -152,7 +151,7 @@ async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
     let (cluster, officer) = (&world.cluster, world.cluster.admin(0).await);
     // Too large to wait for its reader in memory.
     let padding = format!("({})", "x".repeat(600_000)).into_bytes();
-    let large = upload(&officer, "application/pdf", pdf("", &[padding])).await.expect_status(201).json();
+    let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
     report(&officer, &stations()[1], &large).await;
     let photos = [named_photo(&officer, 0).await, large];
     let mut guests = Vec::new();
@@ -166,8 +165,7 @@ async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
         guests.push((serve(std::slice::from_ref(&guest)).await, guest));
     }
     cluster.kill(2).await;
-    let file = cluster.file_path();
-    rakit(["node", "replace", "3", "4", "--cluster", file.to_str().unwrap()]).await.expect_code(0);
+    cluster.rakit(&["node", "replace", "3", "4"]).await.expect_code(0);
     for (_, guest) in &guests {
         for uploaded in &photos {
             wait::until("a photo", async || {
@@ -189,17 +187,9 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0);
     let newer = named_photo(&officer, 1).await;
     let port = kit::ports::free(1).unwrap().to_string();
-    let words = [
-        "restore",
-        &path("backups"),
-        "--cluster-dir",
-        &path("new"),
-        "--nodes",
-        "1",
-        "--base-port",
-        &port,
-        "--json",
-    ];
+    let (backups, target) = (path("backups"), path("new"));
+    let words =
+        ["restore", &backups, "--cluster-dir", &target, "--nodes", "1", "--base-port", &port, "--json"];
     let restored = rakit(words).await.expect_code(0);
     assert!(restored.json()["photos_lost"].is_null(), "{restored:?}");
     let mut environment = store.settings();

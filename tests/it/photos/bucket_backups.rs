@@ -10,7 +10,7 @@ use tests::cluster::serve;
 use tests::pictures::{contains, pdf, sha256};
 use tests::program::{command, path_of, run};
 
-use super::{World, files_below, name, named_photo, object_store, report, upload};
+use super::{World, files_below, name, named_photo, object_store, report};
 
 const BACKUPS: &str = "s3://foto/cadangan";
 
@@ -80,7 +80,7 @@ async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
     let officer = world.cluster.admin(0).await;
     // Large enough for a multipart upload with two parts.
     let padding = format!("({})", "x".repeat(9_000_000)).into_bytes();
-    let large = upload(&officer, "application/pdf", pdf("", &[padding])).await.expect_status(201).json();
+    let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
     report(&officer, &stations()[1], &large).await;
     let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
     let photos = [large, named_photo(&officer, 0).await];

@@ -9,7 +9,7 @@ use tests::client::Officer;
 use tests::pictures::photo;
 use tests::wait;
 
-use super::{World, key, name, named_photo, object_store, report, upload, upload_photo};
+use super::{World, key, name, named_photo, object_store, report, upload_photo};
 
 async fn metric(world: &World, node: usize, line: &str) {
     let has = async || {
@@ -19,24 +19,16 @@ async fn metric(world: &World, node: usize, line: &str) {
 }
 
 /// Uploads are refused with a cause, and a form without a photo is accepted.
-async fn only_numbers_go_on(world: &World, officer: &Officer, station: usize, cause: &str) {
+async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, cause: &str) {
     wait::until(cause, async || {
-        let refused = upload(officer, "image/jpeg", photo(9, (64, 48))).await;
+        let refused = officer.upload("image/jpeg", photo(9, (64, 48))).await;
         refused.expect_problem(503, "overloaded");
         assert_eq!(refused.header("retry-after"), "10");
-        world
-            .attachments(&["status"])
-            .await
-            .expect_code(3)
-            .stdout
-            .lines()
-            .next()?
-            .contains(cause)
-            .then_some(())
+        let status = world.attachments(&["status"]).await.expect_code(3);
+        status.stdout.lines().next()?.contains(cause).then_some(())
     })
     .await;
-    let body = form::body(&form::of_votes([90, 60, 40], 5));
-    officer.put(&stations()[station], 0, &body).await.expect_status(201);
+    officer.report(&stations()[station], [90, 60, 40], 5).await;
     metric(world, 0, "rakit_bucket_failing 1").await;
     assert!(world.cluster.ops(0, "/").await.unwrap().text.contains("rakit attachments status"));
 }
@@ -55,19 +47,19 @@ async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
     let other = officer.at(&world.cluster.nodes()[1].officer);
     other.put(&stations()[1], 0, &body).await.expect_problem(503, "no-leader");
     report(&officer, &stations()[1], &photos[1]).await;
-    only_numbers_go_on(&world, &officer, 10, "no answer within").await;
+    accepts_only_forms(&world, &officer, 10, "no answer within").await;
     store.signal(Signal::CONT).unwrap();
     photos.push(named_photo(&officer, 2).await);
 
     store.kill();
-    only_numbers_go_on(&world, &officer, 11, "Connection refused").await;
+    accepts_only_forms(&world, &officer, 11, "Connection refused").await;
     assert_eq!(world.download(public, &photos[0]).await, 503, "an outage is no loss");
     world.attachments(&["lost", "--json"]).await.expect_code(4);
 
     store.restart(true).await.unwrap();
     wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
     // A full SeaweedFS keeps a write waiting.
-    only_numbers_go_on(&world, &officer, 12, "no answer within").await;
+    accepts_only_forms(&world, &officer, 12, "no answer within").await;
 
     store.restart(false).await.unwrap();
     photos.push(named_photo(&officer, 3).await);

@@ -11,16 +11,8 @@ use super::{World, name, named_photo, object_store};
 
 async fn publish(world: &World, store: &Seaweed, url: &str, flags: &[&str]) -> CommandOutput {
     let mut publish = command();
-    publish.args([
-        "publish",
-        "--json",
-        "--upload",
-        url,
-        "--depth",
-        "station",
-        "--public",
-        &world.cluster.nodes()[0].public,
-    ]);
+    publish.args(["publish", "--json", "--upload", url, "--depth", "station"]);
+    publish.args(["--public", &world.cluster.nodes()[0].public]);
     publish.arg("--dir").arg(world.cluster.folder().join("situs"));
     run(publish.args(flags).envs(store.settings())).await
 }

@@ -11,7 +11,7 @@ use tests::client::{Officer, send};
 use tests::pictures::{as_format, contains, packed_objects, pdf, photo, png, zip};
 use tests::process::resident_kib;
 
-use super::{World, report, upload};
+use super::{World, report};
 
 /// Allowed memory growth over the test: the pixels of one picture, plus memory that the allocator has not released.
 const GROWTH_KIB_MAX: u64 = 300 * 1024;
@@ -61,10 +61,10 @@ async fn hostile_uploads_are_refused_and_leave_no_file() {
     let officer = world.cluster.admin(0).await;
     let pid = world.cluster.pid(0).expect("a running node");
     // The first decoding makes the one-time allocations.
-    upload(&officer, "image/png", png((6_000, 4_000), 0, 10)).await.expect_status(422);
+    officer.upload("image/png", png((6_000, 4_000), 0, 10)).await.expect_status(422);
     let before_kib = resident_kib(pid).expect("a running node");
     for (name, kind, bytes, status, code) in cases() {
-        let answer = upload(&officer, kind, bytes).await;
+        let answer = officer.upload(kind, bytes).await;
         assert_eq!((answer.status, answer.code().as_str()), (status, code), "{name}: {answer:?}");
         world.assert_empty(name);
     }
@@ -95,12 +95,12 @@ async fn too_much(officer: &Officer) {
 async fn scanner_fails(world: &mut World, officer: &Officer) {
     let good = photo(4, (1_600, 1_200));
     world.clamd.signal(Signal::STOP).unwrap();
-    let hung = upload(officer, "image/jpeg", good.clone()).await;
+    let hung = officer.upload("image/jpeg", good.clone()).await;
     hung.expect_problem(503, "scanner-unavailable");
     assert!(!hung.header("retry-after").is_empty(), "{hung:?}");
     world.assert_empty("a scanner that hangs");
     // Kill the scanner while it holds an upload.
-    let uploading = upload(officer, "image/jpeg", good.clone());
+    let uploading = officer.upload("image/jpeg", good.clone());
     let killing = async {
         tests::wait::until("an upload to be on its way to the scanner", async || {
             world.clamd.has_client().then_some(())
@@ -112,7 +112,7 @@ async fn scanner_fails(world: &mut World, officer: &Officer) {
     died.expect_problem(503, "scanner-unavailable");
     world.assert_empty("a scanner that dies");
     world.clamd.kill();
-    upload(officer, "image/jpeg", good).await.expect_problem(503, "scanner-unavailable");
+    officer.upload("image/jpeg", good).await.expect_problem(503, "scanner-unavailable");
     world.assert_empty("no scanner");
     world.clamd.restart().await.unwrap();
 }
@@ -130,7 +130,7 @@ async fn cleaned(world: &World, officer: &Officer) {
     let mut glued = photo(6, (64, 48));
     glued.extend(zip(b"rahasia"));
     glued.extend(b"<script>alert(1)</script>");
-    let uploaded = upload(officer, "image/jpeg", glued).await.expect_status(201).json();
+    let uploaded = officer.upload("image/jpeg", glued).await.expect_status(201).json();
     let index = report(officer, &kit::country::stations()[3], &uploaded).await;
     let path = format!("/api/v1/attachments/{}", uploaded["sha256"].as_str().unwrap());
     let url = format!("{}{path}?min_index={index}", world.cluster.nodes()[2].public);
@@ -138,11 +138,11 @@ async fn cleaned(world: &World, officer: &Officer) {
     assert!(kept.starts_with(&[0xff, 0xd8, 0xff]) && kept.ends_with(&[0xff, 0xd9]));
     assert!(!contains(&kept, b"script") && !contains(&kept, b"PK\x03\x04"));
 
-    let webp = upload(officer, "image/webp", as_format(7, (64, 48), ImageFormat::WebP)).await;
+    let webp = officer.upload("image/webp", as_format(7, (64, 48), ImageFormat::WebP)).await;
     assert_eq!(webp.expect_status(201).json()["media_type"], "image/jpeg");
     // Decompression bombs in the metadata and after the pixel data are never inflated.
     for bomb in [png((64, 64), 300_000_000, 65 * 64), png((64, 64), 0, 300_000_000)] {
-        let answer = upload(officer, "image/png", bomb).await;
+        let answer = officer.upload("image/png", bomb).await;
         assert!(matches!(answer.status, 201 | 422), "{answer:?}");
     }
     let pid = world.cluster.pid(0).expect("a running node");

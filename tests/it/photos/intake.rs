@@ -13,8 +13,6 @@ use tests::pictures::photo;
 use tests::wait;
 use tokio::sync::watch;
 
-use super::upload;
-
 #[tokio::test]
 async fn uploads_fail_over_from_a_scanner_that_hangs_or_is_dead() {
     let (first, mut second) = (Clamd::start().await.unwrap(), Clamd::start().await.unwrap());
@@ -27,7 +25,7 @@ async fn uploads_fail_over_from_a_scanner_that_hangs_or_is_dead() {
     let uploads = async |status| {
         // Scanners are used in turn, so two uploads reach both.
         for number in 0..2 {
-            upload(&officer, "image/jpeg", photo(number, (64, 48))).await.expect_status(status);
+            officer.upload("image/jpeg", photo(number, (64, 48))).await.expect_status(status);
         }
     };
     first.signal(Signal::STOP).unwrap();
@@ -74,7 +72,7 @@ async fn hundreds_of_unfinished_uploads_block_no_other_upload() {
             (scratch.count() == ACCOUNTS * EACH).then_some(())
         })
         .await;
-        upload(&admin, "image/jpeg", photo(2, (64, 48))).await.expect_status(201);
+        admin.upload("image/jpeg", photo(2, (64, 48))).await.expect_status(201);
         finish.send_replace(true);
     };
     assert_eq!(tokio::join!(join_all(slow), meanwhile).0, [201; ACCOUNTS * EACH]);

@@ -2,9 +2,8 @@
 
 use kit::country::{CONTEST, stations};
 use tests::pictures::pdf;
-use tests::program;
 
-use super::{World, object_store, report, upload};
+use super::{World, object_store, report};
 
 #[tokio::test]
 async fn rescan_withdraws_an_infected_photo_and_keeps_its_form() {
@@ -21,29 +20,28 @@ async fn one_rescan_of_the_bucket_withdraws_a_photo_at_every_node() {
 async fn withdraws_infected_photos(world: &World, passes: usize) {
     let officer = world.cluster.admin(0).await;
     let bytes = pdf("/Lang (penanda-yang-kelak-dikenal)", &[]);
-    let uploaded = upload(&officer, "application/pdf", bytes.clone()).await.expect_status(201).json();
+    let uploaded = officer.upload("application/pdf", bytes.clone()).await.expect_status(201).json();
     assert_eq!(uploaded["media_type"], "application/pdf");
     let path = format!("/api/v1/attachments/{}", uploaded["sha256"].as_str().unwrap());
     let index = report(&officer, &stations()[0], &uploaded).await;
     let page = format!("/api/v1/stations/{}/{CONTEST}", stations()[0]);
-    drop(world.cluster.everywhere(&page, index).await);
+    world.cluster.everywhere(&page, index).await;
     for node in 0..3 {
         world.cluster.public(node, &path).await.expect_status(200);
     }
-    let file = world.cluster.file_path();
-    let rescan = ["attachments", "rescan", "--json", "--cluster", file.to_str().unwrap()];
-    let printed = program::rakit(rescan).await.expect_code(0).json();
+    let rescan = ["rescan", "--json"];
+    let printed = world.attachments(&rescan).await.expect_code(0).json();
     assert_eq!(printed["nodes"].as_array().unwrap().len(), passes, "{printed}");
     assert_eq!(printed["nodes"][passes - 1]["rescan"]["state"], "done", "{printed}");
 
     world.clamd.set_signature("Uji.Kelak", b"penanda-yang-kelak-dikenal").unwrap();
     world.clamd.reload();
     tests::wait::until("the new signature to be in use", async || {
-        let refused = upload(&officer, "application/pdf", bytes.clone()).await;
+        let refused = officer.upload("application/pdf", bytes.clone()).await;
         (refused.code() == "infected").then_some(())
     })
     .await;
-    let printed = program::rakit(rescan).await.expect_code(3).json();
+    let printed = world.attachments(&rescan).await.expect_code(3).json();
     for node in 0..passes {
         let rescanned = &printed["nodes"][node]["rescan"];
         assert_eq!(rescanned["found"][0], uploaded["sha256"], "{printed}");

@@ -19,13 +19,11 @@ use kit::command::CommandOutput;
 use kit::country;
 use kit::form;
 use kit::seaweed::Seaweed;
-use reqwest::Method;
 use serde_json::{Value, json};
-use tests::client::{Answer, Officer, send};
+use tests::client::{Officer, send};
 use tests::cluster::Cluster;
 use tests::pictures::{photo, sha256};
-use tests::program::rakit;
-use tests::{register, wait};
+use tests::wait;
 
 /// Scan timeout. It is short because some tests wait for it.
 const SCAN_MS: u64 = 5_000;
@@ -45,7 +43,7 @@ impl World {
         let clamd = Clamd::start().await.unwrap();
         settings.extend([clamd.setting(), ("RAKIT_SCANNER_DEADLINE_MS".to_owned(), SCAN_MS.to_string())]);
         let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, settings).await;
-        register::load(cluster.folder(), &cluster.file_path(), &country::VILLAGES).await;
+        cluster.load(&country::VILLAGES).await;
         Self { cluster, clamd }
     }
 
@@ -59,8 +57,7 @@ impl World {
 
     /// Runs `rakit attachments`.
     async fn attachments(&self, words: &[&str]) -> CommandOutput {
-        let file = self.cluster.file_path();
-        rakit([&["attachments"], words, &["--cluster", file.to_str().unwrap()]].concat()).await
+        self.cluster.rakit(&[&["attachments"], words].concat()).await
     }
 
     /// A node's report of the storage.
@@ -117,11 +114,6 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-async fn upload(officer: &Officer, kind: &str, bytes: Vec<u8>) -> Answer {
-    let request = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", kind);
-    send(request.body(bytes)).await.expect("an answer")
-}
-
 /// Reports a form with an attachment and returns its log index.
 async fn report(officer: &Officer, station: &str, uploaded: &Value) -> u64 {
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
@@ -130,8 +122,7 @@ async fn report(officer: &Officer, station: &str, uploaded: &Value) -> u64 {
     let stored = wait::until("a report", async || {
         send(officer.put_request(station, 0, key, &body)).await.ok().filter(|answer| answer.status != 503)
     });
-    let stored = stored.await.expect_status(201);
-    stored.json()["receipt"]["index"].as_u64().expect("an index")
+    stored.await.expect_status(201).index()
 }
 
 async fn object_store() -> Seaweed {
@@ -150,7 +141,7 @@ fn key(folder: &str, name: &str) -> String {
 /// Uploads a photo that differs for each number. Retries like a phone.
 async fn upload_photo(officer: &Officer, number: u32) -> Value {
     let answer = wait::until("an upload", async || {
-        Some(upload(officer, "image/jpeg", photo(number, (64 + number, 48))).await)
+        Some(officer.upload("image/jpeg", photo(number, (64 + number, 48))).await)
             .filter(|answer| answer.status != 503)
     });
     answer.await.expect_status(201).json()

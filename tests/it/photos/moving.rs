@@ -6,7 +6,7 @@ use kit::country::stations;
 use kit::node::Node;
 use tests::cluster::serve;
 use tests::pictures::sha256;
-use tests::program::{command, rakit, run};
+use tests::program::{command, run};
 use tests::{client, releases, wait};
 
 use super::{World, files_below, key, named_photo, object_store, report, upload_photo};
@@ -24,10 +24,9 @@ async fn interrupt_move(world: &World, to: &str) -> usize {
     assert_eq!(world.storage(victim).await.unwrap()["done"], false);
     drop(running);
     if to == "bucket" {
-        let (file, id) = (world.cluster.file_path(), (victim + 1).to_string());
-        let words =
-            ["node", "remove", &id, "--force", "--name", "rakit", "--cluster", file.to_str().unwrap()];
-        let refused = rakit(words).await.expect_code(5);
+        let id = (victim + 1).to_string();
+        let refused =
+            world.cluster.rakit(&["node", "remove", &id, "--force", "--name", "rakit"]).await.expect_code(5);
         assert!(refused.stderr.contains("photos that have not moved"), "{refused:?}");
     }
     world.cluster.kill(victim).await;
@@ -52,8 +51,7 @@ async fn move_to_the_bucket_and_back_survives_kills() {
         let victim = interrupt_move(&world, to).await;
         let station = |offset: usize| stations()[usize::try_from(number).unwrap() + offset].clone();
         photos.push(named_photo(&officer, number + 2).await);
-        world.cluster.start(victim);
-        world.cluster.ready(victim).await;
+        world.cluster.restart(victim).await;
         report(&officer.at(&world.cluster.nodes()[victim].officer), &station(0), &early[0]).await;
         world.assert_served(&photos).await;
         world.attachments(&["move", "--to", to]).await.expect_code(0);

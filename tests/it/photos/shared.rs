@@ -4,7 +4,7 @@ use kit::country::{CONTEST, stations};
 use kit::form;
 use tests::pictures::{contains, photo, sha256, shown};
 
-use super::{World, object_store, report, upload};
+use super::{World, object_store, report};
 
 async fn bytes_at(world: &World, node: usize, path: &str) -> (u16, Vec<u8>) {
     let url = format!("{}{path}", world.cluster.nodes()[node].public);
@@ -28,7 +28,7 @@ async fn photos_in_a_bucket_keep_the_contract() {
 async fn keeps_the_contract(world: &World, files_each: usize) {
     let officer = world.cluster.admin(0).await;
     let came = photo(1, (640, 480));
-    let uploaded = upload(&officer, "image/jpeg", came.clone()).await.expect_status(201).json();
+    let uploaded = officer.upload("image/jpeg", came.clone()).await.expect_status(201).json();
     assert_eq!(
         (uploaded["media_type"].as_str(), uploaded["scan"].as_str()),
         (Some("image/jpeg"), Some("clean"))
@@ -62,7 +62,7 @@ async fn keeps_the_contract(world: &World, files_each: usize) {
     assert_download_headers(world, &path).await;
 
     // The same photo yields the same attachment. A form cannot refer to a photo that was never uploaded.
-    let again = upload(&other, "image/jpeg", came).await.expect_status(201).json();
+    let again = other.upload("image/jpeg", came).await.expect_status(201).json();
     assert_eq!(again["sha256"], uploaded["sha256"]);
     let mut body = form::body(&form::of_votes([90, 60, 40], 5));
     body["attachments"] = serde_json::json!(["ab".repeat(32)]);

@@ -5,9 +5,9 @@
 use rustix::process::geteuid;
 use tests::cluster::Cluster;
 
-use super::promises as promised;
 use super::{
     OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,
+    promises,
 };
 
 pub(super) const PROGRAM: &str = "/usr/sbin/haproxy";
@@ -38,14 +38,14 @@ async fn haproxy_fails_over_to_live_nodes() {
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
-    promised::a_page_is_asked_for_once(http, &proxy).await;
-    promised::a_receipt_is_checked(http, &proxy).await;
-    promised::nothing_but_reading_passes(http, &proxy).await;
-    promised::one_dead_is_not_noticed(&cluster, &proxy, 1).await;
-    promised::officers_reach_nodes(&cluster, &proxy).await;
-    promised::clients_are_limited_separately(&cluster, &proxy).await;
-    promised::kill_all(&cluster).await;
-    promised::nothing_kept_is_said(http, &proxy).await;
+    promises::page_is_fetched_once(http, &proxy).await;
+    promises::receipt_code_reaches_a_node(http, &proxy).await;
+    promises::writes_are_refused(http, &proxy).await;
+    promises::readers_survive_a_killed_node(&cluster, &proxy, 1).await;
+    promises::officers_reach_nodes(&cluster, &proxy).await;
+    promises::clients_are_limited_separately(&cluster, &proxy).await;
+    cluster.kill_all().await;
+    promises::uncached_page_is_503(http, &proxy).await;
 }
 
 #[tokio::test]
@@ -55,6 +55,6 @@ async fn events_and_checkpoints_are_not_delayed() {
     }
     let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
-    promised::events_come_at_once(&cluster, &proxy).await;
-    promised::the_log_passes(&cluster, &proxy).await;
+    promises::events_are_not_buffered(&cluster, &proxy).await;
+    promises::log_files_pass_unchanged(&cluster, &proxy).await;
 }

@@ -4,7 +4,7 @@
 //! Requests that reached a node are counted by their unique `Request-Id`.
 
 mod haproxy;
-mod nginx;
+pub(crate) mod nginx;
 mod promises;
 mod rotation;
 mod varnish;
@@ -20,8 +20,8 @@ use rustix::process::Signal;
 use tempfile::TempDir;
 use tests::client::{Answer, send};
 use tests::cluster::Cluster;
+use tests::files::project;
 use tests::program::write_file;
-use tests::register;
 use tests::{process, wait};
 
 /// Nodes of every cluster here.
@@ -65,7 +65,7 @@ async fn nodes_at(level: Option<u32>) -> Cluster {
     ];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let cluster = Cluster::create(&std::env::temp_dir(), NODES_WANTED, settings.to_vec(), level).await;
-    register::load(cluster.folder(), &cluster.file_path(), &country::VILLAGES).await;
+    cluster.load(&country::VILLAGES).await;
     for node in 0..NODES {
         wait::until("the nation's page at every node", async || {
             (cluster.public(node, &page()).await.status == 200).then_some(())
@@ -128,9 +128,7 @@ impl ProxySetup {
 
     /// Copies a shipped file into the folder, replacing addresses and folders.
     pub(crate) fn file(&self, name: &str, changes: &[(&str, String)]) -> PathBuf {
-        // Read at run time, not at build time, because checkouts may share a target directory.
-        let package = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo tells where the package lies");
-        let shipped = Path::new(&package).join("../docs/deploy").join(name);
+        let shipped = project("docs/deploy").join(name);
         let mut text =
             fs::read_to_string(&shipped).unwrap_or_else(|error| panic!("{}: {error}", shipped.display()));
         for (from, to) in changes {

@@ -13,7 +13,7 @@ use kit::node::{ADMIN, PASSWORD};
 use reqwest::{Client, Response};
 use tests::client::{Officer, send, trusting, trusting_from};
 use tests::cluster::Cluster;
-use tests::{process, wait};
+use tests::wait;
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
@@ -22,7 +22,7 @@ use super::{NODES, Proxy, page};
 /// Requests for one page, below the rate limit's burst.
 const REQUESTS: usize = 200;
 /// Concurrent requests.
-const CROWD: usize = 50;
+const CONCURRENT: usize = 50;
 /// Clients that read while a node is killed, and the answers each needs afterwards.
 const READERS: usize = 2;
 const ANSWERS_AFTER: usize = 40;
@@ -33,7 +33,7 @@ const ENCODINGS: [&str; 4] =
     ["br", "gzip, deflate, br", "gzip, deflate, br, zstd", "br;q=1.0, gzip;q=0.8, *;q=0.1"];
 
 /// The proxy fetches a page once in two seconds, whatever the query string and the spelling of `Accept-Encoding`.
-pub(super) async fn a_page_is_asked_for_once(http: &Client, proxy: &Proxy) {
+pub(super) async fn page_is_fetched_once(http: &Client, proxy: &Proxy) {
     let began = Instant::now();
     let mut asked = BTreeSet::new();
     for turn in 0..REQUESTS {
@@ -50,7 +50,7 @@ pub(super) async fn a_page_is_asked_for_once(http: &Client, proxy: &Proxy) {
 }
 
 /// The code of an SMS receipt reaches the node in the path and in the query, and the node's explanation comes back.
-pub(super) async fn a_receipt_is_checked(http: &Client, proxy: &Proxy) {
+pub(super) async fn receipt_code_reaches_a_node(http: &Client, proxy: &Proxy) {
     for start in ["/b/", "/b?q="] {
         let answer =
             proxy.get(http, &format!("{start}3101011001999-1-AB0A929F4F10")).await.expect_status(404);
@@ -59,17 +59,17 @@ pub(super) async fn a_receipt_is_checked(http: &Client, proxy: &Proxy) {
 }
 
 /// Concurrent requests for a page are coalesced into one.
-pub(super) async fn a_crowd_is_one(http: &Client, proxy: &Proxy) {
+pub(super) async fn concurrent_requests_are_coalesced(http: &Client, proxy: &Proxy) {
     let page = format!("/{CONTEST}/32");
-    let answers = join_all((0..CROWD).map(|_| proxy.get(http, &page))).await;
+    let answers = join_all((0..CONCURRENT).map(|_| proxy.get(http, &page))).await;
     let asked = answers.into_iter().map(|answer| answer.expect_status(200).header("request-id").to_owned());
     let asked: BTreeSet<String> = asked.collect();
     // A second fetch is allowed if the first expired meanwhile.
-    assert!(asked.len() <= 2, "{CROWD} at once were {asked:?}");
+    assert!(asked.len() <= 2, "{CONCURRENT} at once were {asked:?}");
 }
 
 /// The proxy refuses writes itself, with the documented error.
-pub(super) async fn nothing_but_reading_passes(http: &Client, proxy: &Proxy) {
+pub(super) async fn writes_are_refused(http: &Client, proxy: &Proxy) {
     for request in [http.post(proxy.url("/api/v1/session")), http.delete(proxy.url(&page()))] {
         let answer = send(request.body("{}")).await.expect("an answer");
         assert_eq!(answer.header("allow"), "GET, HEAD", "{answer:?}");
@@ -78,7 +78,7 @@ pub(super) async fn nothing_but_reading_passes(http: &Client, proxy: &Proxy) {
 }
 
 /// Event streams are not buffered.
-pub(super) async fn events_come_at_once(cluster: &Cluster, proxy: &Proxy) {
+pub(super) async fn events_are_not_buffered(cluster: &Cluster, proxy: &Proxy) {
     let path = format!("/api/v1/events?contest={CONTEST}&region=0");
     let mut stream = cluster.http().get(proxy.url(&path)).send().await.expect("an answer");
     assert_eq!(stream.status().as_u16(), 200, "{stream:?}");
@@ -88,8 +88,7 @@ pub(super) async fn events_come_at_once(cluster: &Cluster, proxy: &Proxy) {
     read_until(&mut stream, &mut received, "event: result").await;
 
     let officer = cluster.admin(0).await;
-    let body = form::body(&form::of_votes([90, 50, 30], 4));
-    officer.put(&stations()[0], 0, &body).await.expect_status(201);
+    officer.report(&stations()[0], [90, 50, 30], 4).await;
     read_until(&mut stream, &mut received, &format!("\"{}\":90", form::OPTIONS[0])).await;
 }
 
@@ -104,7 +103,7 @@ async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
 }
 
 /// The log's files pass unchanged. Tiles are cached, checkpoints are renewed, and the public side takes no cosignature.
-pub(super) async fn the_log_passes(cluster: &Cluster, proxy: &Proxy) {
+pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
     let http = cluster.http();
     let entries = async |count: &str| {
         wait::until(&format!("a checkpoint of {count} entries"), async || {
@@ -117,8 +116,7 @@ pub(super) async fn the_log_passes(cluster: &Cluster, proxy: &Proxy) {
     cluster.raise_level_fully().await;
     entries("1").await;
     proxy.get(http, "/log/tile/0/000.p/2").await.expect_status(404);
-    let body = form::body(&form::of_votes([10, 20, 30], 1));
-    cluster.admin(0).await.put(&stations()[2], 0, &body).await.expect_status(201);
+    cluster.admin(0).await.report(&stations()[2], [10, 20, 30], 1).await;
     entries("2").await;
 
     for path in ["/log/keys", "/log/tile/0/000.p/2", "/log/tile/entries/000.p/2", "/log/forms/000.p/2"] {
@@ -146,8 +144,7 @@ pub(super) async fn officers_reach_nodes(cluster: &Cluster, proxy: &Proxy) {
     let refused = Officer::try_login(cluster.http(), &base, "tidak-ada", "sandi-salah").await;
     refused.expect("an answer").expect_problem(401, "unauthenticated");
     let officer = Officer::login(cluster.http(), &base, ADMIN, PASSWORD).await;
-    let body = form::body(&form::of_votes([20, 30, 40], 1));
-    officer.put(&stations()[1], 0, &body).await.expect_status(201);
+    officer.report(&stations()[1], [20, 30, 40], 1).await;
     // Each request uses a new connection: sessions are valid on every node, and the proxy must skip dead nodes.
     let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
     for _ in 0..2 * NODES {
@@ -165,11 +162,11 @@ pub(super) async fn clients_are_limited_separately(cluster: &Cluster, proxy: &Pr
         (answer.status == 429).then_some(())
     })
     .await;
-    drop(Officer::login(cluster.http(), &base, ADMIN, PASSWORD).await);
+    Officer::login(cluster.http(), &base, ADMIN, PASSWORD).await;
 }
 
 /// Killing a node fails only the requests that it was answering.
-pub(super) async fn one_dead_is_not_noticed(cluster: &Cluster, proxy: &Proxy, node: usize) {
+pub(super) async fn readers_survive_a_killed_node(cluster: &Cluster, proxy: &Proxy, node: usize) {
     let (killed, before) = (AtomicBool::new(false), AtomicUsize::new(0));
     let reading =
         join_all((0..READERS).map(|reader| read_on(cluster.http(), proxy, reader, (&killed, &before))));
@@ -206,13 +203,13 @@ async fn read_on(http: &Client, proxy: &Proxy, reader: usize, (killed, before): 
 }
 
 /// With all nodes down, cached pages are still served with their true age. Other pages get an error message.
-pub(super) async fn kept_pages_outlive_all_nodes(cluster: &Cluster, proxy: &Proxy) {
+pub(super) async fn cached_pages_outlive_all_nodes(cluster: &Cluster, proxy: &Proxy) {
     let http = cluster.http();
     let paths = [page(), "/api/v1/contests".to_owned()];
     for path in &paths {
         proxy.get(http, path).await.expect_status(200);
     }
-    kill_all(cluster).await;
+    cluster.kill_all().await;
     let mut kept = Vec::new();
     for path in &paths {
         let answer = proxy.get(http, path).await.expect_status(200);
@@ -231,11 +228,11 @@ pub(super) async fn kept_pages_outlive_all_nodes(cluster: &Cluster, proxy: &Prox
         (youngest_s >= OUTLIVED_S).then_some(())
     })
     .await;
-    nothing_kept_is_said(http, proxy).await;
+    uncached_page_is_503(http, proxy).await;
 }
 
 /// With all nodes down, an uncached page gets an error with `Retry-After`.
-pub(super) async fn nothing_kept_is_said(http: &Client, proxy: &Proxy) {
+pub(super) async fn uncached_page_is_503(http: &Client, proxy: &Proxy) {
     let answer = wait::until("an answer that there is none", async || {
         let answer = proxy.get(http, &format!("/{CONTEST}/3201011002")).await;
         (answer.status == 503).then_some(answer)
@@ -243,13 +240,4 @@ pub(super) async fn nothing_kept_is_said(http: &Client, proxy: &Proxy) {
     .await;
     assert_eq!(answer.header("retry-after"), "2", "{answer:?}");
     assert!(answer.text.contains("lang=\"id\""), "{answer:?}");
-}
-
-/// Kills all running nodes.
-pub(super) async fn kill_all(cluster: &Cluster) {
-    for node in 0..NODES {
-        if cluster.pid(node).is_some_and(process::runs) {
-            cluster.kill(node).await;
-        }
-    }
 }

@@ -9,7 +9,6 @@ use kit::form;
 use serde_json::json;
 use tests::client::{self, Officer, send};
 use tests::cluster::Cluster;
-use tests::program::rakit;
 use tests::wait;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
@@ -78,8 +77,7 @@ async fn write(
 }
 
 async fn node_command(cluster: &Cluster, words: &[&str]) {
-    let file = cluster.file_path();
-    rakit([&["node"], words, &["--cluster", file.to_str().unwrap()]].concat()).await.expect_code(0);
+    cluster.rakit(&[&["node"], words].concat()).await.expect_code(0);
 }
 
 #[tokio::test]

@@ -4,8 +4,7 @@
 
 use tests::cluster::Cluster;
 
-use super::promises as promised;
-use super::{Proxy, ProxySetup, addresses, installed, nodes, nodes_without_log};
+use super::{Proxy, ProxySetup, addresses, installed, nodes, nodes_without_log, promises};
 
 const PROGRAM: &str = "/usr/sbin/varnishd";
 
@@ -34,12 +33,12 @@ async fn cached_pages_are_served_while_all_nodes_are_down() {
     let cluster = nodes().await;
     let proxy = start(&cluster).await;
     let http = cluster.http();
-    promised::a_page_is_asked_for_once(http, &proxy).await;
-    promised::a_receipt_is_checked(http, &proxy).await;
-    promised::a_crowd_is_one(http, &proxy).await;
-    promised::nothing_but_reading_passes(http, &proxy).await;
-    promised::one_dead_is_not_noticed(&cluster, &proxy, 1).await;
-    promised::kept_pages_outlive_all_nodes(&cluster, &proxy).await;
+    promises::page_is_fetched_once(http, &proxy).await;
+    promises::receipt_code_reaches_a_node(http, &proxy).await;
+    promises::concurrent_requests_are_coalesced(http, &proxy).await;
+    promises::writes_are_refused(http, &proxy).await;
+    promises::readers_survive_a_killed_node(&cluster, &proxy, 1).await;
+    promises::cached_pages_outlive_all_nodes(&cluster, &proxy).await;
 }
 
 #[tokio::test]
@@ -49,6 +48,6 @@ async fn events_and_checkpoints_are_not_delayed() {
     }
     let cluster = nodes_without_log().await;
     let proxy = start(&cluster).await;
-    promised::events_come_at_once(&cluster, &proxy).await;
-    promised::the_log_passes(&cluster, &proxy).await;
+    promises::events_are_not_buffered(&cluster, &proxy).await;
+    promises::log_files_pass_unchanged(&cluster, &proxy).await;
 }

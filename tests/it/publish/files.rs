@@ -1,14 +1,19 @@
 //! Published photos and downloads.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use kit::clamd::Clamd;
-use kit::country;
+use kit::country::{self, stations};
+use kit::form;
+use reqwest::Client;
 use reqwest::header::{CONTENT_DISPOSITION, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderMap};
-use reqwest::{Client, Method};
-use tests::{pictures, register};
+use serde_json::Value;
+use tests::cluster::Cluster;
+use tests::pictures;
 
-use super::*;
+use super::{publish, report, serve, shown, unpacked, whole};
+use crate::proxies::{ProxySetup, installed, nginx};
 
 /// Fetches a URL. Returns the headers and the decompressed body.
 async fn fetched(http: &Client, url: &str) -> (HeaderMap, Vec<u8>) {
@@ -20,14 +25,12 @@ async fn fetched(http: &Client, url: &str) -> (HeaderMap, Vec<u8>) {
 /// Reports a form with a photo. Returns the photo's URL and the log index.
 async fn report_with_photo(cluster: &Cluster, station: usize) -> (String, u64) {
     let officer = cluster.admin(cluster.leader().await).await;
-    let request = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", "image/jpeg");
-    let photo = send(request.body(pictures::photo(1, (300, 400)))).await.expect("an answer");
+    let photo = officer.upload("image/jpeg", pictures::photo(1, (300, 400))).await;
     let photo = photo.expect_status(201).json()["sha256"].take();
     let mut body = form::body(&form::of_votes([90, 20, 10], 1));
     body["attachments"] = serde_json::json!([photo]);
-    let stored = officer.put(&stations()[station], 0, &body).await.expect_status(201).json();
-    let address = format!("/api/v1/attachments/{}", photo.as_str().expect("a name"));
-    (address, stored["receipt"]["index"].as_u64().expect("an index"))
+    let index = officer.put(&stations()[station], 0, &body).await.expect_status(201).index();
+    (format!("/api/v1/attachments/{}", photo.as_str().expect("a name")), index)
 }
 
 /// Addresses of files that a page offers for download.
@@ -48,17 +51,15 @@ fn changes(manifest: &Value) -> BTreeMap<String, u64> {
 
 #[tokio::test]
 async fn published_photos_and_downloads_need_no_node() {
-    if !installed(&[NGINX]) {
+    if !installed(&[nginx::PROGRAM]) {
         return;
     }
     let scanner = Clamd::start().await.unwrap();
     let settings = vec![scanner.setting()];
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, settings).await;
-    register::load(cluster.folder(), &cluster.file_path(), &country::VILLAGES).await;
+    cluster.load(&country::VILLAGES).await;
     let (photo, index) = report_with_photo(&cluster, 0).await;
-    for node in 0..cluster.nodes().len() {
-        shown(&cluster, node, index).await;
-    }
+    shown(&cluster, 0..3, index).await;
     cluster.signed_by_all(1).await;
     let place = ProxySetup::new();
     let dir = PathBuf::from(place.path("site"));
@@ -98,9 +99,7 @@ async fn published_photos_and_downloads_need_no_node() {
     // Kill the first node. The publisher fails over to another.
     cluster.kill(0).await;
     let index = report(&cluster, 1, 91).await;
-    for node in [1, 2] {
-        shown(&cluster, node, index).await;
-    }
+    shown(&cluster, 1..3, index).await;
     let later = publish(&dir, &cluster, &more).await.expect_code(0).json();
     assert_eq!((&later["published"], &later["missing"]), (&true.into(), &0.into()), "{later}");
     let after = changes(&whole(&dir));
@@ -110,7 +109,7 @@ async fn published_photos_and_downloads_need_no_node() {
         cluster.kill(node).await;
     }
     for address in &addresses {
-        drop(fetched(http, &nginx.url(address)).await);
+        fetched(http, &nginx.url(address)).await;
     }
     let deeper = ["--depth", "province", "--downloads", "regency"];
     for wrong in [&["--photos"][..], &deeper] {

@@ -6,19 +6,17 @@ use kit::country::{CONTEST, stations};
 use tests::program::rakit;
 use tests::wait;
 
-use super::{NGINX, publish, report, serve, shown};
-use crate::proxies::{ProxySetup, installed, nodes};
+use super::{publish, report, serve, shown};
+use crate::proxies::{ProxySetup, installed, nginx, nodes};
 
 #[tokio::test]
 async fn nginx_serves_the_log_from_disk_and_proxies_proofs() {
-    if !installed(&[NGINX]) {
+    if !installed(&[nginx::PROGRAM]) {
         return;
     }
     let cluster = nodes().await;
     let index = report(&cluster, 0, 90).await;
-    for node in 0..cluster.nodes().len() {
-        shown(&cluster, node, index).await;
-    }
+    shown(&cluster, 0..3, index).await;
     cluster.signed_by_all(1).await;
     let place = ProxySetup::new();
     let dir = PathBuf::from(place.path("site"));

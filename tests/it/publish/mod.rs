@@ -9,24 +9,24 @@ mod log;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read as _;
+use std::ops::Range;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
 use kit::command::CommandOutput;
 use kit::country::{CONTEST, stations};
-use kit::form;
 use reqwest::Client;
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 use tests::client::send;
 use tests::cluster::Cluster;
+use tests::files::{files_below, text};
+use tests::pictures::sha256;
 use tests::program::{path_of, rakit};
 use tests::wait;
 
-use crate::proxies::{Proxy, ProxySetup, addresses_in_place, installed, nodes};
+use crate::proxies::{Proxy, ProxySetup, addresses_in_place, installed, nginx, nodes};
 
-const NGINX: &str = "/usr/sbin/nginx";
 /// Pages that come from a node byte for byte.
 const PAGES: [&str; 15] = [
     "/",
@@ -55,47 +55,23 @@ const MORE_PAGES: [&str; 6] = [
 ];
 
 async fn publish(dir: &Path, cluster: &Cluster, more: &[&str]) -> CommandOutput {
-    let (dir, file) = (dir.display().to_string(), cluster.file_path().display().to_string());
-    let mut arguments = vec!["publish", "--json", "--dir", &dir, "--cluster", &file];
-    arguments.extend(more);
-    rakit(arguments).await
+    cluster.rakit_json(&[&["publish", "--dir", text(dir)], more].concat()).await
 }
 
 /// Reports a form and returns its log index.
 async fn report(cluster: &Cluster, station: usize, votes: u32) -> u64 {
-    let leader = cluster.leader().await;
-    let body = form::body(&form::of_votes([votes, 20, 10], 1));
-    let stored = cluster.admin(leader).await.put(&stations()[station], 0, &body).await.expect_status(201);
-    stored.json()["receipt"]["index"].as_u64().expect("an index")
+    cluster.admin(cluster.leader().await).await.report(&stations()[station], [votes, 20, 10], 1).await
 }
 
-/// Waits until the pages of a node show all up to an index.
-async fn shown(cluster: &Cluster, node: usize, index: u64) {
-    wait::until("the nation's results of that index", async || {
-        let results = cluster.public(node, &format!("/api/v1/results/{CONTEST}/0")).await;
-        (results.json()["as_of"]["index"].as_u64()? >= index).then_some(())
-    })
-    .await;
-}
-
-fn hash(bytes: &[u8]) -> String {
-    Sha256::digest(bytes).iter().fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
-}
-
-/// Every file below a folder, by its path from there.
-fn files_in(folder: &Path) -> BTreeSet<PathBuf> {
-    let mut found = BTreeSet::new();
-    let mut folders = vec![folder.to_path_buf()];
-    while let Some(next) = folders.pop() {
-        for entry in fs::read_dir(next).expect("a folder").flatten() {
-            if entry.file_type().expect("a type").is_dir() {
-                folders.push(entry.path());
-            } else {
-                found.insert(entry.path().strip_prefix(folder).expect("below").to_path_buf());
-            }
-        }
+/// Waits until the pages of these nodes show all up to an index.
+async fn shown(cluster: &Cluster, nodes: Range<usize>, index: u64) {
+    for node in nodes {
+        wait::until("the nation's results of that index", async || {
+            let results = cluster.public(node, &format!("/api/v1/results/{CONTEST}/0")).await;
+            (results.json()["as_of"]["index"].as_u64()? >= index).then_some(())
+        })
+        .await;
     }
-    found
 }
 
 /// Returns the current version's manifest, after checking that it matches the files exactly.
@@ -103,12 +79,12 @@ fn whole(dir: &Path) -> Value {
     let current = dir.join("current");
     let text = fs::read_to_string(current.join("manifest.json")).expect("a manifest");
     let manifest: Value = serde_json::from_str(&text).expect("JSON");
-    let mut listed = BTreeSet::from([PathBuf::from("manifest.json")]);
+    let mut listed = BTreeSet::from([current.join("manifest.json")]);
     let mut check = |name: String, said: &Value| {
         let bytes = fs::read(current.join(&name)).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(said["size"], bytes.len(), "{name}");
-        assert_eq!(said["sha256"], hash(&bytes), "{name}");
-        assert!(listed.insert(PathBuf::from(name)), "listed twice");
+        assert_eq!(said["sha256"], sha256(&bytes), "{name}");
+        assert!(listed.insert(current.join(name)), "listed twice");
     };
     for file in manifest["files"].as_array().expect("files") {
         let name = file["file"].as_str().expect("a name");
@@ -119,7 +95,7 @@ fn whole(dir: &Path) -> Value {
             }
         }
     }
-    assert_eq!(files_in(&current), listed);
+    assert_eq!(files_below(&current), Vec::from_iter(listed));
     manifest
 }
 
@@ -133,22 +109,11 @@ fn versions(dir: &Path) -> Vec<String> {
 
 /// nginx with the shipped file in front of a directory.
 async fn serve(cluster: &Cluster, place: ProxySetup, dir: &Path) -> Proxy {
-    let folder = place.path("");
-    let temporary = ["client_body", "proxy", "fastcgi", "scgi", "uwsgi"];
-    let temporary = temporary.map(|kind| format!("    {kind}_temp_path {folder}{kind};\n")).concat();
     let officers = ["127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"];
     let mut changes = addresses_in_place(cluster);
     changes.retain(|(shipped, _)| !officers.contains(shipped));
-    changes.extend([
-        ("listen 80 ", format!("listen 127.0.0.1:{} ", place.public)),
-        crate::proxies::on_ipv6_loopback("listen [::]:80 ", format!("listen [::1]:{} ", place.public)),
-        ("/srv/rakit/current", dir.join("current").display().to_string()),
-        ("/run/nginx.pid", format!("{folder}pid")),
-        ("/var/log/nginx/", folder),
-        ("http {\n", format!("http {{\n{temporary}")),
-    ]);
-    let settings = place.file("static.conf", &changes).display().to_string();
-    place.run(cluster.http(), NGINX, &["-c", &settings, "-g", "daemon off;"]).await
+    changes.push(("/srv/rakit/current", dir.join("current").display().to_string()));
+    nginx::run(cluster, place, "static.conf", changes).await
 }
 
 /// Fetches a page with gzip and decompresses it.
@@ -163,14 +128,12 @@ async fn unpacked(http: &Client, url: &str) -> Vec<u8> {
 
 #[tokio::test]
 async fn published_files_match_the_nodes_pages() {
-    if !installed(&[NGINX]) {
+    if !installed(&[nginx::PROGRAM]) {
         return;
     }
     let cluster = nodes().await;
     let index = report(&cluster, 0, 90).await;
-    for node in 0..cluster.nodes().len() {
-        shown(&cluster, node, index).await;
-    }
+    shown(&cluster, 0..3, index).await;
     let place = ProxySetup::new();
     let dir = PathBuf::from(place.path("site"));
     let made = publish(&dir, &cluster, &["--depth", "station", "--sirekap"]).await.expect_code(0).json();
@@ -214,9 +177,7 @@ async fn published_files_match_the_nodes_pages() {
     let fresh = nginx.get(http, "/api/v1/results/ppwp/0?min_index=1").await.expect_status(200);
     assert!(!fresh.header("rakit-node").is_empty(), "{fresh:?}");
     assert_eq!(nginx.get(http, "/ppwp/99").await.status, 404);
-    for node in 0..cluster.nodes().len() {
-        cluster.kill(node).await;
-    }
+    cluster.kill_all().await;
     for path in PAGES {
         nginx.get(http, path).await.expect_status(200);
     }
@@ -238,11 +199,7 @@ async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     let dir = cluster.folder().join("site");
     // The contest was just defined, and a front page cached before that would differ.
     for node in 0..cluster.nodes().len() {
-        wait::until("the contest on the first page", async || {
-            let page = cluster.public(node, "/").await;
-            page.text.contains("Presiden dan Wakil Presiden").then_some(())
-        })
-        .await;
+        cluster.shows(node, "/", "Presiden dan Wakil Presiden").await;
     }
     cluster.signed_by_all(0).await;
     let first = publish(&dir, &cluster, &["--keep", "2"]).await.expect_code(0).json();
@@ -254,9 +211,7 @@ async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     // Kill the first node. The publisher fails over and never publishes an older index.
     let index = report(&cluster, 0, 90).await;
     cluster.kill(0).await;
-    for node in [1, 2] {
-        shown(&cluster, node, index).await;
-    }
+    shown(&cluster, 1..3, index).await;
     let second = publish(&dir, &cluster, &["--keep", "2"]).await.expect_code(0).json();
     assert_eq!((&second["published"], &second["version"]), (&true.into(), &2.into()), "{second}");
     assert!(second["index"].as_u64() >= Some(index), "{second}");
@@ -270,9 +225,7 @@ async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     assert!(!same("ppwp/31/index.html") && !same("index.html"));
 
     let index = report(&cluster, 1, 91).await;
-    for node in [1, 2] {
-        shown(&cluster, node, index).await;
-    }
+    shown(&cluster, 1..3, index).await;
     let third = publish(&dir, &cluster, &["--keep", "2"]).await.expect_code(0).json();
     assert_eq!(third["removed"], serde_json::json!(["0000000001"]), "{third}");
     assert_eq!(versions(&dir), ["0000000002", "0000000003"]);
@@ -333,9 +286,7 @@ async fn killed_publisher_leaves_a_complete_version() {
     for round in 0..3_u32 {
         let before = version(&dir);
         let index = report(&cluster, usize::try_from(round).unwrap(), 90 + round).await;
-        for node in 0..cluster.nodes().len() {
-            shown(&cluster, node, index).await;
-        }
+        shown(&cluster, 0..3, index).await;
         let half = || (dir.join(".partial").exists() || version(&dir) != before).then_some(());
         publisher.until("the next version", half).await;
         drop(publisher);

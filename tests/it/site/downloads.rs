@@ -3,7 +3,6 @@
 //! Invariant: `LibreOffice` and poppler read the same numbers as the CSV file and `/results` have. A test prints a
 //! notice if its program is missing.
 
-use std::io::Write as _;
 use std::path::Path;
 
 use kit::command::CommandOutput;
@@ -11,8 +10,8 @@ use kit::country::{CONTEST, stations};
 use serde_json::Value;
 use tempfile::TempDir;
 use tests::cluster::Cluster;
+use tests::files::write_bytes;
 use tests::program::run;
-use tests::register;
 use tokio::process::Command;
 
 use super::{counted, election_report};
@@ -34,7 +33,7 @@ async fn file(cluster: &Cluster, folder: &TempDir, name: &str) -> std::path::Pat
     assert_eq!(answer.status(), 200, "{name}");
     let path = folder.path().join(name);
     let bytes = answer.bytes().await.expect("a whole file");
-    std::fs::File::create(&path).and_then(|mut file| file.write_all(&bytes)).expect("room for a file");
+    write_bytes(&path, &bytes);
     path
 }
 
@@ -57,7 +56,7 @@ async fn workbook(cluster: &Cluster, folder: &TempDir, region: &str, rows: usize
     }
     let book = file(cluster, folder, &format!("{region}.xlsx")).await;
     let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
-    drop(ran("soffice", &words, folder).await);
+    ran("soffice", &words, folder).await;
     let opened = std::fs::read_to_string(folder.path().join(format!("dari-excel/{region}.csv")));
     let opened = opened.expect("what LibreOffice read");
     let plain = std::fs::read_to_string(file(cluster, folder, &format!("{region}.csv")).await).unwrap();
@@ -96,8 +95,7 @@ async fn common_data_format(cluster: &Cluster, folder: &TempDir, results: &Value
         assert_eq!(election_report::complaints(&report), [""; 0], "{code}: {report}");
         if code == "0" {
             let contest = &report["Election"][0]["Contest"][0];
-            let whole: Vec<&Value> = contest["ContestSelection"].as_array().unwrap().iter().collect();
-            for selection in whole {
+            for selection in contest["ContestSelection"].as_array().unwrap() {
                 let option = selection["CandidateIds"][0].as_str().unwrap().trim_start_matches("candidate-");
                 let counts = selection["VoteCounts"].as_array().unwrap();
                 let own = counts.iter().find(|count| count["GpUnitId"] == "unit-0").unwrap();
@@ -119,7 +117,7 @@ async fn downloads_open_in_desktop_programs() {
     if installed("/usr/bin/soffice", "libreoffice-calc-nogui") {
         let book = file(&cluster, &folder, "32.people.xlsx").await;
         let words = ["--headless", "--convert-to", "csv", "--outdir", "dari-excel", book.to_str().unwrap()];
-        drop(ran("soffice", &words, &folder).await);
+        ran("soffice", &words, &folder).await;
         let opened = std::fs::read(folder.path().join("dari-excel/32.people.csv")).unwrap();
         let opened = String::from_utf8_lossy(&opened);
         let lines: Vec<&str> = opened.lines().collect();
@@ -135,10 +133,10 @@ async fn downloads_open_in_desktop_programs() {
 async fn workbook_has_every_station_of_a_large_province() {
     const VILLAGES: u32 = 75;
     const STATIONS: u32 = 800;
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    let cluster = Cluster::single().await;
     let villages: Vec<(String, u32)> =
         (0..VILLAGES).map(|village| (format!("320101{}", 1_001 + village), STATIONS)).collect();
-    register::load(cluster.folder(), &cluster.file_path(), &villages).await;
+    cluster.load(&villages).await;
     let folder = tempfile::Builder::new().prefix("rakit-berkas-").tempdir().expect("a folder");
     workbook(&cluster, &folder, "32", usize::try_from(VILLAGES * STATIONS).unwrap()).await;
 }

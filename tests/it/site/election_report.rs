@@ -142,22 +142,22 @@ const WHOLE_NUMBERS: [&str; 12] = [
 
 /// Lists a report's violations of the standard.
 pub(super) fn complaints(report: &Value) -> Vec<String> {
-    let mut judge = Judge::default();
-    judge.ids(report);
-    judge.node(report, "report");
+    let mut validator = Validator::default();
+    validator.ids(report);
+    validator.node(report, "report");
     if report["@type"] != "ElectionResults.ElectionReport" {
-        judge.complaints.push(format!("the report is a {}", report["@type"]));
+        validator.complaints.push(format!("the report is a {}", report["@type"]));
     }
-    judge.complaints
+    validator.complaints
 }
 
 #[derive(Default)]
-struct Judge {
+struct Validator {
     ids: BTreeSet<String>,
     complaints: Vec<String>,
 }
 
-impl Judge {
+impl Validator {
     fn ids(&mut self, node: &Value) {
         if let Some(id) = node["@id"].as_str()
             && !self.ids.insert(id.to_owned())

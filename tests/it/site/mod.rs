@@ -16,12 +16,10 @@ mod webkit;
 
 use kit::country::{CONTEST, VILLAGES};
 use kit::form;
-use reqwest::Method;
 use serde_json::{Value, json};
-use tests::client::{self, Officer};
+use tests::client::{Officer, batch_item};
 use tests::cluster::Cluster;
 use tests::{pictures, wait};
-use uuid::Uuid;
 
 /// Forms that one batch takes here.
 const BATCH: usize = 250;
@@ -53,13 +51,7 @@ fn held_form() -> Value {
 async fn report(officer: &Officer, forms: &[(String, Value)]) -> u64 {
     let mut index = 0;
     for part in forms.chunks(BATCH) {
-        let item = |(station, form): &(String, Value)| {
-            json!({
-                "key": Uuid::new_v4().to_string(), "contest": CONTEST, "station": station, "if_revision": 0,
-                "form": form, "confirm": [], "reason": null, "attachments": [], "observed_at": null,
-            })
-        };
-        let items: Vec<Value> = part.iter().map(item).collect();
+        let items: Vec<Value> = part.iter().map(|(station, form)| batch_item(station, form)).collect();
         let answer = officer.post("/api/v1/batches", &json!({"items": items})).await.expect_status(200);
         for result in answer.json()["results"].as_array().unwrap() {
             assert_eq!(result["status"], 201, "{result}");
@@ -71,9 +63,7 @@ async fn report(officer: &Officer, forms: &[(String, Value)]) -> u64 {
 
 /// Uploads a photo and returns its name.
 async fn photo(officer: &Officer, sides: (u32, u32)) -> Value {
-    let request = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", "image/jpeg");
-    let uploaded = client::send(request.body(pictures::photo(1, sides))).await.expect("an answer");
-    uploaded.expect_status(201).json()["sha256"].take()
+    officer.upload("image/jpeg", pictures::photo(1, sides)).await.expect_status(201).json()["sha256"].take()
 }
 
 /// Three nodes with the small register, some of whose stations reported.

@@ -10,7 +10,6 @@ use std::collections::BTreeMap;
 
 use tests::cluster::Cluster;
 use tests::regions::{self, ShippedRegion};
-use tests::register::load_tables;
 use tests::wait;
 
 const VILLAGES: usize = 10_000;
@@ -130,10 +129,10 @@ fn questions(regions: &[ShippedRegion]) -> [Vec<SearchCase>; 2] {
 
 #[tokio::test]
 async fn mistyped_names_are_found_among_the_first_five() {
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
+    let cluster = Cluster::single().await;
     let regions = regions::shipped();
     let defined = serde_json::json!({"contests": regions::contest()["contests"]});
-    load_tables(cluster.folder(), &cluster.file_path(), (&regions::table(&regions, |_| 0), &defined)).await;
+    cluster.load_tables(&regions::table(&regions, |_| 0), &defined).await;
     let last = regions.last().expect("a region");
     let every = SearchCase { text: last.code.clone(), right: ExpectedHit::Code(last.code.clone()) };
     wait::until("the last region", async || answered(&cluster, &every).await.then_some(())).await;

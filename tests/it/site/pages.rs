@@ -11,9 +11,8 @@ use kit::node::{ADMIN, PASSWORD};
 use serde_json::{Value, json};
 use tests::client::Officer;
 use tests::cluster::Cluster;
-use tests::program::{rakit, run, write_file};
+use tests::program::run;
 use tests::regions::{self, ShippedRegion};
-use tests::register::load_tables;
 use tests::{browser, pictures};
 use tokio::process::Command;
 
@@ -44,7 +43,7 @@ impl Nation {
         let stations = |village: &str| if village.starts_with(CLOSE.0) { CLOSE.1 } else { 2 };
         let defined = json!({"contests": regions::contest()["contests"]});
         let table = regions::table(&regions, stations);
-        load_tables(cluster.folder(), &cluster.file_path(), (&table, &defined)).await;
+        cluster.load_tables(&table, &defined).await;
         let villages = regions.into_iter().filter(|region| region.code.len() == 10).collect();
         Self { cluster, villages, scanner }
     }
@@ -91,8 +90,7 @@ impl Nation {
         officer.put(&station, 0, &body).await.expect_status(201);
         body["form"] = form::of_votes([41, 98, 61], 5);
         body["reason"] = "Angka 1 terbaca 7 pada formulir; saksi hadir dan setuju.".into();
-        let corrected = officer.put(&station, 1, &body).await.expect_status(200).json();
-        corrected["receipt"]["index"].as_u64().expect("an index")
+        officer.put(&station, 1, &body).await.expect_status(200).index()
     }
 
     fn settings(&self) -> Value {
@@ -126,15 +124,10 @@ async fn play(scanner: Option<Clamd>, file: &str) {
 #[tokio::test]
 async fn every_public_page_is_accessible() {
     let nation = Nation::with(Some(Clamd::start().await.unwrap())).await;
-    let (earlier, cluster) = (nation.cluster.folder().join("2019.csv"), nation.cluster.file_path());
-    write_file(
-        &earlier,
-        "kode_wilayah;peserta;suara;nomor_sekarang\n31;<b>A</b>;1.500;\n31;B;400;2\n32;B;100;2\n",
-    );
-    let [earlier, cluster] = [&earlier, &cluster].map(|path| path.to_str().unwrap());
-    let import =
-        ["import", "earlier", earlier, "--contest", "ppwp", "--name", "Pilpres 2019", "--cluster", cluster];
-    rakit(import).await.expect_code(0);
+    let table = "kode_wilayah;peserta;suara;nomor_sekarang\n31;<b>A</b>;1.500;\n31;B;400;2\n32;B;100;2\n";
+    let earlier = nation.cluster.write("2019.csv", table);
+    let import = ["import", "earlier", &earlier, "--contest", "ppwp", "--name", "Pilpres 2019"];
+    nation.cluster.rakit(&import).await.expect_code(0);
     nation.counted().await;
     let settings = nation.settings();
     browser::play(nation.cluster, "site-looks", &settings).await;

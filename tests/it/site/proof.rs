@@ -1,9 +1,9 @@
 //! The proof pages without a browser: their links, and what readers see after a restore.
 
-use kit::country::{CONTEST, VILLAGES, stations};
+use kit::country::{CONTEST, stations};
 use tests::cluster::{Cluster, serve};
 use tests::program::{path_of, rakit};
-use tests::{client, register, wait};
+use tests::{client, wait};
 
 use super::{form_of, held_form, report};
 
@@ -19,8 +19,7 @@ async fn page_with(cluster: &Cluster, url: &str, text: &str) -> String {
 #[tokio::test]
 async fn proof_page_links_its_files_and_names_a_restore() {
     const RESTORED: &str = "dimulai setelah pemulihan data";
-    let cluster = Cluster::alone(&std::env::temp_dir(), Vec::new()).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    let cluster = Cluster::single_with_register().await;
     let stations = stations();
     let forms = [(stations[0].clone(), form_of(0)), (stations[1].clone(), held_form())];
     report(&cluster.admin(0).await, &forms).await;

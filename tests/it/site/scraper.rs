@@ -9,7 +9,6 @@ use kit::form::{self, OPTIONS};
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
 use tests::pictures;
-use tests::register;
 
 use super::{count, form_of, photo, shown};
 
@@ -83,7 +82,7 @@ fn is_time(value: &Value) -> bool {
 }
 
 /// Checks that a region's file adds up and has a row for every child.
-fn judged(file: &Value, below: &[String], codes: &str) {
+fn check_region(file: &Value, below: &[String], codes: &str) {
     assert_eq!((&file["mode"], &file["psu"]), (&Value::from("hhcw"), &Value::from("Reguler")), "{codes}");
     assert!(is_time(&file["ts"]), "{codes}: {file}");
     let table = file["table"].as_object().expect("a table");
@@ -95,7 +94,7 @@ fn judged(file: &Value, below: &[String], codes: &str) {
 }
 
 /// Checks that a station's file is complete if reported and null otherwise. Returns its votes if they are counted.
-fn judged_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> {
+fn check_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> {
     assert_eq!(file["images"].as_array().map(Vec::len), Some(3), "{station}: {file}");
     assert!(is_time(&file["ts"]), "{station}: {file}");
     let reported = file["status_suara"].as_bool().expect("whether votes are known");
@@ -116,13 +115,13 @@ fn judged_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]>
 async fn photographed(scanner: &Clamd) -> Cluster {
     let address = scanner.setting();
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, vec![address]).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     let officer = count(&cluster).await;
     let mut body = form::body(&form_of(0));
     body["attachments"] = json!([photo(&officer, SIDES).await]);
     body["reason"] = "Fotonya menyusul.".into();
-    let corrected = officer.put(&stations()[0], 1, &body).await.expect_status(200).json();
-    shown(&cluster, corrected["receipt"]["index"].as_u64().expect("an index")).await;
+    let index = officer.put(&stations()[0], 1, &body).await.expect_status(200).index();
+    shown(&cluster, index).await;
     cluster
 }
 
@@ -139,7 +138,7 @@ async fn sirekap_scraper_gets_the_same_sums() {
     let (mut read, mut photos, mut forms) = (0, 0, Vec::new());
     while let Some((codes, file)) = waiting.pop() {
         let below = scraper.below(&codes).await;
-        judged(&file, &below, &codes);
+        check_region(&file, &below, &codes);
         let stations = codes.split('/').count() == 4;
         for code in below {
             let path = format!("{codes}/{code}").trim_start_matches('/').to_owned();
@@ -148,7 +147,7 @@ async fn sirekap_scraper_gets_the_same_sums() {
             if stations {
                 read += 1;
                 photos += scraper.photos(&inside).await;
-                forms.extend(judged_station(&inside, line, &code));
+                forms.extend(check_station(&inside, line, &code));
                 continue;
             }
             assert_eq!(votes(&inside["chart"]), votes(line), "{code}");

@@ -2,9 +2,9 @@
 
 use kit::country::{VILLAGES, stations};
 use serde_json::{Value, json};
+use tests::browser;
 use tests::cluster::Cluster;
 use tests::program::path_of;
-use tests::{browser, register, wait};
 
 use super::{form_of, report};
 use crate::demo::Demo;
@@ -14,12 +14,9 @@ async fn setting_hides_the_leading_candidates_on_the_map() {
     for shows_leaders in [true, false] {
         let setting = ("RAKIT_SITE_LEADER_MAP".to_owned(), shows_leaders.to_string());
         let cluster = Cluster::alone(&std::env::temp_dir(), vec![setting]).await;
-        register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+        cluster.load(&VILLAGES).await;
         report(&cluster.admin(0).await, &[(stations()[0].clone(), form_of(0))]).await;
-        let page = wait::until("the first result", async || {
-            Some(cluster.public(0, "/").await.text).filter(|page| page.contains(" unggul "))
-        })
-        .await;
+        let page = cluster.shows(0, "/", " unggul ").await;
         assert!(page.contains("id=\"petak\""), "{page}");
         assert_eq!(page.contains("<g class=\"won\">"), shows_leaders, "{page}");
     }

@@ -1,19 +1,17 @@
 //! Short runs of `rakit-chaos sms`; `make chaos` sends 100,000 messages.
 
 use kit::command::CommandOutput;
-use tests::program::{path_of, run};
-use tokio::process::Command;
+use tests::program::chaos;
 
-async fn chaos(plants: &[&str]) -> CommandOutput {
-    let place = tempfile::tempdir().unwrap();
-    let mut command = Command::new(path_of("rakit-chaos"));
-    command.args(["sms", "--messages", "1000", "--dir"]).arg(place.path());
-    run(command.args(plants.iter().flat_map(|plant| ["--plant", plant]))).await
+async fn run(plants: &[&str]) -> CommandOutput {
+    let mut arguments = vec!["sms", "--messages", "1000"];
+    arguments.extend(plants.iter().flat_map(|plant| ["--plant", plant]));
+    chaos(&arguments).await
 }
 
 #[tokio::test]
 async fn each_form_counts_once_through_a_faulty_network_and_killed_gateways() {
-    let output = chaos(&[]).await.expect_code(0);
+    let output = run(&[]).await.expect_code(0);
     assert!(output.stdout.contains("kept   one form by SMS counts once"), "{output:?}");
 }
 
@@ -26,7 +24,7 @@ async fn checkers_catch_injected_sms_bugs() {
         ("kept-outbox", "answered twice"),
         ("stolen-secret", "forged form stored"),
     ];
-    let output = chaos(&planted.map(|(plant, _)| plant)).await.expect_code(1);
+    let output = run(&planted.map(|(plant, _)| plant)).await.expect_code(1);
     for (plant, complaint) in planted {
         assert!(output.stderr.contains(&format!("\n  {complaint} (")), "{plant}: {output:?}");
     }

@@ -97,8 +97,7 @@ async fn message_is_stored_and_answered_after_gateway_and_node_are_killed() {
         .unwrap()
         .expect_status(200);
     gateway.end(Signal::KILL).await;
-    cluster.start(0);
-    cluster.ready(0).await;
+    cluster.restart(0).await;
     let gateway = Gateway::start(&cluster, &flags).await;
     let accepted = tokio::time::timeout(std::time::Duration::from_mins(1), provider.accept()).await;
     let (mut connection, mut request) = (BufReader::new(accepted.unwrap().unwrap().0), String::new());

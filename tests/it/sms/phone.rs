@@ -5,8 +5,7 @@ use kit::country::{VILLAGES, stations};
 use serde_json::{Value, json};
 use tests::browser;
 use tests::cluster::Cluster;
-use tests::program::{rakit, run, write_file};
-use tests::register;
+use tests::program::run;
 use tests::sms::{self, Gateway, Modem, NUMBER};
 use tokio::process::Command;
 
@@ -15,7 +14,7 @@ const NUMBERS: [&str; 2] = [NUMBER, "+628570000002"];
 async fn cluster(mut environment: Vec<(String, String)>, level: Option<u32>) -> Cluster {
     environment.push(("RAKIT_SMS_NUMBERS".to_owned(), NUMBERS.join(",")));
     let cluster = Cluster::create(&std::env::temp_dir(), 1, environment, level).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     cluster
 }
 
@@ -59,22 +58,20 @@ async fn sheets_get_their_sms_codes_when_the_import_runs_again() {
     let other = |number| json!({"username": format!("m{number}"), "code_digest": "ab".repeat(32), "role": "officer", "scope": "32"});
     define(&cluster, &(0..1_100).map(other).collect::<Vec<_>>()).await;
     let (station, village) = (&stations()[0], VILLAGES[0].0);
-    let [table, codes, file] =
-        [cluster.folder().join("akun.csv"), cluster.folder().join("kode"), cluster.file_path()];
+    let codes = cluster.folder().join("kode");
     let rows = format!("z,officer,{village}\nkpps,officer,{station}\npembaca,reviewer,{village}");
-    write_file(&table, &format!("username,role,scope\n{rows}\n"));
-    let [table_name, codes_name, file] = [&table, &codes, &file].map(|path| path.to_str().unwrap());
+    let table = cluster.write("akun.csv", &format!("username,role,scope\n{rows}\n"));
     let sheet = async || {
-        rakit(["import", "accounts", table_name, "--codes", codes_name, "--cluster", file])
+        cluster
+            .rakit(&["import", "accounts", &table, "--codes", codes.to_str().unwrap()])
             .await
             .expect_code(0);
         let text = run(Command::new("pdftotext").arg(codes.join("kode-310101.pdf")).arg("-")).await.stdout;
         (text.replace([' ', '\n'], ""), std::fs::read_to_string(codes.join("kode.csv")).unwrap())
     };
     let add = async |name: &str| {
-        let arguments =
-            ["accounts", "add", name, "--role", "officer", "--scope", station, "--cluster", file, "--json"];
-        rakit(arguments).await.expect_code(0).json()
+        let arguments = ["accounts", "add", name, "--role", "officer", "--scope", station];
+        cluster.rakit_json(&arguments).await.expect_code(0).json()
     };
     let (before, list) = sheet().await;
     assert!(!before.contains("SMS") && add("lama").await.get("sms_code").is_none(), "{before}");

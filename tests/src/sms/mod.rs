@@ -13,7 +13,6 @@ pub use gateway::{Gateway, TOKEN};
 pub use modem::Modem;
 
 use crate::cluster::Cluster;
-use crate::register;
 
 /// The gateway's phone number.
 pub const NUMBER: &str = "+628110000001";
@@ -42,7 +41,7 @@ pub fn environment() -> Vec<(String, String)> {
 /// A cluster with SMS on, the sample country, and the gateway's account.
 pub async fn cluster(nodes: u16) -> Cluster {
     let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, environment()).await;
-    register::load(cluster.folder(), &cluster.file_path(), &VILLAGES).await;
+    cluster.load(&VILLAGES).await;
     add_gateway_account(&cluster).await;
     cluster
 }

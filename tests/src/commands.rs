@@ -1,0 +1,41 @@
+//! Runs `rakit` against a test cluster, and imports its regions and contests.
+
+use kit::command::CommandOutput;
+use kit::country::{contests_json, regions_csv};
+use serde_json::Value;
+
+use crate::cluster::Cluster;
+use crate::files::text;
+use crate::program::{command, run, write_file};
+
+impl Cluster {
+    /// Runs `rakit` with `--cluster`.
+    pub async fn rakit(&self, words: &[&str]) -> CommandOutput {
+        run(command().args(words).arg("--cluster").arg(self.file_path())).await
+    }
+
+    /// [`Cluster::rakit`] with `--json`.
+    pub async fn rakit_json(&self, words: &[&str]) -> CommandOutput {
+        self.rakit(&[words, &["--json"]].concat()).await
+    }
+
+    /// Writes a file into the cluster's folder, and returns its path for a command line.
+    pub fn write(&self, name: &str, content: &str) -> String {
+        let path = self.folder().join(name);
+        write_file(&path, content);
+        text(&path).to_owned()
+    }
+
+    /// Imports these villages with their station counts, and the contest of [`kit::country`].
+    pub async fn load<Village: AsRef<str>>(&self, villages: &[(Village, u32)]) {
+        self.load_tables(&regions_csv(villages), &contests_json()).await;
+    }
+
+    /// Imports a table of regions and a list of contests.
+    pub async fn load_tables(&self, regions: &str, contests: &Value) {
+        let regions = self.write("regions.csv", regions);
+        let contests = self.write("contests.json", &contests.to_string());
+        self.rakit_json(&["import", "regions", &regions]).await.expect_code(0);
+        self.rakit_json(&["import", "contests", &contests]).await.expect_code(0);
+    }
+}
