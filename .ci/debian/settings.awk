@@ -21,7 +21,7 @@ FNR == 1 {
     split($0, cell, " *\\| *")
     name = cell[2]; default_value = cell[3]; meaning = cell[4]
     gsub(/`/, "", name)
-    # Links lead nowhere outside of the documentation; their text stays.
+    # Links do not work outside the documentation, so keep only their text.
     while (match(meaning, /\[[^]]*\]\([^)]*\)/)) {
         link = substr(meaning, RSTART, RLENGTH)
         text = substr(link, 2, index(link, "](") - 2)
@@ -39,7 +39,7 @@ FNR == 1 {
     if (table == "bucket" && default_value != "none")
         value[name] = default_value ~ /^([0-9]+|true|false)$/ ? default_value : "\"" default_value "\""
     if (default_value ~ /^required/) printf "%s = %s\n", key, value[name]
-    # Such as the number of cores, which is another one on each machine.
+    # Some defaults differ between machines, such as the number of cores.
     else if (default_value ~ /^[a-z ]+$/ && value[name] !~ /^("|true|false)/) printf "# Default of %s: %s\n", key, default_value
     else printf "#%s = %s\n", key, (name in value ? value[name] : default_value)
 }

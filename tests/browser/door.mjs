@@ -50,7 +50,7 @@ export class Door {
     node.on("connect", () => {
       clearTimeout(timer);
       joined = true;
-      // The door may have been shut, or the client may have left, while the node was connecting.
+      // The balancer may have closed, or the client may have left, while the node was connecting.
       if (!this.open || client.destroyed) return [client, node].forEach((side) => side.destroy());
       this.join(client, node, address);
     });
@@ -77,7 +77,7 @@ export class Door {
     return [...this.pairs].at(-1)?.address ?? null;
   }
 
-  /** Lets requests through and keeps every answer back. */
+  /** Passes requests on and withholds every response. */
   withhold() {
     this.withheld = true;
   }

@@ -15,7 +15,7 @@ export function program() {
   return found;
 }
 
-/** What a test fills in: a sound form of 250 voters with these votes. */
+/** A valid form of 250 voters with these votes. */
 export function numbers(votes, invalid = 5) {
   const valid = Object.values(votes).reduce((sum, count) => sum + count, 0);
   const total = valid + invalid;

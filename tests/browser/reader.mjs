@@ -18,7 +18,7 @@ export class Reader {
     reader.complaints = [];
     reader.context = await browser.newContext({
       viewport: { width, height }, colorScheme: dark ? "dark" : "light", javaScriptEnabled: script, locale, timezoneId: "Asia/Jakarta",
-      // Complaints are written at the listener of officers, whose certificate is of the cluster's own authority.
+      // The complaint page is on the officer listener, whose certificate comes from the cluster's own CA.
       ignoreHTTPSErrors: true,
     });
     reader.context.setDefaultTimeout(PATIENCE_MS);
@@ -34,7 +34,7 @@ export class Reader {
     await this.page.locator("h1").first().waitFor();
   }
 
-  /** A number of a page as it is written: "12.345 suara" is 12345. */
+  /** Parses a number on a page: "12.345 suara" is 12345. */
   async number(selector) {
     return Number((await this.page.locator(selector).first().textContent()).replace(/\D/g, ""));
   }

@@ -1,5 +1,5 @@
-// Runs the cases of one file against a cluster: `node run.mjs FILE SETTINGS`, where SETTINGS is JSON; of them only the one
-// that RAKIT_CASE names, if it does. Prints one JSON line for each case and ends with 1 when one failed.
+// Runs the cases of one file against a cluster: `node run.mjs FILE SETTINGS`, where SETTINGS is JSON. RAKIT_CASE selects
+// a single case. Prints one JSON line for each case, and exits with 1 if one failed.
 
 import { existsSync } from "node:fs";
 import { Stage } from "./stage.mjs";

@@ -1,5 +1,5 @@
-// The operators' console while nodes die and a rollout runs. It polls once a second, so "within five seconds" is judged as
-// "within five polls". The time is only reported.
+// The operators' console while nodes die and a rollout runs. It polls once a second, so the cases count five polls
+// instead of five seconds. The time is only reported.
 
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";

@@ -78,7 +78,7 @@ async function browserKilled(stage) {
 }
 
 /** A queued form is withdrawn only on request. If it is then changed, it becomes a new write. */
-async function takenBack(stage) {
+async function queuedFormWithdrawn(stage) {
   const [, , , , , , station] = stage.stations;
   const phone = await filled(stage, station, 38);
   await phone.context.setOffline(true);
@@ -126,7 +126,7 @@ async function twoTabs(stage) {
 }
 
 /** Idempotency keys expire after two days. The phone then recognizes its stored form by the digest. */
-async function keyForgotten(stage) {
+async function keyExpired(stage) {
   const [, , , station] = stage.stations;
   const phone = await filled(stage, station, 34);
   stage.door.shut();
@@ -197,4 +197,4 @@ async function sessionEnds(stage) {
   await phone.close();
 }
 
-export const cases = { nodeDiesWithTheAnswer, browserKilled, takenBack, twoTabs, keyForgotten, anotherVersion, sessionEnds };
+export const cases = { nodeDiesWithTheAnswer, browserKilled, queuedFormWithdrawn, twoTabs, keyExpired, anotherVersion, sessionEnds };

@@ -22,7 +22,7 @@ async function sent(phone, form, station, contest = PPWP) {
 }
 
 async function firstVisitIsSmall(stage) {
-  // A node's first request starts Brotli. The door leads to node 0.
+  // A node's first request starts Brotli. The load balancer routes to node 0.
   await until("the app in Brotli", async () => (await stage.encoding(0, "/entri/")) === "br");
   const phone = await stage.phone();
   const session = await phone.context.newCDPSession(phone.page);
@@ -196,7 +196,7 @@ async function typingIsKept(stage) {
 }
 
 /** A phone reports a full disk at once, and continues when space is free again. */
-async function noRoom(stage) {
+async function fullDisk(stage) {
   const [, , , , , station] = stage.stations;
   const phone = await ready(stage);
   await phone.blankForm(PPWP, station);
@@ -273,4 +273,4 @@ function flags(seen) {
   return seen.flags.map((flag) => flag.rule).filter((rule) => rule !== "R26");
 }
 
-export const cases = { firstVisitIsSmall, wholeForm, misread, confirmed, manyCandidates, blankReading, typingIsKept, noRoom, wrongClockAndNoVotes, repeatedVote, noDatabase };
+export const cases = { firstVisitIsSmall, wholeForm, misread, confirmed, manyCandidates, blankReading, typingIsKept, fullDisk, wrongClockAndNoVotes, repeatedVote, noDatabase };

@@ -1,4 +1,4 @@
-// Every screen, light and dark: no finding of axe, nothing that scrolls sideways on a narrow phone or with large type.
+// Every screen, light and dark: axe finds nothing, and no page scrolls sideways on a narrow phone or with large type.
 
 import { randomUUID } from "node:crypto";
 import { mkdir } from "node:fs/promises";

@@ -1,4 +1,4 @@
-// Photos on the phone: scaled, turned, kept, removed. What the server does with them is in `upload.mjs`.
+// The phone scales, rotates, keeps and removes photos. `upload.mjs` covers the server.
 
 import { equal, until } from "../stage.mjs";
 
@@ -18,7 +18,7 @@ export function picture(page, width, height) {
   }, [width, height]).then((bytes) => Buffer.from(bytes));
 }
 
-/** The same with a mark that the phone was held upright: turn it clockwise by 90 degrees. */
+/** The same, with an Exif orientation that rotates it clockwise by 90 degrees. */
 export function upright(jpeg) {
   const exif = Buffer.from("457869660000" + "4d4d002a00000008" + "0001" + "0112" + "0003" + "00000001" + "00060000" + "00000000", "hex");
   const head = Buffer.from([0xff, 0xe1, 0, 0]);

@@ -150,7 +150,7 @@ async function aStationIsVerified(stage) {
 /** Changes the character after the first match. */
 const flipped = (pattern) => (text) => text.replace(new RegExp(`(${pattern})(.)`), (_, before, letter) => before + (letter === "1" ? "2" : "1"));
 
-async function aServerThatLiesIsCaught(stage) {
+async function forgedResponsesAreDetected(stage) {
   const reader = await stage.reader(PHONE);
   const page = `**${proofPage(stage)}`;
   const lies = [
@@ -203,6 +203,6 @@ async function replacedKeysKeepReceiptsValid(stage) {
 }
 
 export const cases = {
-  aNewLogIsAnnounced, aReceiptGetsItsProof, aWitnessCosigns, aScannedReceiptIsVerified, aStationIsVerified, aServerThatLiesIsCaught, aBrowserSaysWhatItCouldNotCheck,
+  aNewLogIsAnnounced, aReceiptGetsItsProof, aWitnessCosigns, aScannedReceiptIsVerified, aStationIsVerified, forgedResponsesAreDetected, aBrowserSaysWhatItCouldNotCheck,
   replacedKeysKeepReceiptsValid,
 };

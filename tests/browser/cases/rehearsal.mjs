@@ -1,4 +1,4 @@
-// A phone says that it is a rehearsal, and brings nothing of it into the real count.
+// A phone marks a rehearsal, and sends none of its forms into the real count.
 
 import { numbers } from "../phone.mjs";
 import { equal, until } from "../stage.mjs";
@@ -79,7 +79,7 @@ async function aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts(stage) {
 }
 
 /** The phone gets no status while the rehearsal runs, so it marks nothing. It leaves the cluster without a form. */
-async function aPhoneThatMissedTheRehearsalBringsNothingOfIt(stage) {
+async function offlinePhoneSendsNoRehearsalForm(stage) {
   const [first, second] = stage.stations;
   const phone = await stage.phone();
   await phone.open();
@@ -104,4 +104,4 @@ async function aPhoneThatMissedTheRehearsalBringsNothingOfIt(stage) {
   await phone.close();
 }
 
-export const cases = { aPhoneThatMissedTheRehearsalBringsNothingOfIt, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, aWaitingFormEndsWithItsRehearsal };
+export const cases = { offlinePhoneSendsNoRehearsalForm, aPhoneThatMissedTheEndKeepsLaterFormsAsDrafts, aWaitingFormEndsWithItsRehearsal };

@@ -18,7 +18,7 @@ async function opened(stage) {
 }
 
 /** In landscape the results are next to the keypad and have less space. */
-async function lying(stage) {
+async function landscapeFits(stage) {
   for (const [width, height] of [[1024, 768], [1280, 800], [1920, 1080]]) {
     const reader = await stage.reader({ width, height });
     await reader.open("/kios");
@@ -34,7 +34,7 @@ async function typed(page, name) {
 }
 
 /** From the first screen to a station, by its own keys. */
-async function found(stage) {
+async function searchFindsStation(stage) {
   const { name, station } = stage.places;
   const reader = await opened(stage);
   const { page } = reader;
@@ -54,7 +54,7 @@ async function found(stage) {
 }
 
 /** An idle visitor gets a prompt, then the kiosk resets. A visitor who responds continues. */
-async function leftAlone(stage) {
+async function idleKioskResets(stage) {
   const { name, station } = stage.places;
   const reader = await opened(stage);
   const { page } = reader;
@@ -103,7 +103,7 @@ async function printedPages(page) {
 }
 
 /** One slip, as wide as the paper roll and as long as its text, with the screen's votes and a QR code of the page. */
-async function printed(stage) {
+async function slipIsPrinted(stage) {
   const reader = await opened(stage);
   const { page, base } = reader;
   const { totals } = await fetch(`${base}/api/v1/results/ppwp/0`).then((answer) => answer.json());
@@ -151,4 +151,4 @@ async function withoutNetwork(stage) {
   await reader.close();
 }
 
-export const cases = { lying, found, leftAlone, printed, withoutNetwork };
+export const cases = { landscapeFits, searchFindsStation, idleKioskResets, slipIsPrinted, withoutNetwork };

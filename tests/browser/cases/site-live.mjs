@@ -27,7 +27,7 @@ async function passes(page, what, look) {
 }
 
 /** Numbers update without a reload, and the focus stays. */
-async function renewed(stage) {
+async function numbersRefresh(stage) {
   const [station] = stage.places.waiting;
   const village = station.slice(0, 10);
   for (const path of ["/", `/${PPWP}/${station.slice(0, 2)}`, `/${PPWP}/${village}`, `/tps/${stage.places.waiting[1]}`]) {
@@ -60,7 +60,7 @@ async function renewed(stage) {
 const rows = (page) => page.locator("#baris th a").allTextContents();
 
 /** Largest first, smallest first, and back to the order of the register; renewed rows keep the chosen order. */
-async function sorted(stage) {
+async function tableSorts(stage) {
   const reader = await stage.reader({});
   const { page } = reader;
   await page.clock.install();
@@ -129,7 +129,7 @@ async function byKeyboard(stage) {
   await reader.close();
 }
 
-/** The nation's page as a telephone fetches it the first time. */
+/** The first visit of the nation's page on a phone. */
 async function firstView(stage) {
   for (const slow of [false, true]) {
     const reader = await stage.reader({ width: 360, height: 740 });
@@ -151,4 +151,4 @@ async function firstView(stage) {
   }
 }
 
-export const cases = { firstView, renewed, sorted, byKeyboard };
+export const cases = { firstView, numbersRefresh, tableSorts, byKeyboard };

@@ -16,7 +16,7 @@ async function judged(page, name) {
   await page.screenshot({ path: `${PICTURES}/sms-${name}.png`, fullPage: true });
 }
 
-/** The door also cuts the service worker's connections. */
+/** Closing the load balancer also cuts the service worker's connections. */
 async function network(stage, phone, on) {
   if (on) stage.door.reopen();
   else stage.door.shut();

@@ -33,7 +33,7 @@ async function beforeTheForm(stage) {
 }
 
 /** The connection is lost between the upload and the form. The photo is not uploaded again. */
-async function notTwice(stage) {
+async function photoIsUploadedOnce(stage) {
   const [, station] = stage.stations;
   const phone = await opened(stage, station);
   const seen = uploads(phone);
@@ -50,4 +50,4 @@ async function notTwice(stage) {
   await phone.close();
 }
 
-export const cases = { beforeTheForm, notTwice };
+export const cases = { beforeTheForm, photoIsUploadedOnce };

@@ -21,12 +21,12 @@ test("the digest agrees with the published test vectors", async () => {
   }
 });
 
-test("what stands in the boxes makes the form, whatever order it was typed in", async () => {
+test("a form's digest does not depend on the order of typing", async () => {
   const turned = Object.fromEntries(Object.entries(boxes()).reverse());
   assert.equal(await digestOf(formOf(turned, CONTEST)), await digestOf(FORM));
 });
 
-test("a key is a UUID, the same for the same content, another for anything else", async () => {
+test("an idempotency key is a UUID that depends only on the write's content", async () => {
   const write = { account: "kpps", method: "PUT", path: "/x", precondition: { "If-None-Match": "*" }, body: "{}" };
   const key = await keyOf(write);
   assert.match(key, /^[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);

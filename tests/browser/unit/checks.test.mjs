@@ -11,18 +11,18 @@ function found(changes, station = STATION, contest = CONTEST) {
 
 const only = (rule, changes, station) => check(boxes(changes), CONTEST, { ...STATION, ...station }).find((flag) => flag.rule === rule);
 
-test("a form that adds up has nothing to say", () => {
+test("a valid form breaks no rule", () => {
   assert.deepEqual(found({}), []);
 });
 
-test("votes that miss the valid votes ask, and hold from fifty on", () => {
+test("R07 needs a confirmation, and holds a form from a difference of fifty", () => {
   const off = (count) => only("R07", { "/votes/100025": count });
   assert.equal(off(201).message, "Jumlah suara semua pilihan 246 tidak sama dengan suara sah 247.");
   assert.deepEqual([off(153).severity, off(152).severity], ["confirm", "hold"]);
   assert.deepEqual(off(201).fields, ["/valid", "/votes/100025", "/votes/100026", "/votes/100027"]);
 });
 
-test("each sum says its numbers", () => {
+test("messages of sum rules name their numbers", () => {
   assert.equal(only("R08", { "/invalid": 5 }).message, "Suara sah 247 ditambah suara tidak sah 5 adalah 252, tidak sama dengan jumlah suara 253.");
   assert.equal(only("R09", { "/turnout/total/total": 254 }).message, "Jumlah suara 253 tidak sama dengan jumlah pengguna hak pilih 254.");
   assert.equal(only("R10", { "/ballots/used": 254 }).message, "Jumlah suara 253 tidak sama dengan surat suara digunakan 254.");
@@ -31,7 +31,7 @@ test("each sum says its numbers", () => {
   assert.equal(only("R13", { "/ballots/unused": 45 }).message, "Surat suara diterima 299 tidak sama dengan digunakan 253 + dikembalikan 0 + tidak digunakan 45 = 298.");
 });
 
-test("what exceeds the roll, the papers, the register or the station", () => {
+test("counts above the voter list, ballots, register or station limit are flagged", () => {
   assert.equal(only("R14", { "/turnout/dpt/male": 139 }).message, "Pengguna hak pilih dalam DPT melebihi DPT: laki-laki 139 dari 138.");
   assert.deepEqual([only("R15", { "/ballots/received": 252 }).severity, only("R15", { "/ballots/received": 253 })], ["hold", undefined]);
   assert.equal(only("R16", {}, { registered: 294 }).severity, "note");
@@ -41,7 +41,7 @@ test("what exceeds the roll, the papers, the register or the station", () => {
   assert.equal(only("R17", { "/registered/total": 302 }, { kind: "tpsln" }), undefined);
 });
 
-test("zeros are held", () => {
+test("a form of zeros is held", () => {
   const zeros = Object.fromEntries(Object.keys(boxes()).map((pointer) => [pointer, 0]));
   assert.equal(only("R21", zeros, { registered: null }).message, "Semua isian formulir adalah 0.");
   assert.equal(only("R21", { "/total": 0 }).message, "Jumlah suara 0 padahal pengguna hak pilih 253.");
@@ -54,7 +54,7 @@ test("a rule waits until its boxes are filled", () => {
   assert.equal(only("R12", { "/registered/male": null, "/disabled/total": 4 }).fields[0], "/disabled/male");
 });
 
-test("boxes hold as many digits as the paper of that kind of station", () => {
+test("the digit limit of a box depends on the kind of station", () => {
   assert.deepEqual(beyondPaper(boxes({ "/valid": 1000 }), CONTEST, STATION), ["/valid"]);
   assert.deepEqual(beyondPaper(boxes({ "/valid": 1000 }), CONTEST, { ...STATION, kind: "ksk" }), []);
 });

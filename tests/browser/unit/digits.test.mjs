@@ -1,4 +1,4 @@
-// A pasted number is the number that was meant, or none.
+// A pasted text gives the intended number, or none.
 
 import assert from "node:assert/strict";
 import test from "node:test";
@@ -9,6 +9,6 @@ test("separators, units and other scripts are read", () => {
   for (const [text, digits] of Object.entries(read)) assert.equal(pastedNumber(text), digits, text);
 });
 
-test("what is no single whole number is refused", () => {
+test("text that is not one whole number is refused", () => {
   for (const text of ["", "dua", "1,5", "12.34", "-5", "41 60", "41\t600", "2 ribu", "1e3"]) assert.equal(pastedNumber(text), null, text);
 });

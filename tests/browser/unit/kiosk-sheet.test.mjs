@@ -9,7 +9,7 @@ const PPWP = { id: "ppwp", name: "Presiden", kind: "ppwp", region: "0", regions:
 const TOTALS = { votes: { 100025: 25, 100026: 50, 100027: 25 }, valid: 90, invalid: 10, total: 110, registered: 200, turnout: 110 };
 const PROGRESS = { stations: 4, reported: 3, held: 1, flagged: 0, partial: 0, certified: 0, registered: null, updated_at: null };
 
-test("rows stand in the order of the ballot, their shares are of the sum of votes", () => {
+test("rows are in ballot order, with shares of the sum of votes", () => {
   const found = rows(PPWP, TOTALS.votes);
   assert.deepEqual(found.map(({ number }) => number), ["1", "2", "3"]);
   assert.deepEqual(found.map(({ share }) => share.text), ["25,00%", "50,00%", "25,00%"]);
@@ -22,14 +22,14 @@ test("rows take short names and colours from the node, and fall back without the
   assert.deepEqual(shown, [["Calon 1", "#8CB9BD"], ["Dua", "#112233"], ["Calon 3", "#8CB9BD"]]);
 });
 
-test("candidates stand below their party, whose number theirs begins with", () => {
+test("candidates are listed below their party, by the prefix of their number", () => {
   const line = (id, name, order, party) => ({ id, name, order, color: null, party });
   const options = [line("1", "Satu", 1, "Satu"), line("1-1", "Ani", 1, "Satu"), line("2", "Dua", 2, "Dua"), line("2-2", "Cici", 2, "Dua"), line("2-1", "Budi", 1, "Dua")];
   const found = rows({ options }, { 1: 1, "1-1": 2, 2: 3, "2-2": 4, "2-1": 5 }).map(({ number, name, party, votes }) => [number, name, party, votes]);
   assert.deepEqual(found, [["1", "Satu", null, "1"], ["1.1", "Ani", "Satu", "2"], ["2", "Dua", null, "3"], ["2.1", "Budi", "Dua", "5"], ["2.2", "Cici", "Dua", "4"]]);
 });
 
-test("the wanted ballot is shown where it is held, else the first", () => {
+test("a region shows the chosen ballot if it has it, else its first", () => {
   const ballots = [{ id: "ppwp", label: "Presiden", election: null }, { id: "pdpr-3101", label: "DPR", election: "pdpr" }];
   assert.deepEqual(["pdpr", "pdpr-3101", "pdprdk", null].map((wanted) => choose(ballots, wanted).id), ["pdpr-3101", "pdpr-3101", "ppwp", "ppwp"]);
   assert.deepEqual(choose(ballots, null).choices, [{ id: "ppwp", name: "Presiden" }, { id: "pdpr", name: "DPR" }]);

@@ -18,7 +18,7 @@ test("counts are grouped and shares rounded as the official result prints them",
   assert.deepEqual([part(1, 3), part(5, 4), part(0, 0)].map(({ length }) => length), ["33.33%", "100.00%", "0.00%"]);
 });
 
-test("progress is whole only when nothing is missing", () => {
+test("progress shows 100 % only when no station is missing", () => {
   const shares = [[820_160, 820_161], [820_161, 820_161], [1, 820_161], [0, 820_161], [0, 0]].map(([count, whole]) => text(progress(count, whole)));
   assert.deepEqual(shares, ["99,99%", "100,00%", "0,01%", "0,00%", "\u2013"]);
 });
@@ -41,7 +41,7 @@ test("levels follow from the length of a code", () => {
   assert.deepEqual(["absent", "reported", "reviewed", "disputed", "held", "certified"].map(stateWords), ["Belum masuk", "Diterima", "Sesuai", "Tidak sesuai", "Ditahan", "Disahkan"]);
 });
 
-test("the band says why data are old and of when they are", () => {
+test("the banner gives the reason and time of stale data", () => {
   const at = "14 Februari 2024 15.50.03 WIB";
   assert.equal(bandWords({ lost: "network", leaderAgeMs: 5, at }), `Tidak ada jaringan. Data per ${at}`);
   assert.equal(bandWords({ lost: "network", leaderAgeMs: null, at: null }), "Tidak ada jaringan.");
@@ -52,19 +52,19 @@ test("the band says why data are old and of when they are", () => {
   assert.equal(bandWords({ lost: null, leaderAgeMs: null, at }), "");
 });
 
-test("trouble is said in words, with what to do", () => {
+test("error messages say what to do", () => {
   const found = [{ status: 404, lost: null }, { status: 503, lost: "busy" }, { status: 0, lost: "network" }, { status: 400, lost: null }].map(troubleWords);
   assert.deepEqual(found.map(([heading]) => heading), ["Data tidak ditemukan", "Server sedang penuh", "Tidak ada jaringan", "Layar ini belum bisa ditampilkan"]);
   assert.equal(found.every(([, advice]) => advice.length > 40), true);
 });
 
-test("the address may name the home region, if it is one", () => {
+test("the URL sets the home region only to a valid code", () => {
   assert.deepEqual(["?wilayah=3175", "?wilayah=0", "?wilayah=317", "?wilayah=<b>", "?wilayah=3175011003012", ""].map(addressHome), ["3175", "0", null, null, null, null]);
   assert.deepEqual([homeContest("?wilayah=31&contest=ppwp"), homeContest("?wilayah=31")], ["ppwp", null]);
   assert.deepEqual([isRegion("3175011003"), isRegion(null), isRegion("")], [true, false, false]);
 });
 
-test("a minute without a touch leads home, with twenty seconds of warning", () => {
+test("the kiosk resets after an idle minute, with twenty seconds of warning", () => {
   assert.deepEqual([0, 39_999, 40_000, 50_000, 50_001, 59_001, 59_999, 60_000, 9_999_999].map((ms) => due(ms)), [
     { name: "here", left: 0 }, { name: "here", left: 0 }, { name: "hint", left: 0 }, { name: "count", left: 10 }, { name: "count", left: 10 },
     { name: "count", left: 1 }, { name: "count", left: 1 }, { name: "home", left: 0 }, { name: "home", left: 0 },

@@ -29,7 +29,7 @@ async function sent(draft) {
 const puts = (calls) => calls.filter(({ method }) => method === "PUT");
 const keys = (calls) => puts(calls).map(({ headers }) => headers["Idempotency-Key"]);
 
-test("what was refused has another key when it is sent again, also when it was taken back in between", async () => {
+test("a refused write gets a new key when sent again, even after a withdrawal", async () => {
   const draft = await typed("1101012001001");
   const before = serve(() => LOCKED);
   assert.equal((await sent(draft)).state, "refused");
@@ -41,7 +41,7 @@ test("what was refused has another key when it is sent again, also when it was t
   assert.deepEqual([keys(after), keys(before).includes(key)], [[key], false]);
 });
 
-test("silence keeps the key", async () => {
+test("a write without a definite outcome keeps its key", async () => {
   const draft = await typed("1101012001002");
   const calls = serve(() => ({ status: 503, body: { code: "no-leader" } }));
   assert.equal((await sent(draft)).state, "sent");
@@ -53,7 +53,7 @@ test("silence keeps the key", async () => {
   assert.equal((await receiptsOf(draft)).length, 1);
 });
 
-test("a clock that was put right does not keep a write on the phone", async () => {
+test("correcting the clock does not delay a queued write", async () => {
   const draft = await typed("1101012001006");
   serve(() => ({ status: 503, body: { code: "overloaded" } }));
   await sent(draft);
@@ -64,14 +64,14 @@ test("a clock that was put right does not keep a write on the phone", async () =
   assert.equal(await queued(draft), undefined);
 });
 
-test("a photo that the phone does not take is none of the form's", async () => {
+test("a photo that the phone cannot store is not added to the form", async () => {
   const draft = await typed("1101012001007");
   // A function cannot be stored, which simulates a photo on a full phone.
   await assert.rejects(withPhoto(draft, { id: "foto", bytes: () => null }));
   assert.deepEqual(draft.photos, []);
 });
 
-test("a correction says why, also where nothing is confirmed; a first form says nothing", async () => {
+test("a correction sends its reason without a confirmation; a first form sends none", async () => {
   const base = { revision: 1, form: FORM };
   const calls = serve(() => taken(2));
   await sent(await typed("1101012001003", { base, reason: " salah ketik " }));
@@ -79,7 +79,7 @@ test("a correction says why, also where nothing is confirmed; a first form says 
   assert.deepEqual(puts(calls).map(({ body }) => body.reason), ["salah ketik", null]);
 });
 
-test("the same numbers of somebody else do not take photos off the phone", async () => {
+test("another officer's equal form does not remove photos from the phone", async () => {
   const draft = await typed("1101012001005", { photos: ["foto"] });
   await write("photos", { id: "foto", sha256: PHOTO, bytes: new ArrayBuffer(3), type: "image/jpeg" });
   const there = (attachments) => ({ method }) => {

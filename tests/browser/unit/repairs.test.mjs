@@ -7,16 +7,16 @@ import { boxes, CONTEST, STATION } from "./ballot.mjs";
 
 const proposed = (changes) => repairs(boxes(changes), CONTEST, STATION);
 
-test("nothing is proposed where nothing is broken", () => {
+test("a valid form gets no repair suggestions", () => {
   assert.deepEqual(proposed({}), []);
 });
 
-test("a wrong sum is proposed right, with the rules that it mends", () => {
+test("a wrong sum gets the right value and the rules that it fixes", () => {
   const [first] = proposed({ "/disabled/total": 4 });
   assert.deepEqual([first.fields, first.repairs], [{ "/disabled/total": 3 }, ["R12"]]);
 });
 
-test("the box that breaks most comes first", () => {
+test("the repair that fixes the most rules comes first", () => {
   const [first] = proposed({ "/total": 263 });
   assert.deepEqual(first.fields, { "/total": 253 });
   assert.deepEqual([...first.repairs].sort(), ["R08", "R09", "R10"]);
@@ -27,7 +27,7 @@ test("a misread vote is among the proposals", () => {
   assert.ok(fields.includes('{"/votes/100025":202}'), fields.join());
 });
 
-test("nothing impossible is proposed", () => {
+test("impossible values are not proposed", () => {
   const all = proposed({ "/valid": 30, "/disabled/male": 900 });
   assert.ok(all.flatMap((one) => Object.values(one.fields)).every((count) => count >= 0 && count <= 999), JSON.stringify(all));
 });

@@ -1,4 +1,4 @@
-// The entry app's SMS: the golden values of docs/reference/sms.md, their limits, and the key's way to the phone.
+// The entry app's SMS: the golden values of docs/reference/sms.md, their limits, and how the phone gets its key.
 
 import { serve } from "./pocket.mjs";
 import assert from "node:assert/strict";
@@ -26,7 +26,7 @@ async function item({ revision = 0, form = FORM, ...changes } = {}) {
 
 const filled = (value, count) => (typeof value === "number" ? count : Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, filled(inner, count)])));
 
-test("the golden values", async () => {
+test("messages match the golden values", async () => {
   const reason = "Suara paslon 2 salah ketik, sudah dicocokkan dengan C.Hasil";
   assert.deepEqual(await messagesOf(await item(), KEY), GOLDEN.slice(0, 1));
   assert.deepEqual(await messagesOf(await item({ revision: 1, confirm: ["R31"], reason }), KEY), GOLDEN.slice(1));
@@ -49,7 +49,7 @@ test("a longer reason takes up to four messages, and then none", async () => {
   assert.deepEqual([...counts], [1, 2, 3, 4, 0]);
 });
 
-test("no message stands for another request than the queued one", async () => {
+test("a write that an SMS cannot encode exactly gets no message", async () => {
   const others = [
     { attachments: ["ab".repeat(32)] }, { confirm: ["R31", "R02"] }, { confirm: ["R02", "R02"] }, { confirm: ["R33"] }, { count_kind: "recount" },
     { observed_at: "2024-02-14T08:30:00Z" }, { observed_at: "1969-12-31T00:00:00.000Z" }, { observed_at: "kemarin" }, { reason: "\ud83d" }, { more: 1 },
@@ -60,12 +60,12 @@ test("no message stands for another request than the queued one", async () => {
   for (const changes of [{ observed_at: null }, { reason: "é 👍" }, { form: filled(FORM, 0) }]) assert.equal((await messagesOf(await item(changes), KEY)).length, 1);
 });
 
-test("a link has the separator of its phone", () => {
+test("an sms: link uses the separator of its platform", () => {
   assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (Linux; Android 10; K)"), "sms:+62811?body=RK1-%2A");
   assert.equal(linkOf("+62811", "RK1-*", "Mozilla/5.0 (iPhone; CPU iPhone OS 17_3 like Mac OS X)"), "sms:+62811&body=RK1-%2A");
 });
 
-test("the key outlasts an older node and the session's end, but not SMS or a sign-out", async () => {
+test("the SMS key survives an older node and session expiry, but not SMS being off or a sign-out", async () => {
   const on = { status: 200, body: { numbers: ["+62811"], key: KEY } };
   const after = async (answer) => {
     serve(() => answer);

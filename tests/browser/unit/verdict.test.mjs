@@ -8,46 +8,46 @@ import { verdict } from "../../../api/site/src/web/entry/verdict.js";
 const WRITE = { kind: "report", digest: "ab" };
 const next = (status, body, write = WRITE) => verdict(write, { status, body, retryAfterMs: 7000 }).next;
 
-test("silence and server errors prove nothing", () => {
+test("no response or a server error is no definite outcome", () => {
   assert.equal(verdict(WRITE, null).next, "again");
   for (const status of [500, 502, 503, 504, 507]) assert.equal(next(status, { code: "no-leader" }), "again");
   assert.equal(verdict(WRITE, { status: 503, body: null, retryAfterMs: 7000 }).retryAfterMs, 7000);
   assert.equal(next(429, { code: "too-many-requests" }), "again");
 });
 
-test("a receipt is proof; a success without one is not", () => {
+test("a success counts only with a receipt", () => {
   assert.equal(next(201, { receipt: {} }), "accepted");
   assert.equal(next(200, { receipt: {} }), "accepted");
   assert.equal(next(200, null), "again");
 });
 
-test("a network's own pages are not the server's words", () => {
+test("an error page from the network causes a retry", () => {
   assert.equal(next(403, null), "again");
   assert.equal(next(404, null), "again");
 });
 
-test("refusals of the contract go to the officer", () => {
+test("API refusals are shown to the officer", () => {
   const codes = { 400: "bad-request", 403: "forbidden", 404: "not-found", 409: "invalid-state", 410: "gone", 413: "too-large", 422: "confirmation-required", 428: "precondition-required" };
   for (const [status, code] of Object.entries(codes)) assert.equal(next(Number(status), { code }), "refused");
   assert.equal(next(422, { code: "idempotency-mismatch" }), "refused");
   assert.equal(next(401, { code: "unauthenticated" }), "sign-in");
 });
 
-test("another version is told from our own by its digest", () => {
+test("the digest tells another officer's revision from the phone's own", () => {
   const stale = (digest, write) => verdict(write ?? WRITE, { status: 412, body: { code: "stale-revision", current_revision: 3, digest } });
   assert.deepEqual(stale("ab"), { next: "stale", own: true, revision: 3 });
   assert.deepEqual(stale("cd"), { next: "stale", own: false, revision: 3 });
   assert.equal(stale("ab", { kind: "review", digest: "ab" }).next, "refused");
 });
 
-test("a photo that is not known is sent again", () => {
+test("a photo that the server does not know is uploaded again", () => {
   const errors = [{ pointer: "/attachments", detail: "" }];
   assert.equal(next(422, { code: "invalid-form", errors }), "photos");
   assert.equal(next(400, { code: "bad-request", errors: [{ pointer: "/attachments/0", detail: "" }] }), "photos");
   assert.equal(next(422, { code: "invalid-form", errors: [{ pointer: "/form/valid", detail: "" }] }), "refused");
 });
 
-test("waiting grows, is bounded, spreads, and is never shorter than asked", () => {
+test("retry delays grow, are bounded, have jitter and honour Retry-After", () => {
   assert.equal(waitMs(0, 0, 0), 0);
   assert.ok(waitMs(3, 0, 0.999) > waitMs(1, 0, 0.999));
   assert.ok(waitMs(99, 0, 0.999) <= 5 * 60 * 1000);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { grouped, inWords } from "../../../api/site/src/web/entry/words.js";
 
-test("numbers are said as they are read out", () => {
+test("numbers are spelled out as they are read aloud", () => {
   const said = {
     0: "nol", 1: "satu", 10: "sepuluh", 11: "sebelas", 12: "dua belas", 19: "sembilan belas", 20: "dua puluh", 41: "empat puluh satu", 91: "sembilan puluh satu",
     100: "seratus", 101: "seratus satu", 111: "seratus sebelas", 200: "dua ratus", 299: "dua ratus sembilan puluh sembilan", 999: "sembilan ratus sembilan puluh sembilan",
