@@ -60,14 +60,12 @@ fn values<V: ValueEnum>() -> Vec<Entry> {
 }
 
 impl Catalogue {
-    pub fn new() -> Self {
-        let scenario = |scenario: Scenario| Entry {
-            name: scenario.name().to_owned(),
-            what: scenario.description().to_owned(),
-        };
+    pub fn collect() -> Self {
+        let scenario =
+            |scenario: &Scenario| Entry { name: scenario.name(), what: scenario.description().to_owned() };
         let checker = |(name, what): (&str, &str)| Entry { name: name.to_owned(), what: what.to_owned() };
         Self {
-            scenarios: Scenario::ALL.into_iter().map(scenario).collect(),
+            scenarios: Scenario::value_variants().iter().map(scenario).collect(),
             live_faults: Scenario::faults().into_iter().map(str::to_owned).collect(),
             crash_faults: values::<Fault>(),
             sim_faults: sim::nemesis::kinds().into_iter().map(str::to_owned).collect(),
@@ -105,19 +103,13 @@ impl Catalogue {
     }
 }
 
-impl Default for Catalogue {
-    fn default() -> Self {
-        Self::new()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn catalogue_entries_have_name_and_description() {
-        let catalogue = Catalogue::new();
+        let catalogue = Catalogue::collect();
         let all = [&catalogue.scenarios, &catalogue.crash_faults, &catalogue.checkers, &catalogue.sim_bugs];
         assert!(all.iter().all(|entries| entries.len() >= 6), "{catalogue:?}");
         let named = |entry: &Entry| !entry.name.is_empty() && !entry.what.is_empty();

@@ -14,3 +14,8 @@ mod rng;
 pub mod sim;
 pub mod soak;
 mod steps;
+
+/// A value's name on the command line.
+fn name_of(value: &impl clap::ValueEnum) -> String {
+    value.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
+}

@@ -9,9 +9,11 @@ mod verbs;
 use std::io::Write as _;
 use std::process::ExitCode;
 
+use chaos::live::{backup, crash, drill, flood, gaps, log, members, scenario, sms, snapshot};
 use clap::{Parser, Subcommand};
 
 use output::{print, print_stderr};
+use verbs::{code_of, play};
 
 /// Fault injection for Rakit.
 #[derive(Parser)]
@@ -30,23 +32,23 @@ enum Verb {
         json: bool,
     },
     /// Kill nodes and cut their power under load; no acknowledged write may be lost.
-    Crash(verbs::crash::Arguments),
+    Crash(crash::Plan),
     /// Add and remove nodes under load; no request may fail, and invalid changes must be refused.
-    Members(verbs::members::Arguments),
+    Members(members::Plan),
     /// Send a large snapshot to an empty node under load and interrupt it; the transfer must resume.
-    Snapshot(verbs::snapshot::Arguments),
+    Snapshot(snapshot::Plan),
     /// Back up and restore under load, then destroy a majority; the loss must be as announced.
-    Backup(verbs::backup::Arguments),
+    Backup(backup::Plan),
     /// Use every feature, and follow each runbook under load; all users must be able to go on.
-    Drill(verbs::drill::Arguments),
+    Drill(drill::Plan),
     /// Inject bugs into the transparency log; witnesses and `rakit verify` must notice each.
-    Log(verbs::log::Arguments),
+    Log(log::Plan),
     /// Send forms through a faulty SMS network and kill the gateways; each form must count once.
-    Sms(verbs::sms::Arguments),
+    Sms(sms::Plan),
     /// Simulate a whole cluster in one thread and virtual time, with faults drawn from a seed.
     Sim(chaos::sim::command::Arguments),
     /// Run a fault scenario on real processes under mixed load, and check all promises.
-    Live(verbs::live::Arguments),
+    Live(scenario::Plan),
     /// List scenarios, faults, checkers and injected bugs.
     List {
         /// Print JSON
@@ -54,45 +56,40 @@ enum Verb {
         json: bool,
     },
     /// Repeat all live scenarios and simulated seeds until stopped.
-    Soak(verbs::soak::Arguments),
+    Soak(chaos::soak::Plan),
     /// Measure how long writes stall after a leadership transfer or a leader kill.
-    Gaps(verbs::gaps::Arguments),
+    Gaps(gaps::Plan),
     /// Flood each listener without an account; forms may take at most three times as long.
-    Flood(verbs::flood::Arguments),
+    Flood(flood::Plan),
 }
 
 fn main() -> ExitCode {
     match Arguments::parse().verb {
         Verb::Doctor { json } => doctor(json),
-        Verb::Crash(arguments) => verbs::crash::run(&arguments),
-        Verb::Snapshot(arguments) => verbs::snapshot::run(&arguments),
-        Verb::Backup(arguments) => verbs::backup::run(&arguments),
-        Verb::Drill(arguments) => verbs::drill::run(&arguments),
-        Verb::Log(arguments) => verbs::log::run(&arguments),
-        Verb::Sms(arguments) => verbs::sms::run(&arguments),
-        Verb::Members(arguments) => verbs::members::run(&arguments),
+        Verb::Crash(plan) => verbs::crash(&plan),
+        Verb::Snapshot(plan) => code_of(&play(&plan, &plan.common, snapshot::run)),
+        Verb::Backup(plan) => code_of(&play(&plan, &plan.common, backup::run)),
+        Verb::Drill(plan) => {
+            code_of(&plan.common.rakit().and_then(|rakit| drill::run(&plan, rakit, &mut print_stderr)))
+        }
+        Verb::Log(plan) => code_of(&play(&plan, &plan.common, log::run)),
+        Verb::Sms(plan) => code_of(&play(&plan, &plan.common, sms::run)),
+        Verb::Members(plan) => code_of(&play(&plan, &plan.common, members::run)),
         Verb::Sim(arguments) => ExitCode::from(chaos::sim::command::execute(&arguments, &mut print)),
-        Verb::Live(arguments) => verbs::live::run(&arguments),
+        Verb::Live(plan) => verbs::live(&plan),
         Verb::List { json } => list(json),
-        Verb::Soak(arguments) => verbs::soak::run(&arguments),
-        Verb::Flood(arguments) => verbs::flood::run(&arguments),
-        Verb::Gaps(arguments) => verbs::gaps::run(&arguments),
+        Verb::Soak(plan) => verbs::soak(&plan),
+        Verb::Flood(plan) => {
+            code_of(&plan.common.rakit().and_then(|rakit| flood::run(&plan, rakit, &mut print_stderr)))
+        }
+        Verb::Gaps(plan) => verbs::gaps(&plan),
     }
 }
 
 fn list(json: bool) -> ExitCode {
-    let catalogue = chaos::catalogue::Catalogue::new();
+    let catalogue = chaos::catalogue::Catalogue::collect();
     let text = if json { serde_json::to_string_pretty(&catalogue) } else { Ok(catalogue.to_text()) };
-    match text {
-        Ok(text) => {
-            print(&text);
-            ExitCode::SUCCESS
-        }
-        Err(error) => {
-            print_stderr(&format!("rakit-chaos: {error}"));
-            ExitCode::FAILURE
-        }
-    }
+    exit_code(text.map(|text| print(&text)))
 }
 
 fn doctor(json: bool) -> ExitCode {
@@ -100,6 +97,11 @@ fn doctor(json: bool) -> ExitCode {
         let text = if json { report.to_json() } else { report.to_table() };
         std::io::stdout().lock().write_all(text.as_bytes())
     });
+    exit_code(printed)
+}
+
+/// The exit code of a subcommand that only prints.
+fn exit_code(printed: Result<(), impl std::fmt::Display>) -> ExitCode {
     match printed {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

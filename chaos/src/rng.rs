@@ -45,6 +45,17 @@ impl Rng {
         usize::try_from(self.below(length as u64)).unwrap_or(0)
     }
 
+    /// A random item; `None` if the list is empty. Either way it draws one number.
+    pub(crate) fn pick<'l, T>(&mut self, list: &'l [T]) -> Option<&'l T> {
+        list.get(self.index(list.len()))
+    }
+
+    /// Like [`Self::pick`], with the item's position.
+    pub(crate) fn pick_indexed<'l, T>(&mut self, list: &'l [T]) -> Option<(usize, &'l T)> {
+        let place = self.index(list.len());
+        list.get(place).map(|item| (place, item))
+    }
+
     /// True with a probability of one half.
     pub(crate) fn coin(&mut self) -> bool {
         self.below(2) == 1

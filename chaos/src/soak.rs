@@ -6,32 +6,50 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use clap::ValueEnum as _;
 use serde_json::Value;
 
-use crate::live::percentile;
-use crate::live::scenario::Scenario;
+use crate::live::scenario::{Scenario, three_or_five};
+use crate::live::{CommonArguments, percentile};
 use crate::report::percent_available;
 
-#[derive(Clone, Debug)]
+/// The arguments of `soak`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Scenarios, in turn.
-    pub scenarios: Vec<Scenario>,
-    /// Cluster sizes. Each gets one round of all scenarios in turn.
-    pub nodes: Vec<usize>,
-    pub seconds: u64,
-    /// Seed of the first run; each later one has the next.
-    pub seed: u64,
-    /// Simulated seeds after each run.
-    pub simulated: u64,
-    /// No run starts after this time. Without it and without `runs`, only a broken promise ends the soak.
-    pub time: Option<Duration>,
+    /// Start no run after this number of minutes. Default: run until stopped
+    #[arg(long, value_name = "N")]
+    pub minutes: Option<u64>,
+    /// Stop after this number of runs. Runs cycle through each scenario with each cluster size
+    #[arg(long, value_name = "N")]
     pub runs: Option<u64>,
-    /// Arguments that every live run gets.
-    pub passed_on: Vec<String>,
-    /// Where each run leaves its report.
+    /// Seconds of faults in each run
+    #[arg(long, value_name = "N", default_value_t = 120, value_parser = clap::value_parser!(u64).range(5..))]
+    pub seconds: u64,
+    /// Seed of the first run
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub seed: u64,
+    /// Only this scenario; may be repeated
+    #[arg(long, value_enum)]
+    pub scenario: Vec<Scenario>,
+    /// Use only this cluster size; may be repeated
+    #[arg(long, value_name = "N", value_parser = three_or_five)]
+    pub nodes: Vec<usize>,
+    /// Simulated seeds after each run
+    #[arg(long, value_name = "N", default_value_t = 20)]
+    pub simulated: u64,
+    /// Write each run's report below this directory
+    #[arg(long, value_name = "DIR")]
     pub report: Option<PathBuf>,
+    /// Binary of another release, for upgrades and mixed-release runs
+    #[arg(long, value_name = "FILE")]
+    pub other: Option<PathBuf>,
+    /// Report write gaps above their limit, but do not fail
+    #[arg(long, alias = "unjudged")]
+    pub no_latency_limits: bool,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -118,12 +136,14 @@ impl Total {
 /// `say`. Returns the totals and the exit code.
 pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Total, i32) {
     let (mut total, began) = (Total::default(), Instant::now());
-    let turns =
-        plan.nodes.iter().flat_map(|nodes| plan.scenarios.iter().map(move |scenario| (nodes, scenario)));
+    let scenarios =
+        if plan.scenario.is_empty() { Scenario::value_variants() } else { plan.scenario.as_slice() };
+    let sizes = if plan.nodes.is_empty() { [3, 5].as_slice() } else { plan.nodes.as_slice() };
+    let turns = sizes.iter().flat_map(|nodes| scenarios.iter().map(move |scenario| (nodes, scenario)));
     let turns: Vec<_> = turns.collect();
     let mut worst = 0;
     for (seed, (nodes, scenario)) in (plan.seed..).zip(turns.iter().cycle()) {
-        let late = plan.time.is_some_and(|time| began.elapsed() >= time);
+        let late = plan.minutes.is_some_and(|minutes| began.elapsed().as_secs() / 60 >= minutes);
         if late || plan.runs.is_some_and(|runs| total.runs >= runs) {
             break;
         }
@@ -175,10 +195,12 @@ fn again(arguments: impl IntoIterator<Item = String>) -> Result<(i32, Vec<u8>), 
 }
 
 fn live(plan: &Plan, seed: u64, nodes: usize, scenario: Scenario) -> Result<(i32, Value), String> {
-    let args = ["live", scenario.name(), "--json", "--nodes", &nodes.to_string()].map(str::to_owned);
+    let args = ["live", &scenario.name(), "--json", "--nodes", &nodes.to_string()].map(str::to_owned);
     let length = ["--seconds".to_owned(), plan.seconds.to_string(), "--seed".to_owned(), seed.to_string()];
     let mut arguments: Vec<String> = args.into_iter().chain(length).collect();
-    arguments.extend(plan.passed_on.iter().cloned());
+    arguments.extend(plan.common.to_args());
+    arguments.extend(plan.other.iter().flat_map(|other| ["--other".to_owned(), other.display().to_string()]));
+    arguments.extend(plan.no_latency_limits.then(|| "--no-latency-limits".to_owned()));
     if let Some(report) = &plan.report {
         let directory = report.join(format!("{}-{nodes}-{seed}", scenario.name()));
         arguments.extend(["--report".to_owned(), directory.display().to_string()]);

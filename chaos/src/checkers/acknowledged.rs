@@ -14,22 +14,16 @@ pub struct WriteRecord {
     pub index: u64,
 }
 
+pub type Writes = BTreeMap<WriteId, WriteRecord>;
+
 /// Compares the acknowledged writes with those that a node holds.
-pub fn check(
-    node: u64,
-    acknowledged: &BTreeMap<WriteId, WriteRecord>,
-    held: &BTreeMap<WriteId, WriteRecord>,
-) -> Option<Violation> {
+pub fn check(node: u64, acknowledged: &Writes, held: &Writes) -> Option<Violation> {
     let lost = missing(acknowledged, held)?;
     Some(format!("node {node} lost what was acknowledged: {lost}"))
 }
 
 /// Like [`check`], and the node must hold no other write. For runs in which every outcome is known.
-pub fn check_exactly(
-    node: u64,
-    acknowledged: &BTreeMap<WriteId, WriteRecord>,
-    held: &BTreeMap<WriteId, WriteRecord>,
-) -> Option<Violation> {
+pub fn check_exactly(node: u64, acknowledged: &Writes, held: &Writes) -> Option<Violation> {
     check(node, acknowledged, held).or_else(|| {
         let ((station, revision), written) =
             held.iter().find(|(write, _)| !acknowledged.contains_key(*write))?;
@@ -40,10 +34,7 @@ pub fn check_exactly(
 }
 
 /// Reports an acknowledged write that is missing or differs.
-pub(super) fn missing(
-    acknowledged: &BTreeMap<WriteId, WriteRecord>,
-    held: &BTreeMap<WriteId, WriteRecord>,
-) -> Option<Violation> {
+pub(super) fn missing(acknowledged: &Writes, held: &Writes) -> Option<Violation> {
     let lost = |(place, _): &(&WriteId, &WriteRecord)| !held.contains_key(*place);
     let missing = acknowledged.iter().filter(lost).count();
     let first = acknowledged.iter().find(|(place, written)| held.get(*place) != Some(*written))?;

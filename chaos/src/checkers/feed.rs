@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::acknowledged::{WriteId, WriteRecord};
+use super::acknowledged::{WriteId, WriteRecord, Writes};
 use super::exactly_once::{self, WriteOutcomes};
 use super::{Violation, acknowledged};
 
@@ -13,7 +13,7 @@ use super::{Violation, acknowledged};
 #[derive(Clone, Debug, Default)]
 pub struct Feed {
     after: u64,
-    seen: BTreeMap<WriteId, WriteRecord>,
+    seen: Writes,
     revisions: BTreeMap<u64, u32>,
     /// Station and log index of each step, a change that writes no new form.
     steps: BTreeSet<(u64, u64)>,
@@ -23,15 +23,6 @@ impl Feed {
     /// The cursor for the next request.
     pub const fn after(&self) -> u64 {
         self.after
-    }
-
-    /// Changes seen.
-    pub fn len(&self) -> usize {
-        self.seen.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.seen.is_empty()
     }
 
     /// Checks the page returned for the cursor [`Self::after`].
@@ -93,12 +84,7 @@ impl Feed {
     }
 
     /// The final check, once the reader has passed all acknowledged writes.
-    pub fn end(
-        &self,
-        reader: u64,
-        expected: &BTreeMap<WriteId, WriteRecord>,
-        sent: &WriteOutcomes,
-    ) -> Option<Violation> {
+    pub fn end(&self, reader: u64, expected: &Writes, sent: &WriteOutcomes) -> Option<Violation> {
         let effects: Vec<(WriteId, u64)> =
             self.seen.iter().map(|(place, written)| (*place, written.value)).collect();
         let violation = acknowledged::missing(expected, &self.seen)
@@ -143,7 +129,7 @@ mod tests {
     fn ordered_feed_without_gaps_passes() {
         let batch = [change(1, 1, 10, 5), change(2, 1, 11, 5)];
         let (feed, violation) = after(&[(&[], 3), (&batch, 5), (&[], 5), (&[change(1, 2, 12, 9)], 9)]);
-        assert_eq!((violation, feed.after(), feed.len()), (None, 9, 3));
+        assert_eq!((violation, feed.after(), feed.seen.len()), (None, 9, 3));
     }
 
     #[test]
@@ -178,8 +164,7 @@ mod tests {
     fn feed_must_contain_acknowledged_writes() {
         let (feed, violation) = after(&[(&[change(1, 1, 10, 5), change(2, 1, 11, 6)], 6)]);
         assert_eq!(violation, None);
-        let expected =
-            |changes: &[(WriteId, WriteRecord)]| changes.iter().copied().collect::<BTreeMap<_, _>>();
+        let expected = |changes: &[(WriteId, WriteRecord)]| changes.iter().copied().collect::<Writes>();
         let sent = |accepted: &[(u64, WriteId)], unknown: &[u64]| WriteOutcomes {
             accepted: accepted.iter().copied().collect(),
             refused: BTreeSet::new(),

@@ -16,12 +16,8 @@ pub struct Walk {
 
 impl Walk {
     /// Number of items received.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.met.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.met.is_empty()
     }
 
     /// Checks a page of at most `limit` codes and its `next` cursor.

@@ -1,7 +1,7 @@
 //! Probes partitions, delay and packet loss between two temporary network namespaces.
 
 use super::command::run;
-use super::probe::{Probe, ProbeResult, Scratch, Undo};
+use super::probe::{Probe, ProbeResult, Scratch};
 
 pub(super) const PROBES: &[Probe] = &[
     Probe { fault: "network namespaces", purpose: "several hosts on one machine", run: namespaces },
@@ -134,8 +134,9 @@ fn queue(scratch: &Scratch, discipline: &[&str]) -> ProbeResult {
 fn tap(scratch: &Scratch) -> ProbeResult {
     let name = format!("{}t", scratch.tag);
     run("ip", &["tuntap", "add", "dev", &name, "mode", "tap"])?;
-    let _undo = Undo(|| drop(run("ip", &["link", "delete", &name])));
-    run("ip", &["link", "show", &name]).map(|_shown| "device made".to_owned())
+    let shown = run("ip", &["link", "show", &name]);
+    drop(run("ip", &["link", "delete", &name]));
+    shown.map(|_shown| "device made".to_owned())
 }
 
 fn link_down(scratch: &Scratch) -> ProbeResult {

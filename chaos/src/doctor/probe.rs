@@ -37,15 +37,6 @@ pub(super) struct Probe {
     pub(super) run: fn(&Scratch) -> ProbeResult,
 }
 
-/// Runs a clean-up closure on drop.
-pub(super) struct Undo<F: FnMut()>(pub(super) F);
-
-impl<F: FnMut()> Drop for Undo<F> {
-    fn drop(&mut self) {
-        (self.0)();
-    }
-}
-
 /// Writes a kernel control file. The error names the file.
 pub(super) fn write_control(path: &Path, text: &str) -> Result<(), String> {
     std::fs::OpenOptions::new()

@@ -5,13 +5,13 @@
 
 use std::ops::Range;
 
-use api_contract::client::{Client, ClientError};
+use api_contract::client::ClientError;
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult, BatchResults};
 use uuid::Uuid;
 
 use super::record::{Call, Record, WriteOutcome};
 use super::transport::PATIENCE;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{RunError, country};
 use crate::rng::Rng;
 
@@ -40,7 +40,7 @@ impl Form {
 
 /// Sends a batch for the officer's own stations, from `first` on, until every form is answered or the retries run out.
 pub(super) async fn write(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     record: &Record,
     name: &str,
     first: u64,
@@ -53,7 +53,7 @@ pub(super) async fn write(
 
 /// Sends one batch with a form for each of `stations`.
 pub(super) async fn write_all(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     record: &Record,
     stations: Range<u64>,
 ) -> Result<(), RunError> {
@@ -63,7 +63,7 @@ pub(super) async fn write_all(
 
 /// `again` says whether to repeat a batch that is answered.
 async fn send(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     record: &Record,
     mut forms: Vec<Form>,
     mut again: impl FnMut() -> bool,

@@ -3,10 +3,9 @@
 //! Invariant: nodes are read through their HTTP API while no officer writes. A node that does not answer is a
 //! violation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use api_contract::client::Client;
 use api_contract::dto::stations::TallyPage;
 use futures_util::future::join_all;
 use tokio::time::{Instant, interval};
@@ -14,9 +13,9 @@ use tokio::time::{Instant, interval};
 use super::fleet::Fleet;
 use super::officers::STATIONS;
 use super::record::{Call, Record};
-use super::transport::HttpTransport;
+use super::transport::HttpClient;
 use super::{RunError, country, harness, violation};
-use crate::checkers::acknowledged::{self, WriteId, WriteRecord};
+use crate::checkers::acknowledged::{self, WriteId, WriteRecord, Writes};
 use crate::checkers::equality::States;
 use crate::checkers::exactly_once;
 use crate::checkers::linearizability::{self, Linearizability};
@@ -29,8 +28,6 @@ const STEPS_MAX: u64 = 20_000_000;
 /// Longest wait for all nodes to reach the same index.
 const CATCH_UP_MAX: Duration = Duration::from_mins(1);
 const PACE: Duration = Duration::from_millis(20);
-
-type Writes = BTreeMap<WriteId, WriteRecord>;
 
 /// Reads every revision of every station from every member, and records losses and duplicates.
 pub(super) async fn all_writes(fleet: &Fleet, record: &Record) {
@@ -82,11 +79,7 @@ async fn stored_by_node(
     join_all(reads).await
 }
 
-async fn stored(
-    node: &Client<HttpTransport>,
-    stations: &BTreeSet<u64>,
-    index: u64,
-) -> Result<Writes, String> {
+async fn stored(node: &HttpClient, stations: &BTreeSet<u64>, index: u64) -> Result<Writes, String> {
     let mut writes = Writes::new();
     for station in stations {
         let code = country::station(*station);
@@ -113,7 +106,7 @@ async fn stored(
 /// Sends a linearizable read of a station and records it for [`order`]. Returns whether the node answered.
 pub(super) async fn read_linearizably(
     place: usize,
-    node: &Client<HttpTransport>,
+    node: &HttpClient,
     record: &Record,
     station: u64,
 ) -> bool {

@@ -125,7 +125,7 @@ pub(super) fn body(number: u64) -> Result<TallyBody, RunError> {
     let mut body: TallyBody = serde_json::from_value(form::body(&form)).map_err(harness)?;
     if let Some(ballots) = &mut body.form.ballots {
         ballots.returned = small(number / TRIPLES % RETURNED);
-        ballots.unused = ballots.unused.saturating_sub(ballots.returned);
+        ballots.unused -= ballots.returned;
     }
     Ok(body)
 }

@@ -18,7 +18,7 @@ use super::fleet::{Blueprint, NODES};
 use super::officers::{self, OFFICERS, OWN};
 use super::runner::{self, Stage};
 use super::window::{Window, WriteFigures};
-use super::{RunError, harness, on_one_thread, violation};
+use super::{CommonArguments, RunError, harness, on_one_thread, violation};
 
 /// Interval between two forms, across all officers.
 const PACE: Duration = Duration::from_millis(20);
@@ -32,21 +32,24 @@ const STALL: Duration = Duration::from_millis(50);
 /// Maximum attempts at one period. The last attempt counts even if the disk stalled.
 const ATTEMPTS_MAX: u32 = 3;
 
-/// Floods each listener for `seconds`, and reports each period to `say`.
+/// The arguments of `flood`.
+#[derive(clap::Args, Clone, Debug)]
+pub struct Plan {
+    /// Length of each flood, and of the quiet periods
+    #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..))]
+    pub seconds: u64,
+    #[command(flatten)]
+    pub common: CommonArguments,
+}
+
+/// Floods each listener, and reports each period to `say`.
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(
-    rakit: PathBuf,
-    parent_dir: Option<PathBuf>,
-    seconds: u64,
-    say: &mut dyn FnMut(&str),
-) -> Result<(), RunError> {
-    let probe = Arc::new(
-        tempfile::tempfile_in(parent_dir.clone().unwrap_or_else(std::env::temp_dir)).map_err(harness)?,
-    );
-    let play = async |stage: &mut Stage<'_>| play(stage, seconds, &probe).await;
-    on_one_thread(runner::run(&Blueprint::new(rakit, parent_dir), say, play))
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+    let probe = Arc::new(tempfile::tempfile_in(plan.common.parent_dir()).map_err(harness)?);
+    let scenario = async |stage: &mut Stage<'_>| play(stage, plan.seconds, &probe).await;
+    on_one_thread(runner::run(&Blueprint::new(rakit, &plan.common), say, scenario))
 }
 
 async fn play(stage: &mut Stage<'_>, seconds: u64, probe: &Arc<File>) -> Result<(), RunError> {

@@ -37,13 +37,8 @@ fn acknowledged(record: &Record, through: u64) -> Result<Revisions, RunError> {
 /// Raw clients of the members.
 fn members(fleet: &Fleet) -> Vec<Visitor> {
     let places = fleet.members();
-    fleet
-        .visitors()
-        .into_iter()
-        .enumerate()
-        .filter(|(place, _)| places.contains(place))
-        .map(|(_, node)| node)
-        .collect()
+    let all = fleet.visitors().into_iter().enumerate();
+    all.filter(|(place, _)| places.contains(place)).map(|(_, node)| node).collect()
 }
 
 /// Whether the feature level includes the log.

@@ -7,6 +7,7 @@
 //! failure of this program is a [`RunError::Harness`] and proves nothing. A fault that this machine does not allow is
 //! reported as skipped.
 
+mod arguments;
 pub mod backup;
 mod batches;
 mod bugs;
@@ -37,6 +38,7 @@ mod transport;
 mod visitor;
 mod window;
 
+pub use arguments::CommonArguments;
 pub use bugs::InjectedBug;
 pub use nemesis::Fault;
 pub(crate) use window::percentile;
@@ -62,9 +64,6 @@ impl std::fmt::Display for RunError {
     }
 }
 
-/// An officer API client.
-type Officers = api_contract::client::Client<transport::HttpTransport>;
-
 /// Runs a scenario on one thread, because nodes die with the thread that started them.
 fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(), RunError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -74,6 +73,11 @@ fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(
 /// Wraps an error as a broken promise.
 fn violation(what: impl std::fmt::Display) -> RunError {
     RunError::Violation(what.to_string())
+}
+
+/// Fails with a broken promise unless `holds`.
+fn require<D: std::fmt::Display>(holds: bool, detail: impl FnOnce() -> D) -> Result<(), RunError> {
+    if holds { Ok(()) } else { Err(violation(detail())) }
 }
 
 /// Wraps an error as a harness failure.

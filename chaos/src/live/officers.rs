@@ -6,13 +6,15 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use api_contract::client::{Client, ClientError};
+use api_contract::client::{CallResponse, ClientError};
+use api_contract::dto::outcome::Accepted;
+use api_contract::dto::submission::TallyBody;
 use uuid::Uuid;
 
 use super::batches;
 use super::record::{Call, Record, WriteOutcome};
 use super::transport::PATIENCE;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, violation};
 use crate::rng::Rng;
 
@@ -37,7 +39,7 @@ const HOME_PERCENT: u64 = 20;
 
 /// Writes single forms and batches until `stop` is set. Some race on the same stations, and some use a stale revision.
 pub(super) async fn contend(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     record: &Record,
     officer: u64,
     mut rng: Rng,
@@ -65,7 +67,7 @@ pub(super) async fn contend(
 /// Writes single forms at some of the officer's own stations until `stop` is set. Each must be accepted within
 /// `tries`.
 pub(super) async fn write_steadily(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     record: &Record,
     (officer, stations, tries): (u64, u64, u32),
     (mut rng, pause): (Rng, Option<Duration>),
@@ -96,7 +98,7 @@ pub(super) const fn first_own(officer: u64) -> u64 {
 
 /// Sends one form and records its outcome. Returns the last error if the form was not accepted.
 pub(super) async fn write(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     record: &Record,
     name: String,
     station: u64,
@@ -105,9 +107,34 @@ pub(super) async fn write(
 ) -> Result<Option<ClientError>, RunError> {
     let value = record.next_form();
     let body = country::body(value)?;
-    let (key, code) = (Uuid::new_v4(), country::station(station));
     let call = Call { client: name, station, called_us: record.now_us() };
-    let send = async || client.put_tally((country::CONTEST, &code), seen, key, &body).await;
+    let result = put(client, station, seen, &body, tries).await;
+    let outcome = outcome_of(&result);
+    match (&result, outcome) {
+        (Ok(answer), _) => record.retried(answer.attempts - 1),
+        (Err(_), Some(_)) => {}
+        (Err(error), None) => {
+            let code = country::station(station);
+            let violation = format!("station {code}: a write that keeps every rule was refused: {error}");
+            record.checked("exactly_once", Some(violation));
+        }
+    }
+    record.wrote(&call, seen, value, outcome.unwrap_or(WriteOutcome::Unknown));
+    Ok(result.err())
+}
+
+type PutResult = Result<CallResponse<Accepted>, ClientError>;
+
+/// Sends a form under one key until a node answers, at most `tries` times.
+pub(super) async fn put(
+    client: &HttpClient,
+    station: u64,
+    seen: u32,
+    body: &TallyBody,
+    tries: u32,
+) -> PutResult {
+    let (key, code) = (Uuid::new_v4(), country::station(station));
+    let send = async || client.put_tally((country::CONTEST, &code), seen, key, body).await;
     let mut result = send().await;
     for _ in 1..tries {
         if !matches!(result, Err(ClientError::Unavailable { .. })) {
@@ -115,21 +142,17 @@ pub(super) async fn write(
         }
         result = send().await;
     }
-    let outcome = match &result {
-        Ok(answer) => {
-            record.retried(answer.attempts.saturating_sub(1));
-            WriteOutcome::Accepted(answer.value.receipt.revision, answer.value.receipt.index)
-        }
+    result
+}
+
+/// The outcome of a [`put`]. `None` for an error that a valid form must not get.
+pub(super) fn outcome_of(result: &PutResult) -> Option<WriteOutcome> {
+    match result {
+        Ok(answer) => Some(WriteOutcome::Accepted(answer.value.receipt.revision, answer.value.receipt.index)),
         Err(ClientError::Refused(problem)) if problem.code == "stale-revision" => {
-            WriteOutcome::Stale(problem.extra.current_revision.unwrap_or_default())
+            Some(WriteOutcome::Stale(problem.extra.current_revision.unwrap_or_default()))
         }
-        Err(ClientError::Unavailable { .. }) => WriteOutcome::Unknown,
-        Err(error) => {
-            let violation = format!("station {code}: a write that keeps every rule was refused: {error}");
-            record.checked("exactly_once", Some(violation));
-            WriteOutcome::Unknown
-        }
-    };
-    record.wrote(&call, seen, value, outcome);
-    Ok(result.err())
+        Err(ClientError::Unavailable { .. }) => Some(WriteOutcome::Unknown),
+        Err(ClientError::Refused(_) | ClientError::Malformed(_)) => None,
+    }
 }

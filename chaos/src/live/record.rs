@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use tally::units::micros;
 use tokio::time::Instant;
 
-use crate::checkers::acknowledged::{WriteId, WriteRecord};
+use crate::checkers::acknowledged::{WriteRecord, Writes};
 use crate::checkers::age;
 use crate::checkers::audit::{Act, LineContent};
 use crate::checkers::equality::States;
@@ -44,7 +44,7 @@ pub(super) struct Record {
 struct Inner {
     operations: Vec<Operation>,
     stations: BTreeMap<u64, Vec<linearizability::Operation>>,
-    acknowledged: BTreeMap<WriteId, WriteRecord>,
+    acknowledged: Writes,
     sent: WriteOutcomes,
     revisions: BTreeMap<u64, u32>,
     forms: u64,
@@ -321,7 +321,7 @@ impl Record {
     }
 
     /// The acknowledged writes, by station and revision.
-    pub(super) fn acknowledged(&self) -> BTreeMap<WriteId, WriteRecord> {
+    pub(super) fn acknowledged(&self) -> Writes {
         self.inner.borrow().acknowledged.clone()
     }
 

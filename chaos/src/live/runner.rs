@@ -11,8 +11,8 @@ use futures_util::future::{Either, select, try_join_all};
 use super::fleet::{Blueprint, Fleet};
 use super::officers::{self, OFFICERS, OWN};
 use super::record::Record;
-use super::transport::PATIENCE;
-use super::{Officers, RunError, checks, harness, log_checks, log_files};
+use super::transport::{HttpClient, PATIENCE};
+use super::{RunError, checks, harness, log_checks, log_files, on_one_thread};
 use crate::rng::Rng;
 
 /// Pause after each form under `Load::Paced`. Gives about 75 forms a second.
@@ -39,7 +39,7 @@ pub(super) enum Load {
 pub(super) struct Stage<'r> {
     pub(super) fleet: Fleet,
     /// A signed-in client of all nodes.
-    pub(super) officers: Officers,
+    pub(super) officers: HttpClient,
     pub(super) record: &'r Record,
     /// Why disks cannot lose power on this machine, if the blueprint asked for such disks.
     pub(super) skipped: Option<String>,
@@ -65,6 +65,17 @@ pub(super) async fn run(
         (stage.say)(&format!("the nodes' logs are kept in {}", stage.fleet.keep().display()));
     }
     result
+}
+
+/// [`run`] on a runtime of its own. Returns the scenario's report even if the scenario fails.
+pub(super) fn run_with_report<R: Default>(
+    blueprint: &Blueprint,
+    say: &mut dyn FnMut(&str),
+    scenario: impl AsyncFnOnce(&mut Stage<'_>, &mut R) -> Result<(), RunError>,
+) -> (R, Result<(), RunError>) {
+    let mut report = R::default();
+    let result = on_one_thread(run(blueprint, say, async |stage| scenario(stage, &mut report).await));
+    (report, result)
 }
 
 impl Stage<'_> {

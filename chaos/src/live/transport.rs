@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_contract::client::{Transport, TransportError};
+use api_contract::client::{Client, Transport, TransportError};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
@@ -26,6 +26,9 @@ pub(super) struct HttpTransport {
     began: Instant,
     missed: Arc<Mutex<Vec<Attempt>>>,
 }
+
+/// The typed client of the API, over real sockets.
+pub(super) type HttpClient = Client<HttpTransport>;
 
 /// A failed request: port, time and kind of failure.
 type Attempt = (u16, Instant, RequestFailure);

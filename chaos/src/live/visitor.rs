@@ -18,9 +18,9 @@ pub(super) type Headers<'h> = &'h [(&'static str, String)];
 /// A raw client for one node.
 pub(super) struct Visitor {
     pub(super) id: u64,
-    base: String,
-    transport: Arc<HttpTransport>,
-    process: Arc<AtomicU32>,
+    pub(super) base: String,
+    pub(super) transport: Arc<HttpTransport>,
+    pub(super) process: Arc<AtomicU32>,
 }
 
 pub(super) struct Visit {
@@ -44,16 +44,6 @@ pub(super) struct EventReader {
 }
 
 impl Visitor {
-    /// Creates a client for a node, given its shared PID.
-    pub(super) const fn new(
-        id: u64,
-        base: String,
-        transport: Arc<HttpTransport>,
-        process: Arc<AtomicU32>,
-    ) -> Self {
-        Self { id, base, transport, process }
-    }
-
     /// PID of the node's current or last process.
     pub(super) fn process(&self) -> u32 {
         self.process.load(Ordering::Relaxed)

@@ -39,7 +39,7 @@ impl<'r> Window<'r> {
     }
 
     pub(super) fn close(self) -> WriteFigures {
-        let between = |from_us: u64, to_us: u64| Duration::from_micros(to_us.saturating_sub(from_us));
+        let between = |from_us: u64, to_us: u64| Duration::from_micros(to_us - from_us);
         let (mut latencies, mut gap, mut previous_us) = (Vec::new(), Duration::ZERO, self.last_write_us);
         for (called_us, ended_us) in self.record.writes_after(self.last_write_us) {
             latencies.push(between(called_us, ended_us));
@@ -48,7 +48,7 @@ impl<'r> Window<'r> {
         }
         WriteFigures {
             writes: latencies.len(),
-            retries: self.record.retries().saturating_sub(self.retries),
+            retries: self.record.retries() - self.retries,
             median: percentile(&latencies, 50),
             percentile_99: percentile(&latencies, 99),
             slowest: percentile(&latencies, 100),

@@ -112,7 +112,7 @@ impl Drawing {
         let done = |operation: &&Operation| operation.is_write() && operation.ended == OperationOutcome::Done;
         for write in report.operations.iter().filter(done) {
             if let Some(column) = columns.get_mut(scale.column(write.ended_us)) {
-                column.push(write.ended_us.saturating_sub(write.called_us));
+                column.push(write.ended_us - write.called_us);
             }
         }
         for column in &mut columns {

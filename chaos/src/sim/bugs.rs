@@ -96,7 +96,6 @@ impl InjectedBug {
 
     /// Its name on the command line.
     pub fn name(self) -> String {
-        clap::ValueEnum::to_possible_value(&self)
-            .map_or_else(String::new, |value| value.get_name().to_owned())
+        crate::name_of(&self)
     }
 }

@@ -93,12 +93,8 @@ fn one(arguments: &Arguments, mut plan: Plan, print: &mut dyn FnMut(&str)) -> u8
         }
         print(text.trim_end());
     }
-    let mut number = 0_usize;
-    plan.steps.retain(|_| {
-        let kept = !arguments.without.contains(&number);
-        number += 1;
-        kept
-    });
+    let steps = plan.steps.iter().enumerate().filter(|(number, _)| !arguments.without.contains(number));
+    plan.steps = steps.map(|(_, step)| *step).collect();
     let violations = Violations::default();
     violations.record_panics();
     start_watchdog(violations.clone(), arguments.json);

@@ -121,20 +121,15 @@ pub(super) fn unflagged_form(number: u64) -> Form {
     let form = form(number);
     let used = form.total.unwrap_or_default();
     let received = REGISTERED + REGISTERED.div_ceil(50);
-    let ballots = Ballots { received, used, returned: 0, unused: received.saturating_sub(used) };
+    let ballots = Ballots { received, used, returned: 0, unused: received - used };
     Form { registered: people(REGISTERED), ballots: Some(ballots), ..form }
 }
 
 /// A report or correction with `unflagged_form(number)`, with or without a reason.
 pub(super) fn unflagged_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
-    let (contest, station) = (contest()?, station(at)?);
     let reason = reason.then(|| "sesuai formulir".to_owned());
     let submission = Submission { form: unflagged_form(number), reason, ..Submission::default() };
-    Some(if seen == 0 {
-        FormStep::Report { submission }.on(contest, station)
-    } else {
-        FormStep::Correct { revision: seen, submission }.on(contest, station)
-    })
+    report_or_correction(at, seen, submission)
 }
 
 /// Whether replacing `old` by `new` is a large change (R27).
@@ -152,18 +147,22 @@ pub(super) fn number_of(form: &Form) -> u64 {
 
 /// A report or correction with the form of `number`, based on revision `seen`.
 pub(super) fn submission(at: u64, seen: u32, number: u64) -> Option<Command> {
-    let (contest, station) = (contest()?, station(at)?);
     let submission = Submission {
         form: form(number),
         confirm: RuleSet(!1),
         reason: Some("sesuai formulir".to_owned()),
         ..Submission::default()
     };
-    Some(if seen == 0 {
-        FormStep::Report { submission }.on(contest, station)
+    report_or_correction(at, seen, submission)
+}
+
+fn report_or_correction(at: u64, seen: u32, submission: Submission) -> Option<Command> {
+    let step = if seen == 0 {
+        FormStep::Report { submission }
     } else {
-        FormStep::Correct { revision: seen, submission }.on(contest, station)
-    })
+        FormStep::Correct { revision: seen, submission }
+    };
+    Some(step.on(contest()?, station(at)?))
 }
 
 #[cfg(test)]

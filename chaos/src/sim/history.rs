@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::checkers::acknowledged::{WriteId, WriteRecord};
+use crate::checkers::acknowledged::{WriteRecord, Writes};
 use crate::checkers::age;
 use crate::checkers::exactly_once::WriteOutcomes;
 use crate::checkers::linearizability::{Action, Operation, WriteResult};
@@ -18,7 +18,7 @@ pub(super) struct History {
     /// By station.
     pub(super) operations: BTreeMap<u64, Vec<Operation>>,
     pub(super) sent: WriteOutcomes,
-    pub(super) acknowledged: BTreeMap<WriteId, WriteRecord>,
+    pub(super) acknowledged: Writes,
     pub(super) by_time: age::AckTimeline,
     pub(super) counts: Counts,
     /// The steps on reviewed forms by station, and the clients' view of those forms.

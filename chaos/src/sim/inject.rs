@@ -244,9 +244,9 @@ async fn flap(world: &World, who: FaultTarget, during_ms: u64) {
 
 async fn hand_over(world: &World, mut rng: Rng) {
     let nodes = world.nodes();
-    let Some((_, node)) = nodes.get(rng.index(nodes.len())) else { return };
+    let Some((_, node)) = rng.pick(&nodes) else { return };
     // Transfer to the best node or a random one. A refusal is acceptable.
-    let to = if rng.coin() { None } else { nodes.get(rng.index(nodes.len())).map(|(id, _)| NodeId(*id)) };
+    let to = if rng.coin() { None } else { rng.pick(&nodes).map(|(id, _)| NodeId(*id)) };
     asked(node, move |cluster| async move { cluster.transfer(to).await.is_ok() }).await;
 }
 
@@ -262,7 +262,7 @@ async fn join(world: &World) {
     world.start(id.0).await;
     while now_ms() < give_up_ms {
         sleep_ms(100).await;
-        let Some(node) = world.leader().and_then(|leader| world.node(leader)) else { continue };
+        let Some(node) = world.leader_node() else { continue };
         let added =
             asked(&node, move |cluster| async move { cluster.add_member(member(id.0)).await.is_ok() });
         if added.await == Some(true) {
@@ -282,7 +282,7 @@ async fn leave(world: &World, who: FaultTarget) {
     let give_up_ms = now_ms() + OPERATOR_MS;
     while now_ms() < give_up_ms {
         sleep_ms(100).await;
-        let Some(node) = world.leader().and_then(|leader| world.node(leader)) else { continue };
+        let Some(node) = world.leader_node() else { continue };
         let removing =
             asked(&node, move |cluster| async move { cluster.remove(NodeId(id), false).await.is_ok() });
         if removing.await == Some(true) {

@@ -24,7 +24,7 @@ const POLL_MS: u64 = 200;
 
 /// Whether the leader's feature level includes the transparency log, and whether that log is complete.
 fn progress(world: &World) -> Option<(bool, bool)> {
-    let view = world.node(world.leader()?)?.cluster.view();
+    let view = world.leader_node()?.cluster.view();
     Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
 }
 

@@ -40,7 +40,7 @@ pub(super) fn inspect_all(world: &World, thoroughly: bool) {
             _ => node.cluster.leader_age_ms(),
         };
         let index = node.cluster.machine().state_hash().index;
-        let asked_us = now_us().saturating_sub(RESOLUTION_MS * 1_000);
+        let asked_us = now_us() - RESOLUTION_MS * 1_000;
         let young = world.history.lock().by_time.check(id, index, age_ms, asked_us);
         found = found.and_then(|()| checked("age", young));
         let silent_ms = world.network.links.silent_ms(id).unwrap_or_default().saturating_sub(RESOLUTION_MS);

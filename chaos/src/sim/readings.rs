@@ -56,7 +56,7 @@ async fn work(world: Arc<World>, number: u64, mut rng: Rng) {
             .zip(country::STAFF.iter().map(|(_, _, role)| *role))
             .filter(|(_, role)| any_role || may_take(*role, action))
             .collect();
-        let Some((by, role)) = people.get(rng.index(people.len())).copied() else { return };
+        let Some((by, role)) = rng.pick(&people).copied() else { return };
         let asked = FormStepRequest { by, role, seen: snapshot.revision, action };
         take(&world, number, serial, station, asked, &mut rng).await;
     }
@@ -101,7 +101,7 @@ async fn retry(world: &World, principal: Principal, item: &Item, rng: &mut Rng) 
     while now_ms() < give_up_ms && !world.is_over() {
         sleep_ms(rng.between(1, 3)).await;
         let nodes = world.nodes();
-        let Some((_, node)) = nodes.get(rng.index(nodes.len())) else { continue };
+        let Some((_, node)) = rng.pick(&nodes) else { continue };
         let patience_ms = rng.between(200, 2_500);
         match propose(node, principal, item.clone(), patience_ms).await {
             Ok(answer) => return Some(outcome_of(&answer.outcome)),

@@ -26,7 +26,7 @@ pub(super) async fn raise_level(world: &World, give_up_ms: u64) -> bool {
     world.ask_for_level();
     loop {
         sleep_ms(50).await;
-        if let Some(node) = world.leader().and_then(|id| world.node(id)) {
+        if let Some(node) = world.leader_node() {
             let raised = asked(&node, |cluster| async move {
                 // Levels rise one at a time. If one step fails, the last one fails too.
                 let active = cluster.view().ledger().map_or(LEVEL_OLD, |ledger| ledger.level);
@@ -57,8 +57,7 @@ async fn install(world: &World, id: u64, level_newest: u32) {
 pub(super) async fn roll_out(world: &World) {
     for id in world.ids() {
         install(world, id, LEVEL_NEW).await;
-        let wanted =
-            world.leader().and_then(|id| world.node(id)).map(|node| node.cluster.status().last_index);
+        let wanted = world.leader_node().map(|node| node.cluster.status().last_index);
         let give_up_ms = now_ms() + COME_BACK_MS;
         while now_ms() < give_up_ms {
             sleep_ms(20).await;

@@ -154,7 +154,7 @@ async fn heal(world: &Arc<World>) -> (Option<u64>, Option<u64>) {
 
 /// The nodes that are members, as the leader knows them.
 fn members(world: &World) -> Option<Vec<(u64, Node)>> {
-    let leader = world.node(world.leader()?)?;
+    let leader = world.leader_node()?;
     let known = leader.cluster.status().members;
     known.iter().map(|status| status.member.id.0).map(|id| Some((id, world.node(id)?))).collect()
 }
@@ -165,7 +165,7 @@ async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
     let mut wanted = None;
     while now_ms() < begun_ms + patience_ms {
         sleep_ms(20).await;
-        let leader = world.leader().and_then(|id| world.node(id));
+        let leader = world.leader_node();
         wanted = wanted.or_else(|| leader.map(|leader| leader.cluster.status().last_index));
         let reached = |node: &Node| Some(node.cluster.applied_index()) >= wanted;
         let all = members(world).is_some_and(|members| members.iter().all(|(_, node)| reached(node)));
@@ -207,12 +207,10 @@ fn check_final_state(world: &World) -> usize {
             Ok(writes) => {
                 let effects: Vec<_> = writes.iter().map(|(place, written)| (*place, written.value)).collect();
                 let places = writes.into_iter().collect();
-                let lost = acknowledged::check(id, &history.acknowledged, &places);
-                if let Some(lost) = lost {
+                if let Some(lost) = acknowledged::check(id, &history.acknowledged, &places) {
                     world.report_violation("acknowledged", &lost);
                 }
-                let twice = exactly_once::check(&history.sent, &effects);
-                if let Some(twice) = twice {
+                if let Some(twice) = exactly_once::check(&history.sent, &effects) {
                     world.report_violation("exactly-once", &format!("node {id}: {twice}"));
                 }
             }

@@ -98,30 +98,22 @@ impl Child {
 
     /// Runs a seed in a process of its own.
     pub(super) fn run(&self, seed: u64, without: &BTreeSet<usize>) -> Outcome {
-        let repeat = self.command_line(seed, without);
-        let failed = |why: String| Outcome {
-            seed,
-            code: HARNESS,
-            summary: json!({"harness": why}),
-            repeat: repeat.clone(),
-        };
-        let program = match std::env::current_exe() {
-            Ok(program) => program,
-            Err(error) => return failed(error.to_string()),
-        };
-        let mut command = Command::new(program);
+        let (code, summary) =
+            self.output(seed, without).unwrap_or_else(|why| (HARNESS, json!({"harness": why})));
+        Outcome { seed, code, summary, repeat: self.command_line(seed, without) }
+    }
+
+    /// The exit code and the summary of the child process.
+    fn output(&self, seed: u64, without: &BTreeSet<usize>) -> Result<(u8, Value), String> {
+        let mut command = Command::new(std::env::current_exe().map_err(|error| error.to_string())?);
         command.args(self.arguments(seed, without)).arg("--json").stdin(Stdio::null()).stderr(Stdio::piped());
-        let output = match command.output() {
-            Ok(output) => output,
-            Err(error) => return failed(error.to_string()),
-        };
+        let output = command.output().map_err(|error| error.to_string())?;
         let Ok(summary) = serde_json::from_slice::<Value>(&output.stdout) else {
             let stderr = String::from_utf8_lossy(&output.stderr);
             let end = stderr.lines().rev().take(3).collect::<Vec<_>>().join(" / ");
-            return failed(format!("{}: {end}", output.status));
+            return Err(format!("{}: {end}", output.status));
         };
-        let code = output.status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(HARNESS);
-        Outcome { seed, code, summary, repeat: repeat.clone() }
+        Ok((output.status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(HARNESS), summary))
     }
 
     /// Runs a seed twice. Both outputs, including the trace, must be equal.
@@ -143,10 +135,9 @@ impl Child {
         seeds: u64,
         jobs: usize,
     ) -> Option<(u64, String)> {
-        let batch = jobs.max(1) as u64;
-        let mut begin = first;
-        while begin < first.saturating_add(seeds) {
-            let sweep = Sweep { first: begin, seeds: batch, jobs, child: self, twice: false };
+        let batch = jobs.max(1);
+        for begin in (first..first.saturating_add(seeds)).step_by(batch) {
+            let sweep = Sweep { first: begin, seeds: batch as u64, jobs, child: self, twice: false };
             let mut noticed: BTreeMap<u64, String> = BTreeMap::new();
             sweep.run(&mut |outcome| {
                 let checkers = outcome.checkers();
@@ -157,7 +148,6 @@ impl Child {
             if let Some(found) = noticed.pop_first() {
                 return Some(found);
             }
-            begin = begin.saturating_add(batch);
         }
         None
     }
@@ -226,8 +216,7 @@ fn sum_into(sums: &mut BTreeMap<String, u64>, more: BTreeMap<String, u64>) {
 
 impl Total {
     fn add(&mut self, outcome: &Outcome) {
-        let count = self.by_code.entry(outcome.code).or_default();
-        *count = count.saturating_add(1);
+        *self.by_code.entry(outcome.code).or_default() += 1;
         if outcome.code == BROKEN {
             self.failed.insert(outcome.seed);
         }
@@ -302,16 +291,13 @@ pub(super) fn shrink(
     let count = plan.steps.len();
     let mut size = count.div_ceil(2);
     while size > 0 {
-        let mut begin = 0_usize;
-        while begin < count {
-            let end = begin + size;
-            let more: BTreeSet<usize> = (begin..end.min(count)).collect();
-            let attempt: BTreeSet<usize> = left_out.union(&more).copied().collect();
+        for begin in (0..count).step_by(size) {
+            let attempt: BTreeSet<usize> =
+                left_out.iter().copied().chain(begin..count.min(begin + size)).collect();
             if attempt.len() > left_out.len() && child.run(plan.seed, &attempt).code == BROKEN {
                 left_out = attempt;
                 print(&format!("{} of {count} faults left", count.saturating_sub(left_out.len())));
             }
-            begin = end;
         }
         size = if size == 1 { 0 } else { size.div_ceil(2) };
     }

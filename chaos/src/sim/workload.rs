@@ -91,7 +91,7 @@ impl Client {
         if let Some(found) = nodes.iter().find(|(id, _)| Some(*id) == self.node) {
             return Some(found.clone());
         }
-        let chosen = nodes.get(self.rng.index(nodes.len())).cloned();
+        let chosen = self.rng.pick(&nodes).cloned();
         self.node = chosen.as_ref().map(|(id, _)| *id);
         chosen
     }
@@ -135,8 +135,7 @@ impl Client {
         if let Some(violation) = self.session.saw(asked, index, station, revision) {
             self.world.report_violation("session", &format!("client {}: {violation}", self.number));
         }
-        let mut history = self.world.history.lock();
-        history.counts.session_reads += 1;
+        self.world.history.lock().counts.session_reads += 1;
     }
 
     async fn write(&mut self, station: u64, seen: u32) {
@@ -176,11 +175,8 @@ impl Client {
     async fn attempt(&mut self, item: Item) -> Option<ClientOutcome> {
         let (_, node) = self.ask().await?;
         let patience_ms = self.rng.between(200, 2_500);
-        Some(
-            propose(&node, OFFICER, item, patience_ms)
-                .await
-                .map_or_else(|outcome| outcome, |answer| outcome_of(&answer)),
-        )
+        let proposed = propose(&node, OFFICER, item, patience_ms).await;
+        Some(proposed.map_or_else(|outcome| outcome, |answer| outcome_of(&answer)))
     }
 
     async fn read_loop(mut self) {

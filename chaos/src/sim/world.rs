@@ -123,6 +123,11 @@ impl World {
         self.nodes().into_iter().filter_map(leads).max().map(|(_, id)| id)
     }
 
+    /// The leader's running process.
+    pub(super) fn leader_node(&self) -> Option<Node> {
+        self.node(self.leader()?)
+    }
+
     pub(super) fn report_violation(&self, checker: &'static str, what: &str) {
         self.violations.add(checker, what);
     }
@@ -211,9 +216,7 @@ impl World {
 
     /// Takes a node down until [`World::release`].
     pub(super) fn keep_down(&self, id: u64, silently: bool) {
-        let mut kept = self.kept_down.lock();
-        *kept.entry(id).or_default() += 1;
-        drop(kept);
+        *self.kept_down.lock().entry(id).or_default() += 1;
         self.take_down(id, silently);
     }
 

@@ -184,16 +184,8 @@ pub fn next(
         return Err(Refusal::Stale);
     }
     let Some(form) = before else {
-        return match asked.action {
-            FormAction::Write { value, .. } => {
-                Ok((Form::written(None, asked.by, value, Readings::One, large), "report"))
-            }
-            FormAction::Read { .. }
-            | FormAction::Hold
-            | FormAction::Release
-            | FormAction::Approve
-            | FormAction::Certify(_) => Err(Refusal::Stale),
-        };
+        let FormAction::Write { value, .. } = asked.action else { return Err(Refusal::Stale) };
+        return Ok((Form::written(None, asked.by, value, Readings::One, large), "report"));
     };
     match asked.action {
         FormAction::Write { value, reason } => match (form.state(), form.certified) {

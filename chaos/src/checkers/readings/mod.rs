@@ -207,23 +207,9 @@ fn made(
         }
         _ => format!("{asked:?} was taken at {}, and is not allowed ({refusal:?}): {before:?}", entry.index),
     })?;
-    let read = match asked.action {
-        FormAction::Read { value } if kind == "review" => Some(value),
-        FormAction::Read { .. }
-        | FormAction::Write { .. }
-        | FormAction::Hold
-        | FormAction::Release
-        | FormAction::Approve
-        | FormAction::Certify(_) => None,
-    };
-    let level = match asked.action {
-        FormAction::Certify(level) => Some(level.name()),
-        FormAction::Read { .. }
-        | FormAction::Write { .. }
-        | FormAction::Hold
-        | FormAction::Release
-        | FormAction::Approve => None,
-    };
+    let read =
+        if let (FormAction::Read { value }, "review") = (asked.action, kind) { Some(value) } else { None };
+    let level = if let FormAction::Certify(level) = asked.action { Some(level.name()) } else { None };
     let should = (kind, form.revision, form.value, read, level);
     let shown = (entry.kind.as_str(), entry.revision, entry.value, entry.reading, entry.level.as_deref());
     if shown != should {

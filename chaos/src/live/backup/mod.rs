@@ -13,29 +13,26 @@ use std::path::PathBuf;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{RunError, checks, log_checks, on_one_thread};
+use super::{CommonArguments, RunError, checks, log_checks};
 pub use report::Report;
 
-#[derive(Clone, Debug)]
+/// The arguments of `backup`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Writes acknowledged before each of the two disasters.
+    /// Writes before the backup, before the first kill, and before the last two kills
+    #[arg(long, value_name = "N", default_value_t = 2_000)]
     pub writes: u64,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }
 
 /// Runs the plan and reports each step to `say`.
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
-    let blueprint = Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone());
-    let mut report = Report::default();
-    let result =
-        on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
-    (report, result)
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let blueprint = Blueprint::new(rakit, &plan.common);
+    runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {

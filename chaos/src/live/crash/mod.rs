@@ -17,7 +17,7 @@ use super::bugs::InjectedBug;
 use super::fleet::{Blueprint, NODES};
 use super::runner::{self, Load, Stage};
 use super::window::progress;
-use super::{Fault, RunError, checks, officers, on_one_thread, violation};
+use super::{CommonArguments, Fault, RunError, checks, officers, require};
 use crate::rng::Rng;
 
 pub use self::report::Report;
@@ -37,48 +37,54 @@ const SNAPSHOT_ROUNDS: u32 = 20;
 /// Log entries that a purge keeps.
 const ENTRIES_KEPT: u64 = 2_000;
 
-#[derive(Clone, Debug)]
+/// The arguments of `crash`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
+    /// Rounds, each with one fault
+    #[arg(long, value_name = "N", default_value_t = 8)]
     pub rounds: u32,
-    /// Rounds in which the Raft log is stored in the database. The feature level is then raised, and the log moves to
-    /// segments.
-    pub database_rounds: u32,
+    /// Rounds before the feature level is raised and the log moves to segments. Default: half of them
+    #[arg(long, value_name = "N")]
+    pub database_rounds: Option<u32>,
+    /// Random seed
+    #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// Faults, in equal shares.
-    pub faults: Vec<Fault>,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
-    /// The bug injected into the nodes, if any.
+    /// Use only this fault; may be repeated. Default: kills and power losses of one node and of all
+    #[arg(long, value_enum)]
+    pub fault: Vec<Fault>,
+    /// Inject a bug into the nodes: the run must then fail
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
     pub bug: Option<InjectedBug>,
+    #[command(flatten)]
+    pub common: CommonArguments,
+}
+
+impl Plan {
+    /// The faults of the run, in equal shares.
+    fn faults(&self) -> &[Fault] {
+        if self.fault.is_empty() { &Fault::CRASHES } else { &self.fault }
+    }
 }
 
 /// Runs the plan and reports each round to `say`. Stops at the first error.
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
-    let power = plan.faults.iter().any(|fault| fault.needs_disks());
-    let bug = plan.bug.or_else(|| plan.faults.contains(&Fault::HangLeader).then_some(InjectedBug::Machine));
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let Plan { rounds, seed, bug, .. } = *plan;
+    let faults = plan.faults();
+    say(&format!("crash: {rounds} rounds, seed {seed}, faults {faults:?}, injected bug {bug:?}"));
+    let power = faults.iter().any(|fault| fault.needs_disks());
+    let bug = bug.or_else(|| faults.contains(&Fault::HangLeader).then_some(InjectedBug::Machine));
     let overrides = vec![("RAKIT_LOG_ENTRIES_KEPT".to_owned(), ENTRIES_KEPT.to_string())];
-    let blueprint = Blueprint {
-        bug,
-        power,
-        overrides,
-        level: 1,
-        ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
-    };
-    let mut report = Report::default();
-    let result =
-        on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
-    (report, result)
+    let blueprint = Blueprint { bug, power, overrides, level: 1, ..Blueprint::new(rakit, &plan.common) };
+    runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
     report.skipped.clone_from(&stage.skipped);
-    let faults: Vec<Fault> =
-        plan.faults.iter().copied().filter(|fault| stage.skipped.is_none() || !fault.needs_disks()).collect();
+    let is_possible = |fault: &Fault| stage.skipped.is_none() || !fault.needs_disks();
+    let faults: Vec<Fault> = plan.faults().iter().copied().filter(is_possible).collect();
     let mut rng = Rng::new(plan.seed);
     let mut deck: Vec<Fault> = Vec::new();
     for number in 1..=plan.rounds {
@@ -87,7 +93,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
             rng.shuffle(&mut deck);
         }
         let Some(fault) = deck.pop() else { break };
-        if number.checked_sub(1) == Some(plan.database_rounds) {
+        if number - 1 == plan.database_rounds.unwrap_or(plan.rounds / 2) {
             // The program under test may be of an older release.
             let cluster = stage.fleet.operator(0)?.cluster().await.map_err(super::harness)?.value;
             let known = cluster.own().and_then(|own| own.levels.as_ref()).map(|levels| levels.newest);
@@ -100,7 +106,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         let result = round(stage, fault, &Choices::draw(&mut rng)).await;
         let line = result.as_ref().map_or_else(|_| format!("{}: failed", fault.name()), Round::to_string);
         (stage.say)(&format!("round {number}/{}: {line}", plan.rounds));
-        report.add(result?);
+        report.rounds.push(result?);
     }
     // Check all writes again: a later fault may have damaged an earlier write.
     stage.check().await?;
@@ -187,8 +193,5 @@ async fn read_after_pause(stage: &mut Stage<'_>, place: usize) -> Result<(), Run
             break;
         }
     }
-    if stage.fleet.ended(place) {
-        return Err(violation("a node that was stopped for a while has ended"));
-    }
-    Ok(())
+    require(!stage.fleet.ended(place), || "a node that was stopped for a while has ended")
 }

@@ -5,6 +5,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use clap::ValueEnum as _;
+
 use crate::live::Fault;
 
 /// One successful round.
@@ -28,7 +30,7 @@ pub(super) struct Round {
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    rounds: Vec<Round>,
+    pub(super) rounds: Vec<Round>,
     /// Writes acknowledged in all, each found at every node.
     pub acknowledged: u64,
     /// Why power losses were left out.
@@ -53,15 +55,9 @@ impl fmt::Display for Round {
     }
 }
 
-impl Report {
-    pub(super) fn add(&mut self, round: Round) {
-        self.rounds.push(round);
-    }
-}
-
 impl fmt::Display for Report {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for fault in Fault::ALL {
+        for &fault in Fault::value_variants() {
             let rounds: Vec<&Round> = self.rounds.iter().filter(|round| round.fault == fault).collect();
             if rounds.is_empty() {
                 continue;

@@ -8,6 +8,8 @@ mod plan;
 mod runbooks;
 mod users;
 
+use std::path::PathBuf;
+
 use kit::clamd::Clamd;
 
 pub use self::plan::Plan;
@@ -21,9 +23,9 @@ use super::{RunError, harness, on_one_thread, violation};
 ///
 /// # Errors
 /// A broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
     on_one_thread(async {
-        let parent = plan.parent_dir.clone().unwrap_or_else(std::env::temp_dir);
+        let parent = plan.common.parent_dir();
         let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
         let sms = ("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001".to_owned());
         let blueprint = Blueprint {
@@ -32,7 +34,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
             overrides: vec![scanner.setting(), sms],
             guests: 1,
             stations: users::STATIONS,
-            ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
+            ..Blueprint::new(rakit, &plan.common)
         };
         runner::run(&blueprint, say, async |stage| Box::pin(play(stage, plan)).await).await
     })

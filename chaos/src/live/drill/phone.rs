@@ -8,11 +8,12 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use crate::live::sms::encoder::{AppKey, AppWrite, code_digest, printed_code};
-use crate::live::{Officers, RunError, country, harness, scenario, violation};
+use crate::live::transport::HttpClient;
+use crate::live::{RunError, country, harness, scenario, violation};
 
 /// Makes a call that must succeed, and returns its JSON.
 pub(super) async fn call(
-    client: &Officers,
+    client: &HttpClient,
     method: Method,
     path: &str,
     body: Option<&Value>,
@@ -37,7 +38,7 @@ pub(super) struct Sheet {
 }
 
 impl Sheet {
-    pub(super) async fn issue(admin: &Officers, username: String) -> Result<Self, RunError> {
+    pub(super) async fn issue(admin: &HttpClient, username: String) -> Result<Self, RunError> {
         let body = json!({"username": username, "role": "officer", "scope": "0"});
         let issued = call(admin, Method::POST, "/api/v1/accounts", Some(&body)).await?;
         let code = field(&issued, "/code", Value::as_str)?.replace('-', "");
@@ -47,7 +48,7 @@ impl Sheet {
     }
 
     /// Signs in by code, and fetches the secret for SMS.
-    pub(super) async fn sign_in(&self, client: &Officers) -> Result<Phone, RunError> {
+    pub(super) async fn sign_in(&self, client: &HttpClient) -> Result<Phone, RunError> {
         let body = json!({"username": self.username, "code": self.code});
         let session = call(client, Method::POST, "/api/v1/session", Some(&body)).await?;
         let token = field(&session, "/token", Value::as_str)?.to_owned();
@@ -76,7 +77,7 @@ impl Phone {
     /// Uploads a photo and reports the form `number` with it. Returns the photo's name.
     pub(super) async fn report(
         &self,
-        client: &Officers,
+        client: &HttpClient,
         station: &str,
         number: u64,
     ) -> Result<String, RunError> {

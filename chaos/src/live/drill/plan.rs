@@ -1,17 +1,23 @@
 //! The parameters of a drill.
 
-use std::path::PathBuf;
+use clap::builder::RangedI64ValueParser;
+use clap::value_parser;
 
-#[derive(Clone, Debug)]
+use crate::live::CommonArguments;
+
+/// The arguments of `drill`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Number of voters.
+    /// Voters, from 3 to 5
+    #[arg(long, value_name = "N", default_value_t = 3)]
+    #[arg(value_parser = RangedI64ValueParser::<usize>::new().range(3..=5))]
     pub nodes: usize,
-    /// The cluster's feature level.
+    /// Feature level, from 8 on; an older program needs its own
+    #[arg(long, value_name = "N", default_value_t = tally::LEVEL_NEWEST, value_parser = value_parser!(u32).range(8..))]
     pub level: u32,
-    /// Forms that are acknowledged before and after each step.
+    /// Forms before and after each step
+    #[arg(long, value_name = "N", default_value_t = 300, value_parser = value_parser!(u64).range(1..=2_000))]
     pub writes: u64,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }

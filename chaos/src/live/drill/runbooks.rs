@@ -13,7 +13,7 @@ use crate::live::backup::disaster;
 use crate::live::fleet::{Fleet, sign_in};
 use crate::live::runner::{Load, Stage};
 use crate::live::window::progress;
-use crate::live::{RunError, checks, harness, log_checks, operator, scenario, violation};
+use crate::live::{RunError, checks, harness, log_checks, operator, require, scenario, violation};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Runbook {
@@ -154,11 +154,7 @@ pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Pla
     })
     .await?;
     let voters = voters(&stage.fleet).await?;
-    if voters == plan.nodes {
-        Ok(())
-    } else {
-        Err(violation(format!("{voters} of {} nodes vote", plan.nodes)))
-    }
+    require(voters == plan.nodes, || format!("{voters} of {} nodes vote", plan.nodes))
 }
 
 /// The number of voters, according to the leader.

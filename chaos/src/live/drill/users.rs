@@ -23,7 +23,7 @@ use super::phone::{Phone, Sheet, call};
 use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
 use crate::live::sms::gateway::Gateway;
-use crate::live::{RunError, country, harness, officers, operator, violation};
+use crate::live::{RunError, country, harness, officers, operator, require, violation};
 
 /// Stations of the country. The load writes to the first few hundred.
 pub(super) const STATIONS: u64 = 600;
@@ -52,10 +52,6 @@ pub(super) struct Users {
 
 fn now_ms() -> u64 {
     UNIX_EPOCH.elapsed().map_or(0, tally::units::millis)
-}
-
-fn expect(holds: bool, detail: impl FnOnce() -> String) -> Result<(), RunError> {
-    if holds { Ok(()) } else { Err(violation(detail())) }
 }
 
 /// Reports the violations among the results, and returns their number.
@@ -213,7 +209,7 @@ impl Users {
             ("an officer with an unused sheet", self.report(stage, true).await),
             ("the app's SMS", self.send(fleet, &self.phone.message(&by_app, now_ms())?, by_app).await),
             ("a typed SMS", self.send(fleet, &self.sheet.typed(&typed), typed).await),
-            ("a late practice SMS", expect(late.starts_with("DITOLAK"), || late.clone())),
+            ("a late practice SMS", require(late.starts_with("DITOLAK"), || late.clone())),
             ("the gateway", gateway.stop().await),
         ];
         report_violations(stage, results)
@@ -234,7 +230,7 @@ impl Users {
 
     async fn send(&mut self, fleet: &Fleet, text: &str, station: String) -> Result<(), RunError> {
         let answer = deliver(fleet, text, now_ms()).await?;
-        expect(answer.starts_with("DITERIMA"), || answer.clone())?;
+        require(answer.starts_with("DITERIMA"), || answer.clone())?;
         self.reported.push(station);
         Ok(())
     }
@@ -264,13 +260,13 @@ impl Users {
                     get(format!("stations/{station}/{}?consistency=linearizable", country::CONTEST)).await?;
                 let page: Value = page.json().await.map_err(violation)?;
                 let holds = page.get("revision") == Some(&json!(revision));
-                expect(holds, || format!("node {id}: station {station} is not at revision {revision}"))?;
+                require(holds, || format!("node {id}: station {station} is not at revision {revision}"))?;
             }
             if let Some(station) = &self.repeated {
                 let page = get(format!("stations/{station}/{}", country::CONTEST)).await?;
                 let page: TallyPage = page.json().await.map_err(violation)?;
                 let marks = (page.count_kind.as_deref(), page.counted_votes.as_ref().map(Votes::sum));
-                expect(marks == (Some("revote"), Some(90)), || {
+                require(marks == (Some("revote"), Some(90)), || {
                     format!("node {id}: station {station} has {marks:?}")
                 })?;
             }
@@ -279,7 +275,7 @@ impl Users {
                 let status = response.status();
                 let is_whole = hex(&Sha256::digest(response.bytes().await.map_err(violation)?)) == *photo;
                 let holds = if self.lost_photos.contains(photo) { status == 404 } else { is_whole };
-                expect(holds, || format!("node {id}: photo {photo} answers {status}"))?;
+                require(holds, || format!("node {id}: photo {photo} answers {status}"))?;
             }
         }
         Ok(())
@@ -288,13 +284,13 @@ impl Users {
     async fn count_lost_photos(&mut self, fleet: &Fleet) -> Result<(), RunError> {
         let count = tally::units::to_u64(self.lost_photos.len());
         let announced = self.announced.pop().unwrap_or(Some(count));
-        expect(announced == Some(count), || {
+        require(announced == Some(count), || {
             format!("{count} photos are lost, and {announced:?} were announced")
         })?;
         let ended = fleet.run_command(&["attachments", "lost"]).await?;
         let listed = ended.stdout.lines().filter_map(|line| line.split(' ').next());
         let holds = listed.eq(&self.lost_photos) && ended.code == if count > 0 { 3 } else { 0 };
-        expect(holds, || format!("{count} photos are lost: {ended:?}"))
+        require(holds, || format!("{count} photos are lost: {ended:?}"))
     }
 }
 

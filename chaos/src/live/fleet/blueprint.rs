@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::live::bugs::InjectedBug;
-use crate::live::country;
+use crate::live::{CommonArguments, country};
 
 #[derive(Clone, Debug)]
 pub(in crate::live) struct Blueprint {
@@ -14,8 +14,8 @@ pub(in crate::live) struct Blueprint {
     /// Programs assigned round-robin to the initial nodes; the first one creates their data. If empty, the program
     /// under test.
     pub(in crate::live) founders: Vec<PathBuf>,
-    /// Parent directory for the fleet's files. Defaults to the system's temporary directory.
-    pub(in crate::live) parent_dir: Option<PathBuf>,
+    /// Parent directory for the fleet's files.
+    pub(in crate::live) parent_dir: PathBuf,
     /// The bug injected into the nodes, if any.
     pub(in crate::live) bug: Option<InjectedBug>,
     /// Whether to use disks that can lose power.
@@ -47,11 +47,11 @@ pub(in crate::live) enum Ports {
 
 impl Blueprint {
     /// Three nodes with default options.
-    pub(in crate::live) fn new(rakit: PathBuf, parent_dir: Option<PathBuf>) -> Self {
+    pub(in crate::live) fn new(rakit: PathBuf, common: &CommonArguments) -> Self {
         Self {
             rakit,
             founders: Vec::new(),
-            parent_dir,
+            parent_dir: common.parent_dir(),
             bug: None,
             power: false,
             nodes: NODES,

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use api_contract::client::{Client, ClientSettings};
+use api_contract::client::ClientSettings;
 use kit::ports;
 
 use super::node::Node;
@@ -13,7 +13,7 @@ use crate::live::RunError;
 use crate::live::hosts::Hosts;
 use crate::live::links::Links;
 use crate::live::scenario::NodeProbe;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::visitor::Visitor;
 
 impl Fleet {
@@ -25,15 +25,15 @@ impl Fleet {
     /// Officer clients that share one session, each starting at a different node.
     pub(in crate::live) fn officer_clients(
         &self,
-        officers: &Client<HttpTransport>,
+        officers: &HttpClient,
         count: u64,
         guests: usize,
-    ) -> Vec<Client<HttpTransport>> {
+    ) -> Vec<HttpClient> {
         let client = |number: u64| {
             let mut urls = self.officer_urls(guests);
             let first = usize::try_from(number).ok().and_then(|number| number.checked_rem(self.nodes.len()));
             urls.rotate_left(first.unwrap_or(0));
-            let client = Client::new(Arc::clone(&self.transport), settings_of(urls, 30_000, 7_000));
+            let client = HttpClient::new(Arc::clone(&self.transport), settings_of(urls, 30_000, 7_000));
             client.set_token(officers.token());
             client
         };
@@ -41,8 +41,8 @@ impl Fleet {
     }
 
     /// An officer client for all nodes and `guests` future ones, not signed in.
-    pub(in crate::live) fn officers(&self, guests: usize) -> Client<HttpTransport> {
-        Client::new(Arc::clone(&self.transport), settings_of(self.officer_urls(guests), 30_000, 7_000))
+    pub(in crate::live) fn officers(&self, guests: usize) -> HttpClient {
+        HttpClient::new(Arc::clone(&self.transport), settings_of(self.officer_urls(guests), 30_000, 7_000))
     }
 
     fn officer_urls(&self, guests: usize) -> Vec<String> {
@@ -65,37 +65,39 @@ impl Fleet {
     }
 
     /// A public API client for each node, with a short deadline.
-    pub(in crate::live) fn readers(&self) -> Vec<Client<HttpTransport>> {
+    pub(in crate::live) fn readers(&self) -> Vec<HttpClient> {
         let client = |node: &Node| self.client(&node.spec.public, 3_000);
         self.nodes.iter().map(client).collect()
     }
 
     /// Like `readers`, but without retries, for callers that fail over by themselves.
-    pub(in crate::live) fn readers_without_retry(&self) -> Vec<Client<HttpTransport>> {
+    pub(in crate::live) fn readers_without_retry(&self) -> Vec<HttpClient> {
         self.nodes.iter().map(|node| self.once(&node.spec.public)).collect()
     }
 
     /// A raw HTTP client for each node's public listener.
     pub(in crate::live) fn visitors(&self) -> Vec<Visitor> {
-        let visitor = |node: &Node| {
-            let (url, transport) = (node.spec.public.clone(), Arc::clone(&self.transport));
-            Visitor::new(node.spec.id, url, transport, Arc::clone(&node.running))
+        let visitor = |node: &Node| Visitor {
+            id: node.spec.id,
+            base: node.spec.public.clone(),
+            transport: Arc::clone(&self.transport),
+            process: Arc::clone(&node.running),
         };
         self.nodes.iter().map(visitor).collect()
     }
 
     /// An officer client for each single node: not signed in, no retries, short deadline.
-    pub(in crate::live) fn officers_by_node(&self) -> Vec<Client<HttpTransport>> {
+    pub(in crate::live) fn officers_by_node(&self) -> Vec<HttpClient> {
         self.nodes.iter().map(|node| self.once(&node.spec.officer)).collect()
     }
 
-    fn once(&self, url: &str) -> Client<HttpTransport> {
+    fn once(&self, url: &str) -> HttpClient {
         const PATIENCE_MS: u64 = 3_000;
         let settings = settings_of(vec![url.to_owned()], PATIENCE_MS, PATIENCE_MS);
         // Jitter shortens a pause by at most half, so this pause always exceeds the deadline.
         let pause_ms = PATIENCE_MS * 2;
         let settings = ClientSettings { backoff_first_ms: pause_ms, backoff_ms_max: pause_ms, ..settings };
-        Client::new(Arc::clone(&self.transport), settings)
+        HttpClient::new(Arc::clone(&self.transport), settings)
     }
 
     /// Clients for polling each node, which do not wait.
@@ -109,12 +111,13 @@ impl Fleet {
         self.nodes.iter().map(probe).collect()
     }
 
-    fn client(&self, url: &str, deadline_ms: u64) -> Client<HttpTransport> {
-        Client::new(Arc::clone(&self.transport), settings_of(vec![url.to_owned()], deadline_ms, deadline_ms))
+    pub(super) fn client(&self, url: &str, deadline_ms: u64) -> HttpClient {
+        let settings = settings_of(vec![url.to_owned()], deadline_ms, deadline_ms);
+        HttpClient::new(Arc::clone(&self.transport), settings)
     }
 
     /// Each member's ID and public client.
-    pub(in crate::live) fn numbered(&self) -> Vec<(u64, &Client<HttpTransport>)> {
+    pub(in crate::live) fn numbered(&self) -> Vec<(u64, &HttpClient)> {
         self.nodes.iter().filter(|node| node.member).map(|node| (node.spec.id, &node.public)).collect()
     }
 

@@ -11,7 +11,7 @@ use kit::ports;
 
 use super::Fleet;
 use super::blueprint::NODES;
-use crate::live::{RunError, harness, operator, violation};
+use crate::live::{RunError, harness, operator, require, violation};
 
 impl Fleet {
     /// Creates a directory with settings for a node that has not joined yet. Returns its position.
@@ -65,9 +65,7 @@ impl Fleet {
         let count = std::fs::read_dir(self.folder()).map_err(harness)?.count();
         let host = self.host(&format!("invitation-{place}-{count}"), guest.edge).await?;
         let joined = self.joined(place, &host.file, again).await?;
-        if !joined.done() {
-            return Err(violation(format!("an invited node cannot join: {}", joined.reason())));
-        }
+        require(joined.done(), || format!("an invited node cannot join: {}", joined.reason()))?;
         let id = host.guest().await.map_err(violation)?;
         self.set_id(place, id);
         Ok(id)

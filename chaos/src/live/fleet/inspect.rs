@@ -2,14 +2,9 @@
 //!
 //! Invariant: nothing here changes a node, except building a snapshot.
 
-use std::sync::Arc;
-
-use api_contract::client::Client;
-
 use super::Fleet;
-use super::node::settings_of;
 use crate::checkers::sum_reported;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{RunError, harness};
 
 /// Deadline for building a snapshot, which reads the whole state once.
@@ -23,8 +18,7 @@ impl Fleet {
 
     /// Makes a node build a snapshot.
     pub(in crate::live) async fn build_snapshot(&self, place: usize) -> Result<(), RunError> {
-        let urls = vec![self.node(place)?.spec.ops.clone()];
-        let client = Client::new(Arc::clone(&self.transport), settings_of(urls, SNAPSHOT_MS, SNAPSHOT_MS));
+        let client = self.client(&self.spec(place)?.ops, SNAPSHOT_MS);
         client.snapshot().await.map(drop).map_err(harness)
     }
 
@@ -53,9 +47,8 @@ impl Fleet {
     }
 
     /// Separate public clients for polling the members. They do not wait.
-    pub(in crate::live) fn status_clients(&self) -> Vec<Client<HttpTransport>> {
-        let urls = self.nodes.iter().filter(|node| node.member).map(|node| node.spec.public.clone());
-        urls.map(|url| Client::new(Arc::clone(&self.transport), settings_of(vec![url], 300, 300))).collect()
+    pub(in crate::live) fn status_clients(&self) -> Vec<HttpClient> {
+        self.nodes.iter().filter(|node| node.member).map(|node| self.client(&node.spec.public, 300)).collect()
     }
 
     /// A node's metric, summed over its labels; 0 if absent.

@@ -17,7 +17,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use api_contract::client::Client;
 use kit::command::{self, CommandOutput};
 use kit::node::{ADMIN, PASSWORD};
 use kit::ports;
@@ -30,7 +29,7 @@ use super::disk::PowerDisk;
 use super::hosts::Hosts;
 use super::links::Links;
 use super::operator;
-use super::transport::HttpTransport;
+use super::transport::{HttpClient, HttpTransport};
 use super::{RunError, bugs, country, harness, violation};
 
 pub(super) use self::blueprint::{Blueprint, NODES, Ports};
@@ -53,15 +52,8 @@ pub(super) struct Fleet {
 impl Fleet {
     /// Creates and starts the cluster. Also returns a signed-in officer client and, if disks cannot lose power here,
     /// the reason.
-    pub(super) async fn build(
-        blueprint: &Blueprint,
-    ) -> Result<(Self, Client<HttpTransport>, Option<String>), RunError> {
-        let mut builder = tempfile::Builder::new();
-        builder.prefix("rakit-chaos-");
-        let folder = match &blueprint.parent_dir {
-            Some(parent_dir) => builder.tempdir_in(parent_dir),
-            None => builder.tempdir(),
-        };
+    pub(super) async fn build(blueprint: &Blueprint) -> Result<(Self, HttpClient, Option<String>), RunError> {
+        let folder = tempfile::Builder::new().prefix("rakit-chaos-").tempdir_in(&blueprint.parent_dir);
         let folder = folder.map_err(harness)?;
         // This thread stays in the hub namespace until `hosts` is dropped.
         let mut hosts = blueprint.hosts.then(|| Hosts::new(blueprint.nodes)).transpose().map_err(harness)?;
@@ -130,7 +122,7 @@ impl Fleet {
     }
 
     /// Loads the country, signs in, and makes the data durable even if a bug is injected.
-    async fn found(&self, officers: &Client<HttpTransport>, stations: u64) -> Result<(), RunError> {
+    async fn found(&self, officers: &HttpClient, stations: u64) -> Result<(), RunError> {
         let operator = self.operators().next().ok_or_else(|| harness("no nodes"))?;
         operator.define_regions(Uuid::new_v4(), &country::regions(stations)).await.map_err(harness)?;
         operator.define_contests(Uuid::new_v4(), &kit::country::contests_json()).await.map_err(harness)?;
@@ -147,6 +139,11 @@ impl Fleet {
         for place in which {
             self.launch_only(*place)?;
         }
+        self.wait_ready(which, began).await
+    }
+
+    /// Waits until the nodes are ready for officers. Returns the time since `began`.
+    async fn wait_ready(&mut self, which: &[usize], began: Instant) -> Result<Duration, RunError> {
         for (_, node) in self.nodes.iter_mut().enumerate().filter(|(number, _)| which.contains(number)) {
             node.ready(began).await?;
         }
@@ -171,10 +168,7 @@ impl Fleet {
         let ended: Vec<usize> = which.iter().copied().filter(|node| self.ended(*node)).collect();
         let began = Instant::now();
         self.start(&ended).await?;
-        for (_, node) in self.nodes.iter_mut().enumerate().filter(|(number, _)| which.contains(number)) {
-            node.ready(began).await?;
-        }
-        Ok(began.elapsed())
+        self.wait_ready(which, began).await
     }
 
     fn node(&self, place: usize) -> Result<&Node, RunError> {
@@ -193,7 +187,7 @@ impl Fleet {
         process.is_none_or(|process| process.is_stopped() || process.ended().is_some())
     }
 
-    pub(super) fn public(&self, node: usize) -> Result<&Client<HttpTransport>, RunError> {
+    pub(super) fn public(&self, node: usize) -> Result<&HttpClient, RunError> {
         self.node(node).map(|node| &node.public)
     }
 
@@ -236,12 +230,8 @@ impl Fleet {
     pub(super) async fn other_node_leads(&self, node: usize) -> bool {
         let others = self.nodes.iter().enumerate().filter(|(place, other)| *place != node && other.member);
         for (_, other) in others {
-            if other
-                .status_client
-                .status()
-                .await
-                .is_ok_and(|status| status.value.leader == Some(other.spec.id))
-            {
+            let status = other.status_client.status().await;
+            if status.is_ok_and(|status| status.value.leader == Some(other.spec.id)) {
                 return true;
             }
         }
@@ -269,11 +259,11 @@ impl Fleet {
         bugs::set_clock(&self.node(node)?.spec, seconds)
     }
 
-    pub(super) fn operators(&self) -> impl Iterator<Item = &Client<HttpTransport>> + Clone {
+    pub(super) fn operators(&self) -> impl Iterator<Item = &HttpClient> + Clone {
         self.nodes.iter().filter(|node| node.member).map(|node| &node.operator)
     }
 
-    pub(super) fn operator(&self, place: usize) -> Result<&Client<HttpTransport>, RunError> {
+    pub(super) fn operator(&self, place: usize) -> Result<&HttpClient, RunError> {
         self.node(place).map(|node| &node.operator)
     }
 
@@ -369,6 +359,6 @@ impl Fleet {
 }
 
 /// Signs in as the initial administrator.
-pub(super) async fn sign_in(officers: &Client<HttpTransport>) -> Result<(), RunError> {
+pub(super) async fn sign_in(officers: &HttpClient) -> Result<(), RunError> {
     officers.sign_in(ADMIN, PASSWORD).await.map(drop).map_err(harness)
 }

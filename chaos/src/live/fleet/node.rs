@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
-use api_contract::client::{Call, Client, ClientSettings};
+use api_contract::client::{Call, ClientSettings};
 use http::Method;
 use kit::process::{Process, last_lines};
 use tokio::time::Instant;
 
 use crate::live::disk::PowerDisk;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::{HttpClient, HttpTransport};
 use crate::live::{RunError, violation};
 
 /// Longest wait for a node to be ready after its start.
@@ -33,11 +33,11 @@ pub(super) struct Node {
     pub(super) disk: Option<PowerDisk>,
     /// Whether it is a member. Only members are queried.
     pub(super) member: bool,
-    pub(super) public: Client<HttpTransport>,
+    pub(super) public: HttpClient,
     /// A second public client, for polls that do not wait.
-    pub(super) status_client: Client<HttpTransport>,
-    pub(super) operator: Client<HttpTransport>,
-    ops: Client<HttpTransport>,
+    pub(super) status_client: HttpClient,
+    pub(super) operator: HttpClient,
+    ops: HttpClient,
 }
 
 pub(in crate::live) fn settings_of(urls: Vec<String>, deadline_ms: u64, attempt_ms: u64) -> ClientSettings {
@@ -48,7 +48,7 @@ pub(in crate::live) fn settings_of(urls: Vec<String>, deadline_ms: u64, attempt_
 impl Node {
     pub(super) fn new(name: String, spec: kit::node::Node, transport: &Arc<HttpTransport>) -> Self {
         let client = |url: &String, deadline_ms, attempt_ms| {
-            Client::new(Arc::clone(transport), settings_of(vec![url.clone()], deadline_ms, attempt_ms))
+            HttpClient::new(Arc::clone(transport), settings_of(vec![url.clone()], deadline_ms, attempt_ms))
         };
         Self {
             name,

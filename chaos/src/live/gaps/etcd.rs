@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api_contract::client::{Call, Client};
+use api_contract::client::Call;
 use futures_util::future::{try_join, try_join_all};
 use http::Method;
 use kit::etcd::{Etcd, MEMBERS, Timers};
@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::live::fleet::settings_of;
 use crate::live::officers::OFFICERS;
 use crate::live::record::{self, Record, WriteOutcome};
-use crate::live::transport::HttpTransport;
+use crate::live::transport::{HttpClient, HttpTransport};
 use crate::live::window::{Window, progress};
 use crate::live::{RunError, harness};
 
@@ -36,9 +36,9 @@ pub(super) async fn kills(
     // Each client begins at another member, as the officers do.
     let client = |first: usize| {
         let urls = (0..MEMBERS).cycle().skip(first).take(MEMBERS).map(|member| etcd.url(member));
-        Client::new(Arc::clone(&transport), settings_of(urls.collect(), 30_000, ATTEMPT_MS))
+        HttpClient::new(Arc::clone(&transport), settings_of(urls.collect(), 30_000, ATTEMPT_MS))
     };
-    let clients: Vec<Client<HttpTransport>> = (0..MEMBERS).map(client).collect();
+    let clients: Vec<HttpClient> = (0..MEMBERS).map(client).collect();
     let (record, stop) = (Record::new(), Cell::new(false));
     let writers = (0..OFFICERS).zip(clients.iter().cycle());
     let writers = writers.map(|(writer, client)| write(client, &record, writer, &stop));
@@ -62,12 +62,7 @@ pub(super) async fn kills(
     Ok(try_join(try_join_all(writers), killing).await?.1)
 }
 
-async fn write(
-    client: &Client<HttpTransport>,
-    record: &Record,
-    writer: u64,
-    stop: &Cell<bool>,
-) -> Result<(), RunError> {
+async fn write(client: &HttpClient, record: &Record, writer: u64, stop: &Cell<bool>) -> Result<(), RunError> {
     let value = "0123456789ab".repeat(VALUE_LETTERS / 12);
     let mut turn: u64 = 0;
     while !stop.get() {

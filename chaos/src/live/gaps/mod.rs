@@ -15,7 +15,7 @@ use self::etcd::AROUND;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 use super::window::{Window, percentile, progress};
-use super::{RunError, on_one_thread, violation};
+use super::{CommonArguments, RunError, on_one_thread, violation};
 
 /// Limit for the gap of a leadership transfer.
 const HANDOVER_MUST: Duration = Duration::from_millis(250);
@@ -23,18 +23,23 @@ const HANDOVER_MUST: Duration = Duration::from_millis(250);
 const KILL_MEDIAN_MUST: Duration = Duration::from_millis(800);
 const KILL_SLOWEST_MUST: Duration = Duration::from_millis(1_500);
 
-#[derive(Clone, Debug)]
+/// The arguments of `gaps`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
+    /// Number of leadership transfers
+    #[arg(long, value_name = "N", default_value_t = 50)]
     pub handovers: u32,
+    /// Number of leader kills
+    #[arg(long, value_name = "N", default_value_t = 50)]
     pub kills: u32,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
-    /// Whether to run the same kills on etcd, if installed: once with its defaults, once with shorter timers.
+    /// Run the same kills on etcd for comparison, with its default timers and with shorter ones
+    #[arg(long, alias = "beside-etcd")]
     pub compare_etcd: bool,
-    /// Whether a gap above its limit is a violation. Otherwise it is only reported.
-    pub enforce_limits: bool,
+    /// Report gaps above their limit, but do not fail
+    #[arg(long, alias = "unjudged")]
+    pub no_latency_limits: bool,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }
 
 /// Gaps in the order they were measured.
@@ -52,16 +57,20 @@ pub struct Gaps {
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Gaps, Result<(), RunError>) {
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Gaps, Result<(), RunError>) {
     let mut gaps = Gaps::default();
-    let result = on_one_thread(play(plan, &mut gaps, say));
-    let result = result.and_then(|()| if plan.enforce_limits { gaps.check() } else { Ok(()) });
+    let result = on_one_thread(play(plan, &Blueprint::new(rakit, &plan.common), &mut gaps, say));
+    let result = result.and_then(|()| if plan.no_latency_limits { Ok(()) } else { gaps.check() });
     (gaps, result)
 }
 
-async fn play(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
-    let blueprint = Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone());
-    runner::run(&blueprint, say, async |stage| {
+async fn play(
+    plan: &Plan,
+    blueprint: &Blueprint,
+    gaps: &mut Gaps,
+    say: &mut dyn FnMut(&str),
+) -> Result<(), RunError> {
+    runner::run(blueprint, say, async |stage| {
         stage.under_load(Load::Steady, 0, async |stage| events(stage, plan, gaps).await).await?;
         stage.check().await
     })
@@ -75,7 +84,7 @@ async fn compare_with_etcd(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&st
         gaps.skipped = Some("etcd is not installed (make setup)".to_owned());
         return Ok(());
     }
-    let parent = plan.parent_dir.clone().unwrap_or_else(std::env::temp_dir);
+    let parent = plan.common.parent_dir();
     for timers in [Timers::DEFAULT, Timers::QUICK] {
         let measured = etcd::kills(plan.kills, timers, &parent, say).await?;
         gaps.etcd.push(((timers.heartbeat_ms, timers.election_ms), measured));

@@ -16,12 +16,13 @@ use crate::checkers::log::SignedCheckpoint;
 use crate::live::fleet::{Fleet, sign_in};
 use crate::live::log_files::{KEYS, PACE, TOTALS, file};
 use crate::live::runner::Stage;
-use crate::live::{RunError, harness, log_checks, operator, violation};
+use crate::live::{RunError, harness, log_checks, operator, require, violation};
 
 const HOUR_MS: u64 = 3_600_000;
 
-fn require(holds: bool, what: &str, found: &impl std::fmt::Debug) -> Result<(), RunError> {
-    if holds { Ok(()) } else { Err(violation(format!("{what}: {found:?}"))) }
+/// Polls until `ask` returns a value. After the deadline, `detail` is the violation.
+async fn eventually<T>(ask: impl AsyncFnMut() -> Option<T>, detail: &str) -> Result<T, RunError> {
+    poll_every(PACE, PATIENCE, ask).await.ok_or_else(|| violation(detail))
 }
 
 pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts {
@@ -38,12 +39,12 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
         let list = file(&node, KEYS).await.ok()?;
         (!String::from_utf8_lossy(&list).contains(&stolen)).then_some(())
     };
-    poll_every(PACE, PATIENCE, is_replaced)
-        .await
-        .ok_or_else(|| violation("a replaced key stays in the list"))?;
+    eventually(is_replaced, "a replaced key stays in the list").await?;
     let log = copy(fleet, stage.record).await?;
     let report = history.current.cosigns(fleet).await?;
-    require(kinds(&report, "notices").contains(&"keys-changed"), "a witness missed the new key", &report)?;
+    require(kinds(&report, "notices").contains(&"keys-changed"), || {
+        format!("a witness missed the new key: {report:?}")
+    })?;
 
     // The fork has two of three signatures. That would be a majority if the stolen key were still valid.
     let mirror = super::lies::serve(fleet, log.forked().signed(&keys)?).await?;
@@ -63,12 +64,12 @@ pub(super) async fn restored_backup(stage: &Stage<'_>, history: &History) -> Ver
     let refused = history.current.refuses(fleet, url, "new-log").await?;
     let mut accept = history.current.copy(fleet.folder())?.check(fleet, url);
     let report = operator::json(accept.arg("--accept-new-log"), "a witness of the new log").await?;
-    require(kinds(&report, "notices").contains(&"new-log"), "a witness missed the new log", &report)?;
+    require(kinds(&report, "notices").contains(&"new-log"), || {
+        format!("a witness missed the new log: {report:?}")
+    })?;
     let names_old =
         async || page(&restored).await.filter(|page| page.contains(&history.late.statement.origin));
-    poll_every(PACE, PATIENCE, names_old)
-        .await
-        .ok_or_else(|| violation("the page does not name the old log"))?;
+    eventually(names_old, "the page does not name the old log").await?;
     Ok(vec![refused, "page: names the old log".to_owned()])
 }
 
@@ -110,12 +111,9 @@ pub(super) async fn offline_witness(stage: &mut Stage<'_>, history: &History, ho
     let mut online = history.current.copy(stage.fleet.folder())?;
     let mut offline = history.behind.copy(stage.fleet.folder())?;
     // The witnesses share the first node's clock.
-    let clock = stage
-        .fleet
-        .spec(0)?
-        .environment
-        .iter()
-        .filter(|(name, _)| name == "LD_PRELOAD" || name.starts_with("RAKIT_CHAOS"));
+    let environment = &stage.fleet.spec(0)?.environment;
+    let clock =
+        environment.iter().filter(|(name, _)| name == "LD_PRELOAD" || name.starts_with("RAKIT_CHAOS"));
     online.environment = clock.cloned().collect();
     offline.environment.clone_from(&online.environment);
     pass_time(&stage.fleet, absence_ms).await?;
@@ -127,20 +125,18 @@ pub(super) async fn offline_witness(stage: &mut Stage<'_>, history: &History, ho
     let now_ms = SignedCheckpoint::parse(&totals).map_err(harness)?.statement.at.0;
     let agrees = async |name: &str| {
         let caught_up = async || cosigned_ms(fleet, name).await.filter(|at_ms| *at_ms >= now_ms);
-        poll_every(PACE, PATIENCE, caught_up)
-            .await
-            .ok_or_else(|| violation(format!("{name} is not listed as current")))
+        eventually(caught_up, &format!("{name} is not listed as current")).await
     };
     online.cosigns(fleet).await?;
     agrees(online.name).await?;
     let behind_ms = cosigned_ms(fleet, offline.name).await.map(|at_ms| now_ms.saturating_sub(at_ms));
-    require(behind_ms >= Some(absence_ms), "the offline witness is not listed as behind", &behind_ms)?;
+    require(behind_ms >= Some(absence_ms), || {
+        format!("the offline witness is not listed as behind: {behind_ms:?}")
+    })?;
     let older = async || {
         Some((minute(fleet, offline.name).await?, minute(fleet, online.name).await?)).filter(|(a, b)| a != b)
     };
-    let shown = poll_every(PACE, PATIENCE, older).await;
-    let (older, newer) =
-        shown.ok_or_else(|| violation("the page does not show the offline witness's minute"))?;
+    let (older, newer) = eventually(older, "the page does not show the offline witness's minute").await?;
     offline.cosigns(fleet).await?;
     agrees(offline.name).await?;
     let hours = behind_ms.unwrap_or_default() / HOUR_MS;

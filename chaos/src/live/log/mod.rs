@@ -19,7 +19,7 @@ use self::outsiders::Witness;
 use super::bugs::InjectedBug;
 use super::fleet::Blueprint;
 use super::runner::{self, Stage};
-use super::{RunError, on_one_thread, operator};
+use super::{CommonArguments, RunError, operator};
 
 /// An injected bug. They are injected in this order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -42,16 +42,17 @@ pub enum LogBug {
     OfflineWitness,
 }
 
-#[derive(Clone, Debug)]
+/// The arguments of `log`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// The bugs to inject. Empty means all.
+    /// Inject only this bug; repeatable. Default: all
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
     pub bugs: Vec<LogBug>,
-    /// How long the offline witness stays away.
+    /// How long the offline witness stays away, on the nodes' clocks
+    #[arg(long, value_name = "N", default_value_t = 24, value_parser = clap::value_parser!(u8).range(1..))]
     pub hours_offline: u8,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }
 
 /// Writes before the first cosignature: more than one tile.
@@ -61,23 +62,16 @@ const WRITES_EARLY: u64 = 260;
 ///
 /// # Errors
 /// An injected bug that was not detected, another broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
-    let blueprint = Blueprint {
-        bug: Some(InjectedBug::Machine),
-        ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
-    };
-    let mut report = Vec::new();
-    let result = on_one_thread(runner::run(&blueprint, say, async |stage| {
-        Box::pin(play(stage, plan, &mut report)).await
-    }));
-    (report.concat(), result)
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
+    let blueprint = Blueprint { bug: Some(InjectedBug::Machine), ..Blueprint::new(rakit, &plan.common) };
+    runner::run_with_report(&blueprint, say, async |stage, report| Box::pin(play(stage, plan, report)).await)
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Vec<String>) -> Result<(), RunError> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
     let history = prepare(stage).await?;
     let is_planned = |bug: &&LogBug| plan.bugs.is_empty() || plan.bugs.contains(bug);
     for bug in LogBug::value_variants().iter().filter(is_planned) {
-        let name = bug.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
+        let name = crate::name_of(bug);
         let (fleet, began) = (&stage.fleet, Instant::now());
         let verdicts = match bug {
             LogBug::OtherTree => lies::other_tree(fleet, &history).await,

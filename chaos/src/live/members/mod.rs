@@ -11,11 +11,13 @@ mod sequence;
 mod strangers;
 mod wrong;
 
+use std::path::PathBuf;
+
 use self::run::MembersRun;
 pub use self::run::Plan;
+use super::RunError;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
-use super::{RunError, on_one_thread};
 pub use report::Report;
 
 /// Maximum number of guests in a run.
@@ -25,13 +27,9 @@ const GUESTS: usize = 8;
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
-    let blueprint =
-        Blueprint { guests: GUESTS, ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone()) };
-    let mut report = Report::default();
-    let result =
-        on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
-    (report, result)
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let blueprint = Blueprint { guests: GUESTS, ..Blueprint::new(rakit, &plan.common) };
+    runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {

@@ -6,16 +6,10 @@ use std::fmt;
 
 use crate::live::window::WriteFigures;
 
-/// One step and the writes around it.
-#[derive(Clone, Debug)]
-struct Step {
-    what: String,
-    figures: WriteFigures,
-}
-
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    steps: Vec<Step>,
+    /// One line for each step.
+    steps: Vec<String>,
     /// Invalid commands that were refused.
     pub refused: u32,
     /// Changes during which the leader was killed.
@@ -29,24 +23,14 @@ pub struct Report {
 impl Report {
     /// Records a step and returns its report line.
     pub(super) fn step(&mut self, what: &str, figures: WriteFigures) -> String {
-        let step = Step { what: what.to_owned(), figures };
-        let line = step.to_string();
-        self.steps.push(step);
+        let WriteFigures { writes, retries, slowest, gap, .. } = figures;
+        let line = format!(
+            "{what:44} {writes:6} writes, none failed; {retries:3} first attempts went to another node; slowest {:5} ms, longest gap {:5} ms",
+            slowest.as_millis(),
+            gap.as_millis()
+        );
+        self.steps.push(line.clone());
         line
-    }
-}
-
-impl fmt::Display for Step {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            formatter,
-            "{:44} {:6} writes, none failed; {:3} first attempts went to another node; slowest {:5} ms, longest gap {:5} ms",
-            self.what,
-            self.figures.writes,
-            self.figures.retries,
-            self.figures.slowest.as_millis(),
-            self.figures.gap.as_millis()
-        )
     }
 }
 

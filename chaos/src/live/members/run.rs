@@ -1,7 +1,6 @@
 //! The state of a `members` run, and the commands and checks that its steps share.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use api_contract::dto::cluster::Cluster;
 use kit::command::CommandOutput;
@@ -12,21 +11,22 @@ use super::report::Report;
 use crate::live::fleet::Fleet;
 use crate::live::record::Record;
 use crate::live::window::{Window, progress};
-use crate::live::{RunError, operator, violation};
+use crate::live::{CommonArguments, RunError, operator, require, violation};
 
 /// Writes acknowledged before and after each change.
 const AROUND: u64 = 20;
 
-#[derive(Clone, Debug)]
+/// The arguments of `members`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Changes during which the leader is killed.
+    /// Rounds that kill the leader during a change; each has a promotion and a removal
+    #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u32).range(..=11))]
     pub interruptions: u32,
-    /// Whether to skip the slow parts: commands refused only after a deadline, and cases that other tests cover.
+    /// Skip slow cases: commands refused only after a deadline, a removed node that returns, concurrent changes
+    #[arg(long)]
     pub short: bool,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }
 
 /// Each member's role, by node ID.
@@ -112,18 +112,12 @@ impl MembersRun<'_> {
         before: &Roster,
     ) -> Result<(), RunError> {
         let line = ended.reason().lines().last().unwrap_or_default().to_owned();
-        if ended.done() {
-            return Err(violation(format!("{what}: it was carried out")));
-        }
-        if !line.contains(why) {
-            return Err(violation(format!("{what}: refused without \"{why}\": {}", ended.reason())));
-        }
+        require(!ended.done(), || format!("{what}: it was carried out"))?;
+        require(line.contains(why), || format!("{what}: refused without \"{why}\": {}", ended.reason()))?;
         let after = self.roster().await?;
-        if after != *before {
-            return Err(violation(format!(
-                "{what}: refused, but the members were {before:?}, are {after:?}"
-            )));
-        }
+        require(after == *before, || {
+            format!("{what}: refused, but the members were {before:?}, are {after:?}")
+        })?;
         (self.say)(&format!("refused, {what}: {line}"));
         self.report.refused += 1;
         Ok(())
@@ -139,10 +133,7 @@ impl MembersRun<'_> {
 
 pub(super) async fn unchanged(what: &str, stage: &MembersRun<'_>, before: &Roster) -> Result<(), RunError> {
     let after = stage.roster().await?;
-    if after == *before {
-        return Ok(());
-    }
-    Err(violation(format!("{what}: the members were {before:?}, are {after:?}")))
+    require(after == *before, || format!("{what}: the members were {before:?}, are {after:?}"))
 }
 
 pub(super) async fn voter(stage: &MembersRun<'_>, id: u64) -> Result<(), RunError> {
@@ -161,8 +152,6 @@ pub(super) async fn remove(stage: &mut MembersRun<'_>, place: usize) -> Result<(
     // Repeating the command changes nothing.
     let before = stage.roster().await?;
     stage.order(&["node", "remove", &id.to_string()]).await?;
-    if before.contains_key(&id) {
-        return Err(violation(format!("node {id} was removed and is a member: {before:?}")));
-    }
+    require(!before.contains_key(&id), || format!("node {id} was removed and is a member: {before:?}"))?;
     unchanged("a removal repeated", stage, &before).await
 }

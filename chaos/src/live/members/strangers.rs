@@ -14,7 +14,7 @@ use super::run::{MembersRun, unchanged, voter};
 use crate::doctor::run as run_tool;
 use crate::live::operator;
 use crate::live::window::progress;
-use crate::live::{RunError, harness, violation};
+use crate::live::{RunError, harness, require, violation};
 
 /// Deadline for a rejected node to exit.
 const END_MAX: Duration = Duration::from_secs(30);
@@ -32,12 +32,8 @@ pub(super) async fn restart_removed(stage: &mut MembersRun<'_>, place: usize) ->
     let ready = !stage.fleet.ended(place) && stage.fleet.is_ready(place).await;
     let last_line = stage.fleet.last_lines(place, 1);
     stage.fleet.kill(place);
-    if ready {
-        return Err(violation("a removed node says that it is ready"));
-    }
-    if stage.led_cluster().await?.term != term {
-        return Err(violation("a removed node that came back caused an election"));
-    }
+    require(!ready, || "a removed node says that it is ready")?;
+    require(stage.led_cluster().await?.term == term, || "a removed node that came back caused an election")?;
     (stage.say)(&format!("a removed node came back and said: {last_line}"));
     unchanged("a removed node came back", stage, &before).await
 }
@@ -81,9 +77,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
         write_file(&path, &invitation.to_string()).map_err(harness)?;
         let ended = stage.fleet.joined(place, &path, false).await?;
         stage.refused(name, &ended, why, &roster).await?;
-        if stage.fleet.data_of(place)?.exists() {
-            return Err(violation(format!("{name}: data was made")));
-        }
+        require(!stage.fleet.data_of(place)?.exists(), || format!("{name}: data was made"))?;
     }
     let mut command = stage.fleet.command(&["node", "invite", "--minutes", "1"]);
     command
@@ -96,9 +90,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
 
     // Use the invitation once, then again for another node.
     let joined = stage.fleet.joined(place, &file, false).await?;
-    if !joined.done() {
-        return Err(violation(format!("an invited node cannot join: {}", joined.reason())));
-    }
+    require(joined.done(), || format!("an invited node cannot join: {}", joined.reason()))?;
     let id = host.guest().await.map_err(violation)?;
     let second = stage.fleet.add_empty(&Guest::default())?;
     let roster = stage.roster().await?;
@@ -140,9 +132,7 @@ pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     fs::remove_dir_all(stage.fleet.data_of(place)?).map_err(harness)?;
     ends(stage, place, "a node whose data is gone").await?;
     let joined = stage.fleet.joined(place, &host.file, true).await?;
-    if !joined.done() {
-        return Err(violation(format!("a node without data cannot come back: {}", joined.reason())));
-    }
+    require(joined.done(), || format!("a node without data cannot come back: {}", joined.reason()))?;
     let id = host.guest().await.map_err(violation)?;
     stage.fleet.set_id(place, id);
     stage.fleet.start(&[place]).await?;

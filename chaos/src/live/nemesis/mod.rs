@@ -11,7 +11,7 @@ mod power;
 use std::time::Duration;
 
 use super::fleet::Fleet;
-use super::{RunError, violation};
+use super::{RunError, require};
 
 /// Far longer than any election.
 const PAUSE: Duration = Duration::from_secs(10);
@@ -38,16 +38,6 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub const ALL: [Self; 8] = [
-        Self::KillOne,
-        Self::KillAll,
-        Self::CutOne,
-        Self::CutAll,
-        Self::HangLeader,
-        Self::PauseLeader,
-        Self::FillOne,
-        Self::FailFlush,
-    ];
     /// The default faults; half of them are power losses.
     pub const CRASHES: [Self; 4] = [Self::KillOne, Self::KillAll, Self::CutOne, Self::CutAll];
 
@@ -106,8 +96,7 @@ impl Fault {
 /// Checks that a node with a failed disk exited with code 5. A service manager leaves such a node down, but restarts
 /// one that a signal ended.
 pub(super) fn require_exit_code(end: &str) -> Result<(), RunError> {
-    if end == "exit status: 5" {
-        return Ok(());
-    }
-    Err(violation(format!("a node whose disk failed ended with {end}, not with exit code 5")))
+    require(end == "exit status: 5", || {
+        format!("a node whose disk failed ended with {end}, not with exit code 5")
+    })
 }

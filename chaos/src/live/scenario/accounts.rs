@@ -3,23 +3,22 @@
 //!
 //! Invariant: every request is recorded for the audit checker, answered or not.
 
-use api_contract::client::{Call, Client, ClientError};
+use api_contract::client::{Call, CallResponse, ClientError};
 use api_contract::dto::accounts::{CodeIssued, NewAccountBody};
 use api_contract::dto::session::{SignInBody, SignedIn};
 use http::Method;
 use kit::node::ADMIN;
-use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use crate::checkers::audit::LineContent;
 use crate::checkers::revocation::Answer;
 use crate::live::record::Record;
-use crate::live::transport::{HttpTransport, PATIENCE};
+use crate::live::transport::{HttpClient, PATIENCE};
 use crate::report::OperationOutcome;
 
 #[derive(Clone, Copy)]
 pub(super) struct AdminClient<'r> {
-    pub(super) admin: &'r Client<HttpTransport>,
+    pub(super) admin: &'r HttpClient,
     pub(super) record: &'r Record,
 }
 
@@ -46,7 +45,7 @@ impl AdminClient<'_> {
         let body = NewAccountBody { username: word(username), role: word(role), scope: word("0") };
         let call = Call::new(Method::POST, "/api/v1/accounts").with_json(&body).ok()?;
         let line = content(ADMIN, "account_created", username, &defined(role));
-        match self.retry::<CodeIssued>(call, line).await? {
+        match self.issue_code(call, line).await? {
             CodeIssued { code: Some(code), .. } => Some(code),
             // The first answer was lost, and the code with it.
             CodeIssued { code: None, .. } => self.reset(username, role).await,
@@ -58,7 +57,7 @@ impl AdminClient<'_> {
         let path = format!("/api/v1/accounts/{username}/reset");
         for _ in 0..PATIENCE {
             let line = content(ADMIN, "account_changed", username, &defined(role));
-            let issued = self.retry::<CodeIssued>(Call::new(Method::POST, path.clone()), line).await?;
+            let issued = self.issue_code(Call::new(Method::POST, path.clone()), line).await?;
             if issued.code.is_some() {
                 return issued.code;
             }
@@ -70,47 +69,39 @@ impl AdminClient<'_> {
     pub(super) async fn end_sessions(&self, username: &str) -> bool {
         let call = Call::new(Method::DELETE, format!("/api/v1/accounts/{username}/sessions"));
         let line = content(ADMIN, "sessions_ended", username, "");
-        let Ok(call) = call.with_key(Uuid::new_v4()) else { return false };
-        let called_us = self.record.now_us();
-        for _ in 0..PATIENCE {
-            match self.admin.call_without_result(&call).await {
-                Ok(_) => {
-                    self.record.acted(line, called_us, true);
-                    return true;
-                }
-                Err(error) => self.failed(&call_name(&line), &error),
-            }
-        }
-        self.record.acted(line, called_us, false);
-        false
+        self.retry(call, line, async |call| self.admin.call_without_result(call).await).await.is_some()
+    }
+
+    async fn issue_code(&self, call: Call, line: LineContent) -> Option<CodeIssued> {
+        self.retry(call, line, async |call| self.admin.call::<CodeIssued>(call).await).await
     }
 
     /// Sends the call with one idempotency key until it is answered.
-    async fn retry<V: DeserializeOwned>(&self, call: Call, line: LineContent) -> Option<V> {
+    async fn retry<V>(
+        &self,
+        call: Call,
+        line: LineContent,
+        send: impl AsyncFn(&Call) -> Result<CallResponse<V>, ClientError>,
+    ) -> Option<V> {
         let call = call.with_key(Uuid::new_v4()).ok()?;
         let called_us = self.record.now_us();
         for _ in 0..PATIENCE {
-            match self.admin.call::<V>(&call).await {
+            match send(&call).await {
                 Ok(answer) => {
                     self.record.acted(line, called_us, true);
                     return Some(answer.value);
                 }
-                Err(error) => self.failed(&call_name(&line), &error),
+                Err(error) if answer_of(&error) == Answer::None => {}
+                Err(error) => {
+                    let LineContent { event, subject, .. } = &line;
+                    let detail = format!("an administrator may not do this: {event} of {subject}: {error}");
+                    self.record.checked("codes", Some(detail));
+                }
             }
         }
         self.record.acted(line, called_us, false);
         None
     }
-
-    fn failed(&self, what: &str, error: &ClientError) {
-        if answer_of(error) != Answer::None {
-            self.record.checked("codes", Some(format!("an administrator may not {what}: {error}")));
-        }
-    }
-}
-
-fn call_name(line: &LineContent) -> String {
-    format!("do this: {} of {}", line.event, line.subject)
 }
 
 /// The audit detail for a created or reset account.
@@ -120,7 +111,7 @@ fn defined(role: &str) -> String {
 
 /// Makes one sign-in attempt with a one-time code. Returns the token.
 pub(super) async fn sign_in(
-    node: &Client<HttpTransport>,
+    node: &HttpClient,
     record: &Record,
     username: &str,
     code: &str,
@@ -144,13 +135,8 @@ pub(super) async fn sign_in(
         Err(error) => {
             let answer = answer_of(&error);
             let refused = answer == Answer::Unauthenticated;
-            record.did(
-                called,
-                "sign-in-code",
-                if refused { OperationOutcome::Refused } else { OperationOutcome::Unknown },
-                0,
-                0,
-            );
+            let ended = if refused { OperationOutcome::Refused } else { OperationOutcome::Unknown };
+            record.did(called, "sign-in-code", ended, 0, 0);
             if answer == Answer::None {
                 record.acted(line, called_us, false);
             }
@@ -162,7 +148,7 @@ pub(super) async fn sign_in(
 
 /// Signs out, trying one node after another. Returns [`Answer::None`] if the outcome is unknown.
 pub(super) async fn sign_out(
-    nodes: impl Iterator<Item = &Client<HttpTransport>>,
+    nodes: impl Iterator<Item = &HttpClient>,
     record: &Record,
     username: &str,
     token: &str,
@@ -171,10 +157,7 @@ pub(super) async fn sign_out(
     let mut perhaps = false;
     for node in nodes {
         node.set_token(Some(token.to_owned()));
-        let answer = match node.sign_out(key).await {
-            Ok(_) => Answer::Accepted,
-            Err(error) => answer_of(&error),
-        };
+        let answer = answer_to(&node.sign_out(key).await);
         match answer {
             Answer::None => perhaps = true,
             Answer::Accepted | Answer::Unauthenticated => {
@@ -191,8 +174,13 @@ pub(super) async fn sign_out(
     Answer::None
 }
 
+/// Classifies the result of a call with a token.
+pub(super) fn answer_to<V>(result: &Result<V, ClientError>) -> Answer {
+    result.as_ref().map_or_else(answer_of, |_| Answer::Accepted)
+}
+
 /// Classifies an error as an answer about a token or credential.
-pub(super) fn answer_of(error: &ClientError) -> Answer {
+fn answer_of(error: &ClientError) -> Answer {
     match error {
         ClientError::Unavailable { .. } => Answer::None,
         ClientError::Refused(problem) if problem.code == "unauthenticated" => Answer::Unauthenticated,

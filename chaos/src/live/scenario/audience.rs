@@ -2,12 +2,10 @@
 //!
 //! Invariant: all of them stop on request. Their collected observations are checked after the cluster has settled.
 
-use api_contract::client::Client;
-
 use super::accounts::AdminClient;
 use super::auditors::{self, AuditorContext};
 use super::bugs::BugSet;
-use super::codes::{self, CodesContext};
+use super::codes::{self, CodesContext, CodesState};
 use super::flagged::{self, FlaggedStations};
 use super::people::{self, AUDITOR};
 use super::readers::{self, ReaderContext};
@@ -21,7 +19,7 @@ use crate::checkers::pages::Pages;
 use crate::checkers::photos::Photos;
 use crate::live::fleet::Fleet;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::visitor::Visitor;
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
@@ -31,7 +29,6 @@ pub(super) struct AudienceObservations {
     feeds: Vec<Feed>,
     pages: Pages,
     sessions: SessionsState,
-    codes: codes::CodesState,
     step_log: StepLog,
     audit: auditors::AuditProgress,
     visits: VisitorObservations,
@@ -41,15 +38,15 @@ pub(super) struct AudienceObservations {
 /// The HTTP clients. A client holds one token, so each user has a separate one.
 pub(super) struct AudienceClients {
     /// An officer client for each node, for the session workload.
-    officers: Vec<Client<HttpTransport>>,
+    officers: Vec<HttpClient>,
     /// The same for the one-time code workload.
-    codes: Vec<Client<HttpTransport>>,
+    codes: Vec<HttpClient>,
     /// The same for the auditor.
-    archive: Vec<Client<HttpTransport>>,
+    archive: Vec<HttpClient>,
     /// The photographer's client, then the administrator's.
-    signed_in: [Client<HttpTransport>; 2],
+    signed_in: [HttpClient; 2],
     /// Clients of the staff, who stay signed in. The auditor's is last.
-    staff: Vec<Client<HttpTransport>>,
+    staff: Vec<HttpClient>,
     /// Raw public clients, for everything except pages.
     visitors: Vec<Visitor>,
     /// The flagged forms that visitors page through.
@@ -58,11 +55,7 @@ pub(super) struct AudienceClients {
 }
 
 impl AudienceClients {
-    pub(super) async fn of(
-        fleet: &Fleet,
-        officers: &Client<HttpTransport>,
-        record: &Record,
-    ) -> Result<Self, RunError> {
+    pub(super) async fn of(fleet: &Fleet, officers: &HttpClient, record: &Record) -> Result<Self, RunError> {
         let signed_in = <[_; 2]>::try_from(fleet.officer_clients(officers, 2, 0));
         Ok(Self {
             officers: fleet.officers_by_node(),
@@ -85,6 +78,7 @@ pub(super) struct AudienceContext<'r> {
     pub(super) photographs: bool,
     pub(super) injected: BugSet<'r>,
     pub(super) silence: &'r Silence,
+    pub(super) codes: &'r CodesState,
     pub(super) seed: u64,
 }
 
@@ -104,6 +98,7 @@ impl<'r> AudienceContext<'r> {
             nodes: &self.clients.codes,
             probes: &self.clients.probes,
             injected: self.injected,
+            state: self.codes,
         }
     }
 
@@ -152,7 +147,7 @@ impl<'r> AudienceContext<'r> {
                 readers::sums(public, rng(104)),
             )
         };
-        let (_, one, two, pages, sessions, photos, codes, step_log, audit, visits) = tokio::join!(
+        let (_, one, two, pages, sessions, photos, (), step_log, audit, visits) = tokio::join!(
             reading,
             followers::follow(public, rng(105)),
             followers::follow(public, rng(106)),
@@ -165,15 +160,11 @@ impl<'r> AudienceContext<'r> {
             visitors::attend(self.visitor_context(), rng(115)),
         );
         let feeds = vec![one, two];
-        Ok(AudienceObservations { feeds, pages, sessions, codes, step_log, audit, visits, photos: photos? })
+        Ok(AudienceObservations { feeds, pages, sessions, step_log, audit, visits, photos: photos? })
     }
 
     /// Runs the final checks. Call after writes have stopped.
-    pub(super) async fn finish(
-        &self,
-        mut seen: AudienceObservations,
-        nodes: &[(u64, &Client<HttpTransport>)],
-    ) {
+    pub(super) async fn finish(&self, mut seen: AudienceObservations, nodes: &[(u64, &HttpClient)]) {
         let (public, rng) = (self.public, |part: u64| Rng::of(self.seed, part));
         auditors::send_failed_sign_ins(&self.clients.codes, public.record).await;
         followers::finish(public.nodes, public.record, &mut seen.feeds).await;
@@ -183,7 +174,7 @@ impl<'r> AudienceContext<'r> {
         visitors::finish(self.visitor_context(), public.nodes, seen.visits, &seen.pages).await;
         sessions::finish(self.sessions_context(), &seen.sessions).await;
         photographers::finish(public.nodes, public.record, &seen.photos).await;
-        codes::finish(self.codes_context(), &seen.codes, rng(113)).await;
+        codes::finish(self.codes_context(), rng(113)).await;
         readings::finish(nodes, public.record, self.injected, &seen.step_log).await;
         auditors::finish(self.auditor_context(), &seen.audit, rng(114)).await;
     }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use api_contract::client::{Client, ClientError};
+use api_contract::client::ClientError;
 use api_contract::dto::audit::{AuditLine, AuditPage};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -16,7 +16,7 @@ use super::bugs::{BugSet, ScenarioBug};
 use crate::checkers::audit::{self, Line, LineContent};
 use crate::checkers::sum_reported;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::rng::Rng;
 
 /// Pause between pages.
@@ -36,7 +36,7 @@ const SIGHTING: &str = "sign_in_failed";
 #[derive(Clone, Copy)]
 pub(super) struct AuditorContext<'r> {
     /// A signed-in officer client for each node.
-    pub(super) nodes: &'r [Client<HttpTransport>],
+    pub(super) nodes: &'r [HttpClient],
     pub(super) record: &'r Record,
     pub(super) injected: BugSet<'r>,
 }
@@ -59,7 +59,7 @@ pub(super) async fn read(
     let mut read = AuditProgress::default();
     while !stop.get() {
         sleep(PACE).await;
-        let Some(node) = context.nodes.get(rng.index(context.nodes.len())) else { break };
+        let Some(node) = rng.pick(context.nodes) else { break };
         let limit = rng.between(LIMIT.0, LIMIT.1);
         if let Ok((lines, next)) = page(node, limit, read.next.as_deref()).await {
             context.record.checked("audit", read.saw(lines, next));
@@ -89,7 +89,7 @@ impl AuditProgress {
 }
 
 /// Sends failed sign-ins that the audit log must count. Call after all faults have ended.
-pub(super) async fn send_failed_sign_ins(nodes: &[Client<HttpTransport>], record: &Record) {
+pub(super) async fn send_failed_sign_ins(nodes: &[HttpClient], record: &Record) {
     for node in nodes {
         for _ in 0..WRONG {
             let code = "0000-0000-0000-0000";
@@ -171,7 +171,7 @@ fn is_ours(line: &Line, names: &BTreeSet<&str>) -> bool {
     checked_events.contains(&event) && !founding && names.contains(owner(&line.content))
 }
 
-async fn whole(node: &Client<HttpTransport>, limit: u64) -> Result<Vec<Line>, ClientError> {
+async fn whole(node: &HttpClient, limit: u64) -> Result<Vec<Line>, ClientError> {
     let (mut all, mut after) = (Vec::new(), None);
     loop {
         let (lines, next) = page(node, limit, after.as_deref()).await?;
@@ -184,7 +184,7 @@ async fn whole(node: &Client<HttpTransport>, limit: u64) -> Result<Vec<Line>, Cl
 }
 
 async fn page(
-    node: &Client<HttpTransport>,
+    node: &HttpClient,
     limit: u64,
     after: Option<&str>,
 ) -> Result<(Vec<Line>, Option<String>), ClientError> {

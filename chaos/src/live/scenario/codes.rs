@@ -8,18 +8,17 @@ use std::cell::{Cell, RefCell};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use api_contract::client::Client;
 use futures_util::future::join;
 use tally::units::micros;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
-use super::accounts::{self, AdminClient, answer_of};
+use super::accounts::{self, AdminClient};
 use super::bugs::{BugSet, ScenarioBug};
 use super::watch::NodeProbe;
 use crate::checkers::codes::Codes;
 use crate::checkers::revocation::{Answer, Tokens};
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::rng::Rng;
 
 /// Between two rounds.
@@ -43,16 +42,18 @@ const LAST_PACE: Duration = Duration::from_millis(20);
 pub(super) struct CodesContext<'r> {
     pub(super) admin: AdminClient<'r>,
     /// An officer client for each node.
-    pub(super) nodes: &'r [Client<HttpTransport>],
+    pub(super) nodes: &'r [HttpClient],
     /// The same nodes, for detecting restarts.
     pub(super) probes: &'r [NodeProbe],
     pub(super) injected: BugSet<'r>,
+    pub(super) state: &'r CodesState,
 }
 
 /// The state kept across rounds.
 #[derive(Default)]
 pub(super) struct CodesState {
-    checkers: RefCell<(Codes, Tokens)>,
+    codes: RefCell<Codes>,
+    tokens: RefCell<Tokens>,
     closed: RefCell<Vec<(u64, String)>>,
     wrong: Cell<u32>,
     rounds: Cell<u64>,
@@ -68,12 +69,6 @@ struct CodeInUse {
     unanswered: Cell<bool>,
 }
 
-impl CodeInUse {
-    fn new(number: u64, username: String, code: String, since_us: u64) -> Self {
-        Self { number, username, code, since_us, unanswered: Cell::new(false) }
-    }
-}
-
 /// A session: the number of its token, and the token.
 type SessionHandle = (u64, String);
 
@@ -87,114 +82,97 @@ impl CodesState {
 }
 
 /// Runs rounds until stopped.
-pub(super) async fn use_codes(context: CodesContext<'_>, mut rng: Rng, stop: &Cell<bool>) -> CodesState {
-    let state = CodesState::default();
+pub(super) async fn use_codes(context: CodesContext<'_>, mut rng: Rng, stop: &Cell<bool>) {
     while !stop.get() {
         sleep(PACE).await;
-        context.round(&state, &mut rng).await;
+        context.round(&mut rng).await;
     }
-    state
 }
 
 /// Final checks: tokens stop working in time, and closed tokens are refused on every node.
-pub(super) async fn finish(context: CodesContext<'_>, state: &CodesState, mut rng: Rng) {
+pub(super) async fn finish(context: CodesContext<'_>, mut rng: Rng) {
     for round in 0..LAST_ROUNDS {
-        let Some(issued_code) = context.issue(state).await else { continue };
-        let Some(session) = context.retry(state, &issued_code, (1, Uuid::new_v4()), &mut rng).await else {
+        let Some(issued_code) = context.issue().await else { continue };
+        let Some(session) = context.retry(&issued_code, (1, Uuid::new_v4()), &mut rng).await else {
             continue;
         };
-        context.try_open(state, &session).await;
-        if context.close(state, &issued_code, &session, round, &mut rng).await {
-            context.outlive(state, &session).await;
+        context.try_open(&session).await;
+        if context.close(&issued_code, &session, round, &mut rng).await {
+            context.outlive(&session).await;
         }
     }
-    for (number, token) in state.closed.take() {
-        for place in 0..context.nodes.len() {
-            if let Some(answer) = context.read(place, &token).await {
-                context.check_use(state, number, place, &answer);
-            }
-        }
+    for session in context.state.closed.take() {
+        context.try_closed(&session).await;
     }
 }
 
 impl CodesContext<'_> {
-    async fn issue(&self, state: &CodesState) -> Option<CodeInUse> {
-        state.rounds.set(state.rounds.get() + 1);
-        let username = format!("kode-{}", state.rounds.get());
+    async fn issue(&self) -> Option<CodeInUse> {
+        self.state.rounds.set(self.state.rounds.get() + 1);
+        let username = format!("kode-{}", self.state.rounds.get());
         let since_us = self.admin.record.now_us();
         let code = self.admin.create(&username, ROLE).await?;
-        let number = state.checkers.borrow_mut().0.issued();
-        Some(CodeInUse::new(number, username, code, since_us))
+        Some(self.register(username, code, since_us))
+    }
+
+    /// Reports a new code to the checker.
+    fn register(&self, username: String, code: String, since_us: u64) -> CodeInUse {
+        let number = self.state.codes.borrow_mut().issued();
+        CodeInUse { number, username, code, since_us, unanswered: Cell::new(false) }
     }
 
     /// Issues a code, opens and closes a session, then tries the closed token.
-    async fn round(&self, state: &CodesState, rng: &mut Rng) {
-        let Some(issued_code) = self.issue(state).await else { return };
-        let (one, other) = ((1, Uuid::new_v4()), (2, Uuid::new_v4()));
+    async fn round(&self, rng: &mut Rng) {
+        let Some(issued_code) = self.issue().await else { return };
         let session = match rng.below(4) {
             _ if self.injected.has(ScenarioBug::ForgottenAttempt) => {
-                self.retried_attempt(state, &issued_code, one, rng).await
+                self.retried_attempt(&issued_code, rng).await
             }
             _ if self.injected.has(ScenarioBug::SharedAttempt) => {
-                self.second_attempt(state, &issued_code, one, other, rng).await
+                self.second_attempt(&issued_code, rng).await
             }
-            0 => self.second_attempt(state, &issued_code, one, other, rng).await,
-            1 => self.two_at_once(state, &issued_code, one, other, rng).await,
-            2 => self.retried_attempt(state, &issued_code, one, rng).await,
-            _ => self.revoked_code(state, &issued_code, one, rng).await,
+            0 => self.second_attempt(&issued_code, rng).await,
+            1 => self.two_at_once(&issued_code, rng).await,
+            2 => self.retried_attempt(&issued_code, rng).await,
+            _ => self.revoked_code(&issued_code, rng).await,
         };
         let Some(session) = session else { return };
-        self.try_open(state, &session).await;
+        self.try_open(&session).await;
         let way = rng.below(3);
-        if self.close(state, &issued_code, &session, way, rng).await {
-            self.try_closed(state, &session).await;
+        if self.close(&issued_code, &session, way, rng).await {
+            self.try_closed(&session).await;
         }
     }
 
     /// One attempt signs in; a later one must be refused.
-    async fn second_attempt(
-        &self,
-        state: &CodesState,
-        issued_code: &CodeInUse,
-        one: (u64, Uuid),
-        other: (u64, Uuid),
-        rng: &mut Rng,
-    ) -> Option<SessionHandle> {
-        let session = self.retry(state, issued_code, one, rng).await?;
+    async fn second_attempt(&self, issued_code: &CodeInUse, rng: &mut Rng) -> Option<SessionHandle> {
+        let (one, other) = ((1, Uuid::new_v4()), (2, Uuid::new_v4()));
+        let session = self.retry(issued_code, one, rng).await?;
         let key = if self.injected.has(ScenarioBug::SharedAttempt) { one.1 } else { other.1 };
-        if state.may_fail()
-            && let Ok(second) =
-                self.attempt(state, issued_code, (other.0, key), rng.index(self.nodes.len())).await
+        if self.state.may_fail()
+            && let Ok(second) = self.attempt(issued_code, (other.0, key), rng.index(self.nodes.len())).await
         {
             // The second sign-in is a violation. Its session replaces the first.
-            state.checkers.borrow_mut().1.closing(session.0);
+            self.state.tokens.borrow_mut().closing(session.0);
             return Some(second);
         }
         Some(session)
     }
 
     /// Of two concurrent attempts on different nodes, at most one may succeed.
-    async fn two_at_once(
-        &self,
-        state: &CodesState,
-        issued_code: &CodeInUse,
-        one: (u64, Uuid),
-        other: (u64, Uuid),
-        rng: &mut Rng,
-    ) -> Option<SessionHandle> {
-        if !state.may_fail() {
-            return self.retry(state, issued_code, one, rng).await;
+    async fn two_at_once(&self, issued_code: &CodeInUse, rng: &mut Rng) -> Option<SessionHandle> {
+        let (one, other) = ((1, Uuid::new_v4()), (2, Uuid::new_v4()));
+        if !self.state.may_fail() {
+            return self.retry(issued_code, one, rng).await;
         }
         // Use two nodes, because a client holds one token at a time.
         let here = rng.index(self.nodes.len());
         let there = (here + 1) % self.nodes.len();
         for attempt in [one, other] {
             // Record both before either is answered.
-            state.checkers.borrow_mut().0.sent(issued_code.number, attempt.0);
+            self.state.codes.borrow_mut().sent(issued_code.number, attempt.0);
         }
-        let both =
-            join(self.attempt(state, issued_code, one, here), self.attempt(state, issued_code, other, there))
-                .await;
+        let both = join(self.attempt(issued_code, one, here), self.attempt(issued_code, other, there)).await;
         match both {
             (Ok(session), _) | (_, Ok(session)) => Some(session),
             (Err(_), Err(_)) => None,
@@ -202,53 +180,39 @@ impl CodesContext<'_> {
     }
 
     /// Simulates a lost answer: the same attempt retries and gets a session that replaces the first.
-    async fn retried_attempt(
-        &self,
-        state: &CodesState,
-        issued_code: &CodeInUse,
-        one: (u64, Uuid),
-        rng: &mut Rng,
-    ) -> Option<SessionHandle> {
-        let first = self.retry(state, issued_code, one, rng).await?;
-        state.checkers.borrow_mut().1.closing(first.0);
+    async fn retried_attempt(&self, issued_code: &CodeInUse, rng: &mut Rng) -> Option<SessionHandle> {
+        let one = (1, Uuid::new_v4());
+        let first = self.retry(issued_code, one, rng).await?;
+        self.state.tokens.borrow_mut().closing(first.0);
         let forgotten = self.injected.has(ScenarioBug::ForgottenAttempt);
         let again = (one.0, if forgotten { Uuid::new_v4() } else { one.1 });
-        let session = self.retry(state, issued_code, again, rng).await?;
-        state.checkers.borrow_mut().1.closed(first.0);
-        self.try_closed(state, &first).await;
+        let session = self.retry(issued_code, again, rng).await?;
+        self.state.tokens.borrow_mut().closed(first.0);
+        self.try_closed(&first).await;
         Some(session)
     }
 
     /// Replaces the code by a new one. The old code must be refused.
-    async fn revoked_code(
-        &self,
-        state: &CodesState,
-        issued_code: &CodeInUse,
-        one: (u64, Uuid),
-        rng: &mut Rng,
-    ) -> Option<SessionHandle> {
-        state.checkers.borrow_mut().0.ending(issued_code.number);
+    async fn revoked_code(&self, issued_code: &CodeInUse, rng: &mut Rng) -> Option<SessionHandle> {
+        self.state.codes.borrow_mut().ending(issued_code.number);
         let code = self.admin.reset(&issued_code.username, ROLE).await?;
-        state.checkers.borrow_mut().0.ended(issued_code.number);
-        if state.may_fail() {
-            drop(self.attempt(state, issued_code, one, rng.index(self.nodes.len())).await);
+        self.state.codes.borrow_mut().ended(issued_code.number);
+        if self.state.may_fail() {
+            drop(self.attempt(issued_code, (1, Uuid::new_v4()), rng.index(self.nodes.len())).await);
         }
-        let number = state.checkers.borrow_mut().0.issued();
-        let (username, since_us) = (issued_code.username.clone(), self.admin.record.now_us());
-        let next = CodeInUse::new(number, username, code, since_us);
-        self.retry(state, &next, (3, Uuid::new_v4()), rng).await
+        let next = self.register(issued_code.username.clone(), code, self.admin.record.now_us());
+        self.retry(&next, (3, Uuid::new_v4()), rng).await
     }
 
     /// Sends one attempt to one node after another until a node answers.
     async fn retry(
         &self,
-        state: &CodesState,
         issued_code: &CodeInUse,
         attempt: (u64, Uuid),
         rng: &mut Rng,
     ) -> Option<SessionHandle> {
         for _ in 0..PATIENCE {
-            match self.attempt(state, issued_code, attempt, rng.index(self.nodes.len())).await {
+            match self.attempt(issued_code, attempt, rng.index(self.nodes.len())).await {
                 Ok(session) => return Some(session),
                 Err(Answer::None) => {}
                 Err(_) => return None,
@@ -260,7 +224,6 @@ impl CodesContext<'_> {
     /// Uses the code once, at one node.
     async fn attempt(
         &self,
-        state: &CodesState,
         issued_code: &CodeInUse,
         (attempt, key): (u64, Uuid),
         place: usize,
@@ -268,9 +231,9 @@ impl CodesContext<'_> {
         let (record, CodeInUse { number, username, code, since_us, unanswered }) =
             (self.admin.record, issued_code);
         let node = self.nodes.get(place).ok_or(Answer::None)?;
-        state.checkers.borrow_mut().0.sent(*number, attempt);
+        self.state.codes.borrow_mut().sent(*number, attempt);
         let answer = accounts::sign_in(node, record, username, code, key).await;
-        let (codes, tokens) = &mut *state.checkers.borrow_mut();
+        let (mut codes, mut tokens) = (self.state.codes.borrow_mut(), self.state.tokens.borrow_mut());
         if !record.clocks_right_since(*since_us) {
             codes.late(*number);
         }
@@ -291,33 +254,30 @@ impl CodesContext<'_> {
         })
     }
 
-    fn check_use(&self, state: &CodesState, token: u64, place: usize, answer: &Answer) {
+    fn check_use(&self, token: u64, place: usize, answer: &Answer) {
         let node = place as u64;
-        self.admin.record.checked("revocation", state.checkers.borrow().1.used(token, node, answer));
+        self.admin.record.checked("revocation", self.state.tokens.borrow().used(token, node, answer));
     }
 
     async fn me(&self, place: usize, token: &str) -> Answer {
         let Some(node) = self.nodes.get(place) else { return Answer::None };
         node.set_token(Some(token.to_owned()));
-        match node.me().await {
-            Ok(_) => Answer::Accepted,
-            Err(error) => answer_of(&error),
-        }
+        accounts::answer_to(&node.me().await)
     }
 
     /// Checks that an open token works on every node at once.
-    async fn try_open(&self, state: &CodesState, (number, token): &SessionHandle) {
+    async fn try_open(&self, (number, token): &SessionHandle) {
         for place in 0..self.nodes.len() {
             let answer = self.me(place, token).await;
-            self.check_use(state, *number, place, &answer);
+            self.check_use(*number, place, &answer);
         }
     }
 
     /// Checks that every up-to-date node refuses a closed token.
-    async fn try_closed(&self, state: &CodesState, (number, token): &SessionHandle) {
+    async fn try_closed(&self, (number, token): &SessionHandle) {
         for place in 0..self.nodes.len() {
             if let Some(answer) = self.read(place, token).await {
-                self.check_use(state, *number, place, &answer);
+                self.check_use(*number, place, &answer);
             }
         }
     }
@@ -339,18 +299,17 @@ impl CodesContext<'_> {
     /// Ends a session in one of several ways. Returns whether that was acknowledged.
     async fn close(
         &self,
-        state: &CodesState,
         issued_code: &CodeInUse,
         (number, token): &SessionHandle,
         way: u64,
         rng: &mut Rng,
     ) -> bool {
-        let perhaps = state.checkers.borrow().1.is_closing(*number);
-        state.checkers.borrow_mut().1.closing(*number);
+        let perhaps = self.state.tokens.borrow().is_closing(*number);
+        self.state.tokens.borrow_mut().closing(*number);
         let ended = match way {
             _ if self.injected.has(ScenarioBug::UnsentSignOut) => true,
             0 => {
-                let mut nodes: Vec<&Client<HttpTransport>> = self.nodes.iter().collect();
+                let mut nodes: Vec<&HttpClient> = self.nodes.iter().collect();
                 rng.shuffle(&mut nodes);
                 let asked = nodes.iter().copied().cycle().take(PATIENCE);
                 let answer = accounts::sign_out(asked, self.admin.record, &issued_code.username, token).await;
@@ -366,13 +325,13 @@ impl CodesContext<'_> {
             }
             1 => self.admin.end_sessions(&issued_code.username).await,
             _ => {
-                state.checkers.borrow_mut().0.ending(issued_code.number);
+                self.state.codes.borrow_mut().ending(issued_code.number);
                 self.admin.reset(&issued_code.username, ROLE).await.is_some()
             }
         };
         if ended {
-            state.checkers.borrow_mut().1.closed(*number);
-            let mut closed = state.closed.borrow_mut();
+            self.state.tokens.borrow_mut().closed(*number);
+            let mut closed = self.state.closed.borrow_mut();
             closed.push((*number, token.clone()));
             let more = closed.len().saturating_sub(KEPT_MAX);
             closed.drain(..more);
@@ -381,7 +340,7 @@ impl CodesContext<'_> {
     }
 
     /// Checks that all nodes soon refuse a closed token. Call only while they are healthy.
-    async fn outlive(&self, state: &CodesState, (number, token): &SessionHandle) {
+    async fn outlive(&self, (number, token): &SessionHandle) {
         let ended = Instant::now();
         for place in 0..self.nodes.len() {
             loop {
@@ -391,7 +350,7 @@ impl CodesContext<'_> {
                 }
                 let node = place as u64;
                 let after_us = micros(after);
-                let violation = state.checkers.borrow().1.outlives(*number, node, after_us);
+                let violation = self.state.tokens.borrow().outlives(*number, node, after_us);
                 self.admin.record.checked("revocation", violation);
                 sleep(LAST_PACE).await;
             }

@@ -110,7 +110,7 @@ impl Conductor<'_> {
     ) -> String {
         // On a shared machine, timeouts and load shedding are not the cluster's fault.
         let counts =
-            |missed: &&RequestFailure| self.plan.enforce_limits || **missed == RequestFailure::Refused;
+            |missed: &&RequestFailure| !self.plan.no_latency_limits || **missed == RequestFailure::Refused;
         let blamed: Vec<RequestFailure> =
             missed.iter().map(|(_, missed)| missed).filter(counts).cloned().collect();
         let unknown = self.record.unknown_since(from_us);

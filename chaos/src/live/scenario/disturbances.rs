@@ -7,14 +7,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use api_contract::client::{Call, Client};
+use api_contract::client::Call;
 use futures_util::future::join_all;
 use http::Method;
+use kit::wait::poll_every;
 use tokio::time::sleep;
 
 use crate::live::fleet::Fleet;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, harness, operator};
 use crate::rng::Rng;
 
@@ -68,7 +69,7 @@ pub(super) struct Flood {
 
 impl Flood {
     /// Starts the readers.
-    pub(super) fn begin(readers: Vec<Client<HttpTransport>>) -> Result<Self, RunError> {
+    pub(super) fn begin(readers: Vec<HttpClient>) -> Result<Self, RunError> {
         let (stop, answered) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let flood = Self { stop: Arc::clone(&stop), answered: Arc::clone(&answered) };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
@@ -85,12 +86,8 @@ impl Flood {
 
     /// Waits for the flood's first answer and returns whether one came. A short fault may end before that answer.
     pub(super) async fn is_answered(&self) -> bool {
-        let answered = async {
-            while self.answered.load(Ordering::Relaxed) == 0 {
-                sleep(POLL_INTERVAL).await;
-            }
-        };
-        tokio::time::timeout(FIRST_ANSWER_MAX, answered).await.is_ok()
+        let answered = async || (self.answered.load(Ordering::Relaxed) > 0).then_some(());
+        poll_every(POLL_INTERVAL, FIRST_ANSWER_MAX, answered).await.is_some()
     }
 }
 
@@ -100,7 +97,7 @@ impl Drop for Flood {
     }
 }
 
-async fn read_loop(reader: &Client<HttpTransport>, stop: &AtomicBool, answered: &AtomicU64) {
+async fn read_loop(reader: &HttpClient, stop: &AtomicBool, answered: &AtomicU64) {
     let contest = country::CONTEST;
     let pages = ["/".to_owned(), format!("/{contest}/0"), format!("/api/v1/results/{contest}/0")];
     for page in pages.iter().cycle() {

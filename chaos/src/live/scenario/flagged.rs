@@ -5,12 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use api_contract::client::Client;
 use futures_util::future::try_join_all;
 use uuid::Uuid;
 
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, harness};
 
 /// Number of flagged forms. Their stations come after all others, a few in each village.
@@ -25,17 +24,14 @@ pub(super) struct FlaggedStations {
     pub(super) index: u64,
 }
 
-pub(super) async fn report(
-    client: &Client<HttpTransport>,
-    record: &Record,
-) -> Result<FlaggedStations, RunError> {
+pub(super) async fn report(client: &HttpClient, record: &Record) -> Result<FlaggedStations, RunError> {
     let stations = (0..FLAGGED).map(|number| country::station(country::STATIONS + number));
     let stations: Vec<String> = stations.collect();
     let reported = stations.iter().map(|station| async {
         let mut body = country::body(record.next_form())?;
         // Make the ballot counts differ by one, and confirm that the paper says so (R13).
         if let Some(ballots) = &mut body.form.ballots {
-            ballots.unused = ballots.unused.saturating_sub(1);
+            ballots.unused -= 1;
         }
         body.confirm = vec!["R13".to_owned()];
         body.reason = Some("tertulis demikian di C.Hasil".to_owned());

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use api_contract::client::{Client, ClientError};
+use api_contract::client::ClientError;
 use api_contract::dto::changes::Changes;
 use tokio::time::{Instant, sleep};
 
@@ -14,7 +14,7 @@ use crate::checkers::acknowledged::{WriteId, WriteRecord};
 use crate::checkers::feed::Feed;
 use crate::live::country;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
@@ -48,7 +48,7 @@ pub(super) async fn follow(context: ReaderContext<'_>, mut rng: Rng) -> Feed {
 /// Requests one page and passes it to the checker.
 async fn ask(
     place: usize,
-    node: &Client<HttpTransport>,
+    node: &HttpClient,
     record: &Record,
     feed: &mut Feed,
     limit: u64,
@@ -96,7 +96,7 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
 }
 
 /// Each reader catches up on a different node and gets its final check.
-pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, feeds: &mut [Feed]) {
+pub(super) async fn finish(nodes: &[HttpClient], record: &Record, feeds: &mut [Feed]) {
     let (acknowledged_writes, sent, index) = (record.acknowledged(), record.sent(), record.index());
     for (reader, feed) in (0..).zip(feeds.iter_mut()) {
         let began = Instant::now();

@@ -28,6 +28,7 @@ mod watch;
 
 use std::cell::Cell;
 use std::io::ErrorKind;
+use std::path::PathBuf;
 
 use futures_util::future::join_all;
 use kit::clamd::Clamd;
@@ -36,11 +37,13 @@ use tokio::time::Instant;
 
 use self::audience::{AudienceClients, AudienceContext, AudienceObservations};
 use self::bugs::BugSet;
+use self::codes::CodesState;
 use self::conductor::Conductor;
 use self::faults::{Kind, Needs, Releases};
 pub(super) use self::faults::{replace_authority, roll_out_settings};
 pub(super) use self::photographers::photo;
 pub use self::plan::Plan;
+pub(crate) use self::plan::three_or_five;
 use self::readers::ReaderContext;
 use self::watch::Silence;
 use super::bugs::InjectedBug;
@@ -58,15 +61,10 @@ pub(in crate::live) use self::watch::NodeProbe;
 ///
 /// # Errors
 /// The first broken promise, too few events to check, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (RunReport, Result<(), RunError>) {
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (RunReport, Result<(), RunError>) {
+    let Plan { scenario, nodes, seconds, seed, .. } = plan;
     let mut report = RunReport {
-        scenario: format!(
-            "{}, {} nodes, {} s, seed {}",
-            plan.scenario.name(),
-            plan.nodes,
-            plan.seconds,
-            plan.seed
-        ),
+        scenario: format!("{}, {nodes} nodes, {seconds} s, seed {seed}", scenario.name()),
         repeat: repeat(plan),
         ..RunReport::default()
     };
@@ -81,7 +79,7 @@ pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (RunReport, Result<(), Run
         report.skipped = Some(why);
         return (report, Ok(()));
     }
-    let result = on_one_thread(play(plan, &mut report, say));
+    let result = on_one_thread(play(plan, rakit, &mut report, say));
     (report, result)
 }
 
@@ -118,7 +116,7 @@ fn enough(plan: &Plan, report: &RunReport) -> Result<(), RunError> {
 }
 
 /// The scenario's faults that the plan allows, and a blueprint with all that they need.
-fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint), RunError> {
+fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint), RunError> {
     let mut kinds = plan.scenario.kinds();
     let named = |kind: &Kind| plan.faults.is_empty() || plan.faults.iter().any(|name| name == kind.name());
     kinds.retain(named);
@@ -126,7 +124,7 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         return Err(RunError::TooLittle(format!("{} has no such fault", plan.scenario.name())));
     }
     let needs = |needed: Needs| kinds.iter().any(|kind| kind.needs() == needed);
-    let founders = plan.scenario.founders(&plan.rakit, plan.other.as_ref());
+    let founders = plan.scenario.founders(&rakit, plan.other.as_ref());
     let has_releases = !founders.is_empty() || (plan.other.is_some() && needs(Needs::Releases));
     let blueprint = Blueprint {
         nodes: plan.nodes,
@@ -140,7 +138,7 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
         // The other release may support only level 1.
         level: plan.level.unwrap_or(if has_releases { 1 } else { tally::LEVEL_NEWEST }),
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
-        ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone())
+        ..Blueprint::new(rakit, &plan.common)
     };
     if plan.other.is_none() {
         kinds.retain(|kind| kind.needs() != Needs::Releases);
@@ -148,16 +146,21 @@ fn prepare(plan: &Plan, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint
     Ok((kinds, blueprint))
 }
 
-async fn play(plan: &Plan, report: &mut RunReport, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
+async fn play(
+    plan: &Plan,
+    rakit: PathBuf,
+    report: &mut RunReport,
+    say: &mut dyn FnMut(&str),
+) -> Result<(), RunError> {
     // A scanner without any signature does not start.
     let virus =
         if plan.bugs.contains(&ScenarioBug::BlindScanner) { "in no upload" } else { photographers::VIRUS };
-    let parent = plan.parent_dir.clone().unwrap_or_else(std::env::temp_dir);
+    let parent = plan.common.parent_dir();
     let scanner = match Clamd::start_in(&parent, virus.as_bytes()).await {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(harness(error)),
         started => started.map_err(|missing| missing.to_string()),
     };
-    let (mut kinds, blueprint) = prepare(plan, scanner.as_ref().ok())?;
+    let (mut kinds, blueprint) = prepare(plan, rakit, scanner.as_ref().ok())?;
     runner::run(&blueprint, say, async |stage| {
         // Record the start time in the format of the nodes' logs.
         report.numbers.push(("began".to_owned(), jiff::Timestamp::now().to_string()));
@@ -173,7 +176,7 @@ async fn play(plan: &Plan, report: &mut RunReport, say: &mut dyn FnMut(&str)) ->
         let result = Box::pin(inject_and_check(stage, plan, &kinds, report)).await;
         report.operations = stage.record.take_operations();
         report.waits = waits::of(report);
-        if plan.enforce_limits {
+        if !plan.no_latency_limits {
             waits::check(&report.waits, stage.record);
         }
         report.verdicts = verdicts::all(stage.record, plan.seconds, plan.scenario.in_turn(plan.nodes));
@@ -202,6 +205,7 @@ async fn inject_and_check(
         photographs: !record.excused("photos"),
         injected,
         silence: &silence,
+        codes: &CodesState::default(),
         seed: plan.seed,
     };
     let probes = clients.probes.iter().enumerate();
@@ -210,7 +214,8 @@ async fn inject_and_check(
     );
     let faults = async {
         let conducting = stage.under_load(Load::Contended, plan.seed, async |stage| {
-            let releases = Releases::new(&plan.rakit, plan.other.as_deref(), injected, record).await?;
+            let releases =
+                Releases::new(stage.fleet.rakit(), plan.other.as_deref(), injected, record).await?;
             let conductor = Conductor { plan, kinds, record, silence: &silence, releases };
             conductor.conduct(&mut stage.fleet, report, stage.say).await
         });

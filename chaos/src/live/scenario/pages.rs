@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use api_contract::client::{Call, Client};
+use api_contract::client::Call;
 use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
 use http::Method;
 use tokio::time::{Instant, sleep};
@@ -14,7 +14,7 @@ use crate::checkers::pages::{PageNumbers, Pages};
 use crate::checkers::sum_reported;
 use crate::live::country;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
@@ -28,18 +28,15 @@ pub(super) async fn browse(context: ReaderContext<'_>, mut rng: Rng) -> Pages {
     let (regions, mut pages) = (country::region_codes(), Pages::default());
     while !context.stop.get() {
         sleep(PAUSE).await;
-        let place = rng.index(context.nodes.len());
-        let (Some(region), Some(node)) = (regions.get(rng.index(regions.len())), context.nodes.get(place))
-        else {
-            break;
-        };
+        let Some((place, node)) = rng.pick_indexed(context.nodes) else { break };
+        let Some(region) = rng.pick(&regions) else { break };
         read_region(place, node, context.record, region, &mut pages).await;
     }
     pages
 }
 
 /// Checks that pages and data converge to one version on all nodes. Call after writes have stopped.
-pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, pages: &mut Pages) {
+pub(super) async fn finish(nodes: &[HttpClient], record: &Record, pages: &mut Pages) {
     let began = Instant::now();
     for region in country::region_codes() {
         loop {
@@ -66,7 +63,7 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, pag
 /// Reads a region's page and data from one node. Returns the versions shown.
 async fn read_region(
     place: usize,
-    node: &Client<HttpTransport>,
+    node: &HttpClient,
     record: &Record,
     region: &str,
     pages: &mut Pages,

@@ -2,12 +2,11 @@
 //!
 //! Invariant: each has a separate account and keeps one session for the whole run.
 
-use api_contract::client::Client;
 use uuid::Uuid;
 
 use super::accounts::{self, AdminClient};
 use crate::checkers::readings::life::{Person as Number, Role};
-use crate::live::transport::{HttpTransport, PATIENCE};
+use crate::live::transport::{HttpClient, PATIENCE};
 
 /// The auditor's name and role.
 pub(super) const AUDITOR: (&str, &str) = ("pengawas", "auditor");
@@ -25,7 +24,7 @@ pub(super) const STAFF_COUNT: u64 = 5;
 /// A signed-in user.
 #[derive(Clone, Copy)]
 pub(super) struct Person<'r> {
-    pub(super) client: &'r Client<HttpTransport>,
+    pub(super) client: &'r HttpClient,
     pub(super) number: Number,
     pub(super) role: Role,
 }
@@ -33,7 +32,7 @@ pub(super) struct Person<'r> {
 /// Creates an account and signs in at any of the client's nodes. Returns the token.
 pub(super) async fn create_and_sign_in(
     admin: AdminClient<'_>,
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     (username, role): (&str, &str),
 ) -> Option<String> {
     let (code, attempt) = (admin.create(username, role).await?, Uuid::new_v4());
@@ -46,10 +45,7 @@ pub(super) async fn create_and_sign_in(
 }
 
 /// Signs the staff in, each with a separate client.
-pub(super) async fn staff<'r>(
-    admin: AdminClient<'_>,
-    clients: &'r [Client<HttpTransport>],
-) -> Vec<Person<'r>> {
+pub(super) async fn staff<'r>(admin: AdminClient<'_>, clients: &'r [HttpClient]) -> Vec<Person<'r>> {
     let mut people = Vec::new();
     for (number, ((username, wire, role), client)) in (1..).zip(STAFF.into_iter().zip(clients)) {
         if let Some(token) = create_and_sign_in(admin, client, (username, wire)).await {

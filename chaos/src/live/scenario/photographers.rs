@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use api_contract::client::{Client, ClientError};
+use api_contract::client::ClientError;
 use api_contract::dto::submission::TallyBody;
 use api_contract::media::MediaType;
 use bytes::Bytes;
@@ -14,14 +14,13 @@ use image::codecs::jpeg::JpegEncoder;
 use image::{ImageBuffer, Luma};
 use sha2::{Digest as _, Sha256};
 use tokio::time::{Instant, sleep};
-use uuid::Uuid;
 
 use super::readers::ReaderContext;
 use crate::checkers::photos::{PhotoAnswer, Photos};
 use crate::live::fleet::Fleet;
-use crate::live::officers::{PHOTOGRAPHED, PHOTOGRAPHED_FIRST};
+use crate::live::officers::{self, PHOTOGRAPHED, PHOTOGRAPHED_FIRST};
 use crate::live::record::{Call, Record, WriteOutcome};
-use crate::live::transport::{HttpTransport, PATIENCE};
+use crate::live::transport::{HttpClient, PATIENCE};
 use crate::live::{RunError, country, harness};
 use crate::rng::Rng;
 
@@ -52,7 +51,7 @@ fn name_of(bytes: &[u8]) -> String {
 
 /// Uploads until stopped. Returns the expected state of every file.
 pub(super) async fn work(
-    client: Option<&Client<HttpTransport>>,
+    client: Option<&HttpClient>,
     context: ReaderContext<'_>,
     mut rng: Rng,
 ) -> Result<Photos, RunError> {
@@ -74,7 +73,7 @@ pub(super) async fn work(
 }
 
 /// Whether the node reported that it has no space for photos. If so, the client switches nodes.
-fn is_full(client: &Client<HttpTransport>, error: &ClientError, nodes: usize, rng: &mut Rng) -> bool {
+fn is_full(client: &HttpClient, error: &ClientError, nodes: usize, rng: &mut Rng) -> bool {
     let full = error.code() == Some("disk-full");
     if full {
         client.begin_at(rng.index(nodes));
@@ -83,7 +82,7 @@ fn is_full(client: &Client<HttpTransport>, error: &ClientError, nodes: usize, rn
 }
 
 async fn upload_infected(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     context: ReaderContext<'_>,
     photos: &mut Photos,
     number: u64,
@@ -105,7 +104,7 @@ async fn upload_infected(
 
 /// Uploads a photo, names it in a form, and reads it back.
 async fn upload(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     context: ReaderContext<'_>,
     photos: &mut Photos,
     number: u64,
@@ -124,50 +123,25 @@ async fn upload(
     let seen = context.record.revision(station);
     let call = Call { client: "photographer".to_owned(), station, called_us: context.record.now_us() };
     let body = TallyBody { attachments: vec![uploaded.sha256.clone()], ..country::body(number)? };
-    let outcome = name(client, context.record, station, seen, &body).await;
+    let result = officers::put(client, station, seen, &body, PATIENCE).await;
+    let outcome = officers::outcome_of(&result).unwrap_or_else(|| {
+        let detail =
+            result.err().map(|error| format!("a form that names a stored photo was refused: {error}"));
+        context.record.checked("photos", detail);
+        WriteOutcome::Unknown
+    });
     context.record.wrote_as("photo", &call, seen, number, outcome);
     let WriteOutcome::Accepted(revision, index) = outcome else { return Ok(()) };
     photos.named(uploaded.sha256.clone(), (station, revision));
-    let place = rng.index(context.nodes.len());
-    if let Some(node) = context.nodes.get(place) {
+    if let Some((place, node)) = rng.pick_indexed(context.nodes) {
         let shown = fetch(node, &uploaded.sha256, index).await;
         context.record.checked("photos", photos.check_under_load(place as u64, &uploaded.sha256, &shown));
     }
     Ok(())
 }
 
-async fn name(
-    client: &Client<HttpTransport>,
-    record: &Record,
-    station: u64,
-    seen: u32,
-    body: &TallyBody,
-) -> WriteOutcome {
-    let (key, code) = (Uuid::new_v4(), country::station(station));
-    for _ in 0..PATIENCE {
-        match client.put_tally((country::CONTEST, &code), seen, key, body).await {
-            Ok(answer) => {
-                let receipt = &answer.value.receipt;
-                return WriteOutcome::Accepted(receipt.revision, receipt.index);
-            }
-            Err(ClientError::Refused(problem)) if problem.code == "stale-revision" => {
-                return WriteOutcome::Stale(problem.extra.current_revision.unwrap_or_default());
-            }
-            Err(ClientError::Unavailable { .. }) => {}
-            Err(error) => {
-                record.checked(
-                    "photos",
-                    Some(format!("a form that names a stored photo was refused: {error}")),
-                );
-                return WriteOutcome::Unknown;
-            }
-        }
-    }
-    WriteOutcome::Unknown
-}
-
 /// Requests a photo at an index that includes the form naming it.
-async fn fetch(node: &Client<HttpTransport>, name: &str, index: u64) -> PhotoAnswer {
+async fn fetch(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     match node.attachment(&format!("{name}?min_index={index}")).await {
         Ok(answer) => PhotoAnswer::Bytes(name_of(&answer.value)),
         Err(ClientError::Refused(problem)) if matches!(problem.status, 404 | 410) => PhotoAnswer::Nothing,
@@ -176,7 +150,7 @@ async fn fetch(node: &Client<HttpTransport>, name: &str, index: u64) -> PhotoAns
 }
 
 /// Requests every file from every node. Call after writes have stopped.
-pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, photos: &Photos) {
+pub(super) async fn finish(nodes: &[HttpClient], record: &Record, photos: &Photos) {
     let index = record.index();
     for name in photos.all_named().chain(photos.all_refused()) {
         let answers = join_all(nodes.iter().map(|node| settled(node, name, index))).await;
@@ -187,7 +161,7 @@ pub(super) async fn finish(nodes: &[Client<HttpTransport>], record: &Record, pho
 }
 
 /// Retries until the node answers: after downtime it may still have to fetch the photo.
-async fn settled(node: &Client<HttpTransport>, name: &str, index: u64) -> PhotoAnswer {
+async fn settled(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     let began = Instant::now();
     loop {
         let shown = fetch(node, name, index).await;

@@ -4,26 +4,52 @@ use std::path::PathBuf;
 
 use super::bugs::ScenarioBug;
 use super::scenarios::Scenario;
+use crate::live::CommonArguments;
 
-#[derive(Clone, Debug)]
+/// The arguments of `live`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
+    /// The scenario to run.
+    #[arg(value_enum)]
     pub scenario: Scenario,
-    /// Nodes: three or five.
+    /// Number of nodes.
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = three_or_five)]
     pub nodes: usize,
+    /// Duration in seconds.
+    #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u64).range(5..))]
     pub seconds: u64,
+    /// Random seed.
+    #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// The binary of another release, for upgrades from and to it.
+    /// Write report.html, summary.json and history.jsonl to this directory.
+    #[arg(long, value_name = "DIR")]
+    pub report: Option<PathBuf>,
+    /// Binary of another release, for upgrades from and to it.
+    #[arg(long, value_name = "FILE")]
     pub other: Option<PathBuf>,
-    /// The feature level to start at, if not the default.
+    /// Feature level to start at. Default: the newest, or 1 if another release takes part.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(tally::LEVEL_NEWEST)))]
     pub level: Option<u32>,
-    /// Names of the faults to use. Empty means all of the scenario's.
+    /// Use only this fault of the scenario, as named by `rakit-chaos list`; may be repeated.
+    #[arg(long = "fault", value_name = "NAME")]
     pub faults: Vec<String>,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
-    /// Injected bugs, to test that the checkers detect them.
+    /// Report write gaps above their limit, but do not fail.
+    #[arg(long, alias = "unjudged")]
+    pub no_latency_limits: bool,
+    /// Inject a bug: the run must then fail. May be given more than once.
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
     pub bugs: Vec<ScenarioBug>,
-    /// Whether a wait above its limit is a violation. Otherwise it is only reported.
-    pub enforce_limits: bool,
+    /// Print the summary as JSON.
+    #[arg(long)]
+    pub json: bool,
+    #[command(flatten)]
+    pub common: CommonArguments,
+}
+
+pub(crate) fn three_or_five(text: &str) -> Result<usize, String> {
+    match text {
+        "3" => Ok(3),
+        "5" => Ok(5),
+        _ => Err("there are clusters of 3 and of 5".to_owned()),
+    }
 }

@@ -5,7 +5,6 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use api_contract::client::Client;
 use api_contract::dto::results::{ResultChild, ResultsPage};
 use api_contract::dto::stations::TallyPage;
 
@@ -13,7 +12,7 @@ use crate::checkers::session::Session;
 use crate::checkers::sum_reported;
 use crate::live::officers::{RACED, STATIONS};
 use crate::live::record::{Call, Record};
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{checks, country};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
@@ -29,16 +28,9 @@ pub(super) const LONG_WAIT: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Copy)]
 pub(super) struct ReaderContext<'r> {
-    pub(super) nodes: &'r [Client<HttpTransport>],
+    pub(super) nodes: &'r [HttpClient],
     pub(super) record: &'r Record,
     pub(super) stop: &'r Cell<bool>,
-}
-
-impl<'r> ReaderContext<'r> {
-    fn pick(&self, rng: &mut Rng) -> Option<(usize, &'r Client<HttpTransport>)> {
-        let place = rng.index(self.nodes.len());
-        self.nodes.get(place).map(|node| (place, node))
-    }
 }
 
 fn some_station(rng: &mut Rng) -> u64 {
@@ -50,7 +42,7 @@ pub(super) async fn linearizable(context: ReaderContext<'_>, mut rng: Rng) {
     while !context.stop.get() {
         tokio::time::sleep(PAUSE).await;
         let station = some_station(&mut rng);
-        let Some((place, node)) = context.pick(&mut rng) else { return };
+        let Some((place, node)) = rng.pick_indexed(context.nodes) else { return };
         checks::read_linearizably(place, node, context.record, station).await;
     }
 }
@@ -61,7 +53,7 @@ pub(super) async fn session(context: ReaderContext<'_>, mut rng: Rng, wait: Dura
     while !context.stop.get() {
         tokio::time::sleep(PAUSE).await;
         let station = some_station(&mut rng);
-        let Some((place, node)) = context.pick(&mut rng) else { return };
+        let Some((place, node)) = rng.pick_indexed(context.nodes) else { return };
         let (code, min_index) = (country::station(station), session.min_index());
         let client = format!("session at node {place}");
         let call = Call { client, station, called_us: context.record.now_us() };
@@ -84,8 +76,8 @@ pub(super) async fn sums(context: ReaderContext<'_>, mut rng: Rng) {
     let regions = country::region_codes();
     while !context.stop.get() {
         tokio::time::sleep(PAUSE_SUMS).await;
-        let Some(region) = regions.get(rng.index(regions.len())) else { return };
-        let Some((place, node)) = context.pick(&mut rng) else { return };
+        let Some(region) = rng.pick(&regions) else { return };
+        let Some((place, node)) = rng.pick_indexed(context.nodes) else { return };
         if let Ok(page) = node.results(country::CONTEST, region).await {
             context.record.checked("sums", check_sums(place, &page.value));
         }

@@ -8,7 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use api_contract::client::{Call, Client, ClientError};
+use api_contract::client::{Call, ClientError};
 use api_contract::dto::outcome::Moved;
 use api_contract::dto::stations::{HistoryEntry, TallyPage};
 use api_contract::dto::steps::{ReviewBody, StepBody};
@@ -24,7 +24,7 @@ use crate::checkers::readings::{Entry, NodeForm, Step, StepOutcome, check};
 use crate::live::country;
 use crate::live::officers::STATIONS;
 use crate::live::record::Record;
-use crate::live::transport::{HttpTransport, PATIENCE};
+use crate::live::transport::{HttpClient, PATIENCE};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 use crate::steps::FormSnapshot;
@@ -87,16 +87,10 @@ impl ReadingsContext<'_> {
         let any_role = rng.percent(ANY_ROLE_PERCENT);
         let people: Vec<Person<'_>> =
             self.people.iter().copied().filter(|person| any_role || may_take(person.role, action)).collect();
-        people.get(rng.index(people.len())).copied()
+        rng.pick(&people).copied()
     }
 
-    async fn take(
-        &self,
-        step_log: &StepLog,
-        station: u64,
-        client: &Client<HttpTransport>,
-        asked: FormStepRequest,
-    ) {
+    async fn take(&self, step_log: &StepLog, station: u64, client: &HttpClient, asked: FormStepRequest) {
         let (key, called_us) = (Uuid::new_v4(), self.record.now_us());
         let mut outcome = StepOutcome::Unknown;
         for _ in 0..PATIENCE {
@@ -141,7 +135,7 @@ impl StepLog {
     }
 
     /// Re-reads a form to choose the next step. This read is not checked.
-    async fn reread(&self, client: &Client<HttpTransport>, station: u64) {
+    async fn reread(&self, client: &HttpClient, station: u64) {
         let path = format!("/api/v1/stations/{}/{}", country::station(station), country::CONTEST);
         let Ok(page) = client.read::<TallyPage>(path).await else { return };
         let page = page.value;
@@ -179,7 +173,7 @@ const fn kind_of(action: FormAction) -> &'static str {
 
 /// Sends a step. Returns state, revision and log index.
 async fn send(
-    client: &Client<HttpTransport>,
+    client: &HttpClient,
     station: &str,
     asked: &FormStepRequest,
     key: Uuid,
@@ -218,7 +212,7 @@ fn moved(answer: Moved) -> (String, api_contract::dto::receipt::Receipt) {
 
 /// Reads and checks every form on each node. Call after all clients have stopped.
 pub(super) async fn finish(
-    nodes: &[(u64, &Client<HttpTransport>)],
+    nodes: &[(u64, &HttpClient)],
     record: &Record,
     injected: BugSet<'_>,
     step_log: &StepLog,

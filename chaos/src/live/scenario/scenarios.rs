@@ -4,6 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
+use clap::ValueEnum;
+
 use super::faults::Kind;
 use super::verdicts;
 
@@ -13,7 +15,7 @@ pub(super) const HOUR_FORMS: u64 = 23 * 3_600;
 const HOUR_SECONDS: u64 = 600;
 
 /// A scenario of `rakit-chaos live`.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Scenario {
     /// Repeatedly kills the leader, and sometimes another node, all nodes, or all but one.
     Kills,
@@ -44,39 +46,9 @@ pub enum Scenario {
 }
 
 impl Scenario {
-    pub const ALL: [Self; 13] = [
-        Self::Kills,
-        Self::Survivors,
-        Self::Pauses,
-        Self::Partitions,
-        Self::Hosts,
-        Self::BadLines,
-        Self::HandOvers,
-        Self::Disks,
-        Self::Operators,
-        Self::Upgrades,
-        Self::Interruptions,
-        Self::SideBySide,
-        Self::Mixed,
-    ];
-
     /// Its name on the command line.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Kills => "kills",
-            Self::Survivors => "survivors",
-            Self::Pauses => "pauses",
-            Self::Partitions => "partitions",
-            Self::Hosts => "hosts",
-            Self::BadLines => "bad-lines",
-            Self::HandOvers => "hand-overs",
-            Self::Disks => "disks",
-            Self::Operators => "operators",
-            Self::Upgrades => "upgrades",
-            Self::Interruptions => "interruptions",
-            Self::SideBySide => "side-by-side",
-            Self::Mixed => "mixed",
-        }
+    pub fn name(self) -> String {
+        crate::name_of(&self)
     }
 
     /// A one-sentence description.
@@ -160,8 +132,9 @@ impl Scenario {
             Self::Mixed => {
                 // A fleet uses either namespaces or proxies, not both.
                 let others = [Self::Mixed, Self::Hosts];
-                let parts = Self::ALL.into_iter().filter(|scenario| !others.contains(scenario));
-                let mut kinds: Vec<Kind> = parts.into_iter().flat_map(Self::kinds).collect();
+                let parts =
+                    Self::value_variants().iter().copied().filter(|scenario| !others.contains(scenario));
+                let mut kinds: Vec<Kind> = parts.flat_map(Self::kinds).collect();
                 kinds.sort_unstable();
                 kinds.dedup();
                 kinds
@@ -190,7 +163,8 @@ impl Scenario {
 
     /// Names of the faults of all scenarios.
     pub fn faults() -> Vec<&'static str> {
-        let mut names: Vec<&str> = Self::ALL.into_iter().flat_map(Self::kinds).map(Kind::name).collect();
+        let mut names: Vec<&str> =
+            Self::value_variants().iter().copied().flat_map(Self::kinds).map(Kind::name).collect();
         names.sort_unstable();
         names.dedup();
         names

@@ -6,7 +6,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use api_contract::client::{Client, ClientError};
+use api_contract::client::ClientError;
 use futures_util::future::join_all;
 use kit::node::{ADMIN, PASSWORD};
 use tokio::time::sleep;
@@ -15,9 +15,9 @@ use uuid::Uuid;
 use super::accounts;
 use crate::checkers::revocation::{Answer, Tokens};
 use crate::live::country;
-use crate::live::officers::{OFFICERS, OWN, first_own};
+use crate::live::officers::{self, OFFICERS, OWN, first_own};
 use crate::live::record::{Call, Record, WriteOutcome};
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::report::{OperationOutcome, WRITE_ONCE};
 use crate::rng::Rng;
 
@@ -39,7 +39,7 @@ pub(super) struct SessionsState {
 #[derive(Clone, Copy)]
 pub(super) struct SessionsContext<'r> {
     /// An officer client for each node.
-    pub(super) nodes: &'r [Client<HttpTransport>],
+    pub(super) nodes: &'r [HttpClient],
     pub(super) record: &'r Record,
 }
 
@@ -64,23 +64,15 @@ pub(super) async fn finish(context: SessionsContext<'_>, state: &SessionsState) 
     for (number, token) in &state.closed {
         for (place, node) in context.nodes.iter().enumerate() {
             node.set_token(Some(token.clone()));
-            let answer = match node.me().await {
-                Ok(_) => Answer::Accepted,
-                Err(error) => accounts::answer_of(&error),
-            };
+            let answer = accounts::answer_to(&node.me().await);
             context.record.checked("revocation", state.tokens.used(*number, place as u64, &answer));
         }
     }
 }
 
 impl SessionsContext<'_> {
-    fn pick(&self, rng: &mut Rng) -> Option<(usize, &Client<HttpTransport>)> {
-        let place = rng.index(self.nodes.len());
-        self.nodes.get(place).map(|node| (place, node))
-    }
-
     async fn sign_in(&self, rng: &mut Rng) -> Option<String> {
-        let (place, node) = self.pick(rng)?;
+        let (place, node) = rng.pick_indexed(self.nodes)?;
         let called_us = self.record.now_us();
         let called = (format!("officer at node {place}"), ADMIN.to_owned(), called_us);
         let answer = node.sign_in(ADMIN, PASSWORD).await;
@@ -104,7 +96,7 @@ impl SessionsContext<'_> {
     async fn session(&self, state: &mut SessionsState, token: String, rng: &mut Rng) {
         let number = state.tokens.opened();
         for _ in 0..WRITES {
-            let Some((place, node)) = self.pick(rng) else { return };
+            let Some((place, node)) = rng.pick_indexed(self.nodes) else { return };
             let (answer, sent) = self.write(place, node, &token, rng).await;
             sent.end(self.record, &answer);
             self.record.checked("revocation", state.tokens.used(number, place as u64, &answer.0));
@@ -136,14 +128,11 @@ impl SessionsContext<'_> {
         let (key, first_us) = (Uuid::new_v4(), self.record.now_us());
         let acted = |known| self.record.acted(accounts::signed_out(ADMIN), first_us, known);
         for _ in 0..PATIENCE {
-            let Some((place, node)) = self.pick(rng) else { return false };
+            let Some((place, node)) = rng.pick_indexed(self.nodes) else { return false };
             node.set_token(Some(token.to_owned()));
             let called =
                 (format!("officer at node {place}"), format!("token {number}"), self.record.now_us());
-            let answer = match node.sign_out(key).await {
-                Ok(_) => Answer::Accepted,
-                Err(error) => accounts::answer_of(&error),
-            };
+            let answer = accounts::answer_to(&node.sign_out(key).await);
             let ended = match &answer {
                 Answer::Accepted => OperationOutcome::Done,
                 Answer::None => OperationOutcome::Unknown,
@@ -176,7 +165,7 @@ impl SessionsContext<'_> {
     async fn write(
         &self,
         place: usize,
-        node: &Client<HttpTransport>,
+        node: &HttpClient,
         token: &str,
         rng: &mut Rng,
     ) -> ((Answer, Option<WriteOutcome>), TokenWrite) {
@@ -187,18 +176,12 @@ impl SessionsContext<'_> {
         let sent = TokenWrite { call, seen, value };
         let Ok(body) = country::body(value) else { return ((Answer::None, None), sent) };
         node.set_token(Some(token.to_owned()));
-        let code = country::station(station);
-        let answer = node.put_tally((country::CONTEST, &code), seen, Uuid::new_v4(), &body).await;
-        let ended = match answer {
-            Ok(answer) => {
-                let receipt = answer.value.receipt;
-                (Answer::Accepted, Some(WriteOutcome::Accepted(receipt.revision, receipt.index)))
+        let result = officers::put(node, station, seen, &body, 1).await;
+        let ended = match officers::outcome_of(&result) {
+            None | Some(WriteOutcome::Unknown) => (accounts::answer_to(&result), None),
+            outcome @ Some(WriteOutcome::Accepted(..) | WriteOutcome::Stale(_)) => {
+                (Answer::Accepted, outcome)
             }
-            Err(ClientError::Refused(problem)) if problem.code == "stale-revision" => {
-                let current = problem.extra.current_revision.unwrap_or_default();
-                (Answer::Accepted, Some(WriteOutcome::Stale(current)))
-            }
-            Err(error) => (accounts::answer_of(&error), None),
         };
         (ended, sent)
     }

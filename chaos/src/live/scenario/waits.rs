@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use clap::ValueEnum as _;
+
 use super::scenarios::Scenario;
 use crate::live::record::Record;
 use crate::live::window::percentile;
@@ -24,7 +26,7 @@ fn gaps_by_name(report: &RunReport) -> BTreeMap<String, Vec<Gap>> {
 }
 
 pub(super) fn of(report: &RunReport) -> Vec<Waits> {
-    let limits = Scenario::ALL.into_iter().flat_map(Scenario::kinds);
+    let limits = Scenario::value_variants().iter().copied().flat_map(Scenario::kinds);
     let limits: BTreeMap<&str, u64> =
         limits.filter_map(|kind| Some((kind.name(), kind.gap_max_ms()?))).collect();
     let mut all = Vec::new();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use api_contract::client::{Call, Client};
+use api_contract::client::Call;
 use api_contract::dto::cluster::HashPoints;
 use api_contract::dto::status::Status;
 use http::Method;
@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 use super::bugs::{BugSet, ScenarioBug};
 use crate::checkers;
 use crate::live::record::Record;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::report::{Role, Stretch};
 
 /// Polling interval.
@@ -83,8 +83,8 @@ impl Silence {
 /// A node to poll: its ID, public and operator clients that do not wait, and its PID.
 pub(in crate::live) struct NodeProbe {
     pub(in crate::live) id: u64,
-    pub(in crate::live) public: Client<HttpTransport>,
-    pub(in crate::live) ops: Client<HttpTransport>,
+    pub(in crate::live) public: HttpClient,
+    pub(in crate::live) ops: HttpClient,
     pub(in crate::live) process: Arc<AtomicU32>,
 }
 

@@ -20,6 +20,7 @@ use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::builder::RangedU64ValueParser;
 use futures_util::future::{Either, select, try_join};
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -34,7 +35,7 @@ use self::rounds::Courier;
 use self::traffic::{Event, Traffic};
 use super::fleet::{Blueprint, Fleet};
 use super::runner::{self, Stage};
-use super::{RunError, on_one_thread, violation};
+use super::{CommonArguments, RunError, violation};
 use crate::checkers::node_logs;
 use crate::checkers::sms::{self, SmsHistory};
 use crate::rng::Rng;
@@ -42,31 +43,31 @@ use crate::rng::Rng;
 /// The pause of the modem between two scans of its directories.
 const MODEM_PAUSE: Duration = Duration::from_millis(20);
 
-#[derive(Clone, Debug)]
+/// The arguments of `sms`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// The least number of messages that arrive.
+    /// Messages that reach the gateways, at least
+    #[arg(long, value_name = "N", default_value_t = 100_000)]
+    #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(500..=1_000_000))]
     pub messages: usize,
+    /// Decides the forms, the network's faults and the kills
+    #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// The bugs to inject.
+    /// Inject this bug; repeatable. The run must then exit with 1
+    #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
     pub bugs: Vec<SmsBug>,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub common: CommonArguments,
 }
 
 /// Runs the plan. Reports each step to `say`, and returns the figures.
 ///
 /// # Errors
 /// A broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
     let overrides = vec![("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001,+628110000002".to_owned())];
-    let blueprint = Blueprint { overrides, ..Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone()) };
-    let mut report = String::new();
-    let result = on_one_thread(runner::run(&blueprint, say, async |stage| {
-        Box::pin(play(stage, plan, &mut report)).await
-    }));
-    (report, result)
+    let blueprint = Blueprint { overrides, ..Blueprint::new(rakit, &plan.common) };
+    runner::run_with_report(&blueprint, say, async |stage, report| Box::pin(play(stage, plan, report)).await)
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {

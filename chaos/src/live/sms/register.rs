@@ -20,7 +20,8 @@ use uuid::Uuid;
 use super::encoder::{AppKey, code_digest, printed_code};
 use super::paper::{Ballot, REGISTERED};
 use crate::live::fleet::Fleet;
-use crate::live::{Officers, RunError, harness};
+use crate::live::transport::HttpClient;
+use crate::live::{RunError, harness};
 
 /// The accounts of the two gateways.
 pub(super) const GATEWAYS: [&str; 2] = ["gerbang-gammu", "gerbang-http"];
@@ -38,7 +39,7 @@ pub(super) struct VillageOfficer {
     pub(super) key: AppKey,
     pub(super) printed_code: String,
     /// A signed-in client.
-    pub(super) client: Officers,
+    pub(super) client: HttpClient,
 }
 
 /// A station, and the officers who may report for it.
@@ -86,7 +87,7 @@ fn gateway_account(name: &str) -> AccountEntry {
     AccountEntry { username, role, password, code_digest: None, ..officer_account("0") }
 }
 
-async fn define(operator: &Officers, villages: &[String], stations: &[String]) -> Result<(), RunError> {
+async fn define(operator: &HttpClient, villages: &[String], stations: &[String]) -> Result<(), RunError> {
     let regions = villages.iter().flat_map(|code| [2, 4, 6, 10].map(|digits| code.get(..digits)));
     // A parent sorts before its children.
     let regions: BTreeSet<&str> = regions.flatten().collect();
@@ -117,7 +118,7 @@ async fn define(operator: &Officers, villages: &[String], stations: &[String]) -
 }
 
 /// The printed code of each officer, by scope.
-async fn printed_codes(admin: &Officers) -> Result<BTreeMap<String, String>, RunError> {
+async fn printed_codes(admin: &HttpClient) -> Result<BTreeMap<String, String>, RunError> {
     let (mut codes, mut cursor) = (BTreeMap::new(), String::new());
     loop {
         let path = format!("/api/v1/accounts?role=officer&consistency=linearizable&limit={ROWS_MAX}{cursor}");
@@ -131,7 +132,7 @@ async fn printed_codes(admin: &Officers) -> Result<BTreeMap<String, String>, Run
     }
 }
 
-async fn sign_in(client: Officers, scope: &str, printed_code: String) -> Result<VillageOfficer, RunError> {
+async fn sign_in(client: HttpClient, scope: &str, printed_code: String) -> Result<VillageOfficer, RunError> {
     let body = json!({"username": username(scope), "code": ONE_TIME_CODE});
     let call = Call::new(Method::POST, "/api/v1/session").with_json(&body);
     let call = call.and_then(|call| call.with_key(Uuid::new_v4())).map_err(harness)?;
@@ -145,7 +146,7 @@ async fn sign_in(client: Officers, scope: &str, printed_code: String) -> Result<
 
 impl Register {
     /// Defines at least `stations` stations with their accounts, and signs in the villages' officers.
-    pub(super) async fn load(fleet: &Fleet, admin: &Officers, stations: usize) -> Result<Self, RunError> {
+    pub(super) async fn load(fleet: &Fleet, admin: &HttpClient, stations: usize) -> Result<Self, RunError> {
         let villages: Vec<String> = (0..stations.div_ceil(STATIONS_PER_VILLAGE)).map(village_code).collect();
         let of_village =
             |village| (1..=STATIONS_PER_VILLAGE).map(move |number| format!("{village}{number:03}"));

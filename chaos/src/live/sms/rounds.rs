@@ -17,7 +17,8 @@ use super::network::Arrival;
 use super::register::{GATEWAYS, Register};
 use super::traffic::{Event, Traffic};
 use crate::checkers::sms::{OnlineWrite, SmsAnswer, SmsHistory};
-use crate::live::{Officers, RunError, harness, violation};
+use crate::live::transport::HttpClient;
+use crate::live::{RunError, harness, violation};
 
 /// The positions of the gateways in [`GATEWAYS`].
 pub(super) const MODEM: usize = 0;
@@ -36,7 +37,7 @@ const REPORTS_FRESH: usize = 3;
 pub(super) struct Courier<'r> {
     pub(super) register: &'r Register,
     pub(super) traffic: &'r Traffic,
-    pub(super) admin: &'r Officers,
+    pub(super) admin: &'r HttpClient,
     pub(super) spool: Spool,
     pub(super) provider: Provider,
     pub(super) history: RefCell<SmsHistory>,

@@ -22,7 +22,7 @@ impl Message {
 }
 
 pub(super) fn one_of<'t>(texts: &[&'t str], rng: &mut Rng) -> &'t str {
-    texts.get(rng.index(texts.len())).copied().unwrap_or_default()
+    rng.pick(texts).copied().unwrap_or_default()
 }
 
 fn spelled(count: u32, rng: &mut Rng) -> String {

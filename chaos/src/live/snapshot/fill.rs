@@ -6,7 +6,6 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
-use api_contract::client::Client;
 use api_contract::dto::batch::{BatchBody, BatchItem, BatchResult};
 use futures_util::future::{try_join, try_join_all};
 use tokio::time::{Instant, sleep};
@@ -15,7 +14,7 @@ use uuid::Uuid;
 use super::plan::FILLED;
 use super::report::{Report, mebibytes, mebibytes_a_second};
 use crate::live::fleet::Fleet;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, harness, violation};
 use crate::rng::Rng;
 
@@ -37,7 +36,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Writes until the leader's snapshot has the target size.
 pub(super) async fn fill(
     fleet: &Fleet,
-    officers: &Client<HttpTransport>,
+    officers: &HttpClient,
     bytes: u64,
     report: &mut Report,
     say: &mut dyn FnMut(&str),
@@ -107,7 +106,7 @@ fn newest(data: &Path) -> Result<u64, RunError> {
 
 /// Sends one worker's batches, for its own stations, until all workers together have sent enough.
 async fn send(
-    officers: &Client<HttpTransport>,
+    officers: &HttpClient,
     filler: u64,
     revisions: &[Cell<u32>],
     sent: &Cell<u64>,
@@ -134,7 +133,7 @@ async fn send(
 }
 
 /// Resends a batch until all its forms are accepted. A busy node defers forms individually.
-async fn batched(officers: &Client<HttpTransport>, mut items: Vec<BatchItem>) -> Result<(), RunError> {
+async fn batched(officers: &HttpClient, mut items: Vec<BatchItem>) -> Result<(), RunError> {
     for _ in 0..ATTEMPTS_MAX {
         let answer = officers.batch(Uuid::new_v4(), &BatchBody { items: items.clone() }).await;
         let answer = answer.map_err(|error| violation(format!("a batch was not taken: {error}")))?;

@@ -9,12 +9,14 @@ mod proxy;
 mod report;
 mod transfer;
 
+use std::path::PathBuf;
+
 use self::plan::FILLED;
 pub use self::plan::Plan;
 use self::proxy::Proxy;
 use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
-use super::{RunError, country, on_one_thread};
+use super::{RunError, country};
 pub use report::Report;
 
 /// From this snapshot size on, the nodes use their default log retention.
@@ -24,22 +26,19 @@ const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 ///
 /// # Errors
 /// The first broken promise, or a harness failure.
-pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
-    let mut blueprint = Blueprint::new(plan.rakit.clone(), plan.parent_dir.clone());
+pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
+    let mut blueprint = Blueprint::new(rakit, &plan.common);
     blueprint.stations = country::STATIONS + FILLED;
-    if plan.bytes < DEFAULT_RETENTION_FROM {
+    if plan.bytes() < DEFAULT_RETENTION_FROM {
         // Even with little data, the log must be purged so that a new node needs the snapshot.
         let keep = |key: &str, value: u64| (format!("RAKIT_LOG_{key}"), value.to_string());
         blueprint.overrides = vec![keep("ENTRIES_KEPT", 1_000), keep("BYTES_KEPT", 1024 * 1024)];
     }
-    let mut report = Report::default();
-    let result =
-        on_one_thread(runner::run(&blueprint, say, async |stage| play(stage, plan, &mut report).await));
-    (report, result)
+    runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)
 }
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result<(), RunError> {
-    fill::fill(&stage.fleet, &stage.officers, plan.bytes, report, stage.say).await?;
+    fill::fill(&stage.fleet, &stage.officers, plan.bytes(), report, stage.say).await?;
     transfer::prepare(&stage.fleet).await?;
     // The proxy must live until the new node has been checked.
     let proxy = Proxy::new(stage.fleet.spare_port(), stage.fleet.next_peer_address())?;
@@ -49,5 +48,5 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
     report.acknowledged = stage.record.writes();
     (stage.say)("checking every acknowledged write on every node");
     stage.check().await?;
-    report.check(plan.enforce_limits)
+    report.check(!plan.no_latency_limits)
 }

@@ -1,20 +1,33 @@
 //! The parameters of a `snapshot` run.
 
-use std::path::PathBuf;
+use crate::live::CommonArguments;
 
 /// Extra stations that are filled with history, in addition to those of the writers.
 pub(super) const FILLED: u64 = 4_000;
 
-#[derive(Clone, Debug)]
+/// The arguments of `snapshot`.
+#[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Minimum snapshot size.
-    pub bytes: u64,
-    /// Number of interruptions. They cycle through: kill the receiver, close its connections, kill the leader.
+    /// Size of the snapshot in GiB
+    #[arg(long, value_name = "N", default_value_t = 2, conflicts_with = "megabytes")]
+    pub gigabytes: u64,
+    /// Size of the snapshot in MiB, for smaller runs
+    #[arg(long, value_name = "N")]
+    pub megabytes: Option<u64>,
+    /// Number of interruptions. They cycle through: kill the receiver, close its connections, kill the leader
+    #[arg(long, value_name = "N", default_value_t = 2)]
     pub cuts: u32,
-    /// The program under test.
-    pub rakit: PathBuf,
-    /// Parent directory for the run's files.
-    pub parent_dir: Option<PathBuf>,
-    /// Whether slower writes and leader changes are violations. Otherwise they are only reported.
-    pub enforce_limits: bool,
+    #[command(flatten)]
+    pub common: CommonArguments,
+    /// Report slow writes and leader changes, but do not fail
+    #[arg(long, alias = "unjudged")]
+    pub no_latency_limits: bool,
+}
+
+impl Plan {
+    /// Minimum snapshot size.
+    pub(super) fn bytes(&self) -> u64 {
+        let megabytes = self.megabytes.unwrap_or_else(|| self.gigabytes.saturating_mul(1024));
+        megabytes.saturating_mul(1024 * 1024)
+    }
 }

@@ -6,7 +6,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use api_contract::client::{Call, Client};
+use api_contract::client::Call;
 use futures_util::future::join;
 use http::Method;
 use kit::node::Guest;
@@ -19,9 +19,9 @@ use super::proxy::Proxy;
 use super::report::{Report, mebibytes};
 use crate::live::fleet::Fleet;
 use crate::live::runner::Stage;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::live::window::{Window, progress};
-use crate::live::{RunError, harness, violation};
+use crate::live::{RunError, harness, require, violation};
 
 /// Writes before the transfer that set the latency baseline.
 const USUAL_WRITES: u64 = 2_000;
@@ -72,10 +72,7 @@ pub(super) async fn play(
         report.sent_bytes = report.sent_bytes.saturating_add(sent);
     }
     let promoted = fleet.run_command(&["node", "promote", &id.to_string()]).await?;
-    if promoted.done() {
-        return Ok(());
-    }
-    Err(violation(format!("the new node cannot vote: {}", promoted.reason())))
+    require(promoted.done(), || format!("the new node cannot vote: {}", promoted.reason()))
 }
 
 /// Runs the transfer, from the start of the empty node until it is ready.
@@ -134,10 +131,7 @@ async fn run_transfer(
     report.transferred_in = began.elapsed();
     until("the new node does not become ready", READY_MAX, async || fleet.is_ready(place).await).await?;
     report.ready_in = began.elapsed();
-    if fleet.metric(place, "rakit_raft_snapshot_index").await == 0 {
-        return Err(violation("the new node has no snapshot"));
-    }
-    Ok(())
+    require(fleet.metric(place, "rakit_raft_snapshot_index").await > 0, || "the new node has no snapshot")
 }
 
 async fn until(what: &str, patience: Duration, holds: impl AsyncFn() -> bool) -> Result<(), RunError> {
@@ -152,7 +146,7 @@ async fn term(fleet: &Fleet) -> Result<u64, RunError> {
 
 /// Runs a future while polling each voter's reported age. Returns the highest age in milliseconds.
 async fn oldest<T>(
-    voters: &[Client<HttpTransport>],
+    voters: &[HttpClient],
     work: impl Future<Output = Result<T, RunError>>,
 ) -> Result<(u64, T), RunError> {
     let stop = Cell::new(false);
@@ -181,7 +175,7 @@ async fn oldest<T>(
     Ok((oldest, done?))
 }
 
-async fn age_ms(voter: &Client<HttpTransport>) -> Option<u64> {
+async fn age_ms(voter: &HttpClient) -> Option<u64> {
     let (response, _) = voter.send(&Call::new(Method::GET, "/api/v1/status")).await.ok()?;
     response.headers().get("rakit-leader-age-ms")?.to_str().ok()?.parse().ok()
 }

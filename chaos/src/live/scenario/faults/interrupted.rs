@@ -13,7 +13,7 @@ use super::releases::Releases;
 use super::rollouts::{ROLL_OUT_MAX, RolloutDriver, SETTINGS};
 use crate::checkers::rounds::Round;
 use crate::live::fleet::Fleet;
-use crate::live::{RunError, harness, violation};
+use crate::live::{RunError, harness, require};
 use crate::rng::Rng;
 
 /// A version that no binary has.
@@ -106,9 +106,7 @@ pub(super) async fn interrupted(
         RolloutFailure::StateFile => code == PRECONDITION || !first.injected,
         RolloutFailure::Command | RolloutFailure::Node | RolloutFailure::Disk => true,
     };
-    if !stopped {
-        return Err(violation(format!("with {mishap:?} a roll-out ended with {code}: {stderr}")));
-    }
+    require(stopped, || format!("with {mishap:?} a roll-out ended with {code}: {stderr}"))?;
     if !first.ended.done() {
         if forgets {
             stage.forget()?;

@@ -5,13 +5,14 @@
 
 use std::time::Duration;
 
+use kit::wait::poll_every;
 use rustix::process::Signal;
 use tokio::time::{Instant, sleep};
 
 use super::super::watch::Silence;
 use super::kind::{Kind, PlannedFault};
 use crate::live::fleet::Fleet;
-use crate::live::{Fault, RunError, harness, violation};
+use crate::live::{Fault, RunError, harness, require, violation};
 
 /// Deadline for a graceful stop, including leadership transfer and final flush.
 const STOP_MAX: Duration = Duration::from_secs(30);
@@ -72,19 +73,9 @@ pub(super) async fn skew(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunE
 pub(super) async fn stop(node: usize, fleet: &mut Fleet) -> Result<(), RunError> {
     let id = fleet.id(node);
     fleet.signal(node, Signal::TERM).map_err(harness)?;
-    let began = Instant::now();
-    let how = loop {
-        if let Some(how) = fleet.how_ended(node) {
-            break how;
-        }
-        if began.elapsed() > STOP_MAX {
-            let seconds = STOP_MAX.as_secs();
-            return Err(violation(format!("node {id} does not end within {seconds} s of SIGTERM")));
-        }
-        sleep(POLL_INTERVAL).await;
-    };
-    if how.contains("exit status: 0") {
-        return Ok(());
-    }
-    Err(violation(format!("node {id} received SIGTERM and ended with {how}")))
+    let how = poll_every(POLL_INTERVAL, STOP_MAX, async || fleet.how_ended(node)).await;
+    let seconds = STOP_MAX.as_secs();
+    let how =
+        how.ok_or_else(|| violation(format!("node {id} does not end within {seconds} s of SIGTERM")))?;
+    require(how.contains("exit status: 0"), || format!("node {id} received SIGTERM and ended with {how}"))
 }

@@ -35,7 +35,7 @@ pub(super) fn announced(output: &str) -> impl Iterator<Item = (u64, &str)> {
 impl Moment {
     /// A random step of `turn`.
     pub(super) fn of(turn: usize, rng: &mut Rng) -> Self {
-        let step = STEPS.get(rng.index(STEPS.len())).copied().unwrap_or_default();
+        let step = rng.pick(&STEPS).copied().unwrap_or_default();
         Self { turn, step }
     }
 
@@ -183,15 +183,8 @@ impl<'r> MishapProgress<'r> {
 
 /// Restarts the target if it has exited, as a service manager does.
 fn keep_running(action: MishapAction, fleet: &mut Fleet) -> Result<(), RunError> {
-    match action {
-        MishapAction::Node(place) | MishapAction::Disk(place) if fleet.ended(place) => {
-            fleet.launch_only(place)
-        }
-        MishapAction::Command(_)
-        | MishapAction::Node(_)
-        | MishapAction::Disk(_)
-        | MishapAction::StateFile => Ok(()),
-    }
+    let (MishapAction::Node(place) | MishapAction::Disk(place)) = action else { return Ok(()) };
+    if fleet.ended(place) { fleet.launch_only(place) } else { Ok(()) }
 }
 
 #[cfg(test)]

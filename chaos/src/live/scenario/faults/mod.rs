@@ -43,7 +43,7 @@ impl PlannedFault {
                 let leader = fleet.require_leader().await?;
                 let mut others: Vec<usize> = (0..count).filter(|node| *node != leader).collect();
                 rng.shuffle(&mut others);
-                others.truncate(count.saturating_sub(3) / 2);
+                others.truncate((count - 3) / 2);
                 others.push(leader);
                 others
             }

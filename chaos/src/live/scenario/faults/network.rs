@@ -73,13 +73,11 @@ pub(in crate::live::scenario) fn heal(fleet: &Fleet) -> Result<(), RunError> {
 /// Repeatedly cuts and heals a node's links.
 pub(super) async fn flap(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunError> {
     let pairs = between(&fault.nodes, &others(fleet, &fault.nodes));
-    let mut left = fault.hold * 2;
-    while !left.is_zero() {
+    for _ in 0..fault.hold.as_millis().div_ceil(BEAT.as_millis()) {
         cut(fleet, &pairs)?;
         sleep(BEAT).await;
         heal(fleet)?;
         sleep(BEAT).await;
-        left = left.saturating_sub(BEAT * 2);
     }
     Ok(())
 }

@@ -21,7 +21,7 @@ use super::releases::Releases;
 use crate::live::disk::PowerDisk;
 use crate::live::fleet::Fleet;
 use crate::live::record::Record;
-use crate::live::{RunError, harness, operator, violation};
+use crate::live::{RunError, harness, operator, require, violation};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Deadline for one rollout on a machine that also runs all nodes and clients.
@@ -202,10 +202,7 @@ impl<'r> RolloutDriver<'r> {
 impl RolloutOutput {
     /// Fails unless the command succeeded.
     pub(super) fn must_be_done(&self) -> Result<(), RunError> {
-        if self.ended.done() {
-            return Ok(());
-        }
         let (code, output) = (self.ended.code, self.ended.reason());
-        Err(violation(format!("a roll-out ended with {code}: {output}")))
+        require(self.ended.done(), || format!("a roll-out ended with {code}: {output}"))
     }
 }

@@ -66,7 +66,7 @@ pub(super) async fn collect(context: VisitorContext<'_>, mut rng: Rng) -> Vec<Fi
     while !context.stop.get() {
         sleep(PAUSE).await;
         let wanted = CollectorRequest::draw(&regions, &mut rng);
-        let Some(visitor) = context.pick(&mut rng) else { break };
+        let Some(visitor) = rng.pick(context.visitors) else { break };
         let (path, called_us) = (wanted.path(), context.record.now_us());
         let visit = visitor.get(&path, &wanted.headers(), PATIENCE).await;
         let call = (format!("collector at node {}", visitor.id), path.clone(), called_us);

@@ -25,14 +25,8 @@ pub(in crate::live::scenario) struct VisitorContext<'r> {
     pub(in crate::live::scenario) flagged: &'r FlaggedStations,
 }
 
-impl<'r> VisitorContext<'r> {
-    pub(super) fn pick(&self, rng: &mut Rng) -> Option<&'r Visitor> {
-        self.visitors.get(rng.index(self.visitors.len()))
-    }
-}
-
 pub(super) fn some_region(regions: &[String], rng: &mut Rng) -> String {
-    regions.get(rng.index(regions.len())).cloned().unwrap_or_else(|| "0".to_owned())
+    rng.pick(regions).cloned().unwrap_or_else(|| "0".to_owned())
 }
 
 pub(super) fn stations() -> BTreeSet<String> {

@@ -43,16 +43,6 @@ pub(super) struct EventListener {
     stream: Stream,
 }
 
-impl EventListener {
-    /// Checks the events against the final count.
-    pub(super) fn check(&self, record: &Record, history: &CountHistory, pages: &Pages) {
-        let region = &self.region;
-        let (violation, met) = self.stream.end(region, history, pages);
-        record.checked("events", violation.map(|violation| format!("region {region}: {violation}")));
-        (0..met).for_each(|_| record.checked("events", None));
-    }
-}
-
 /// The path of a region's event stream.
 pub(super) fn path(region: &str) -> String {
     format!("/api/v1/events?contest={}&region={region}", country::CONTEST)
@@ -80,11 +70,25 @@ pub(super) async fn follow(context: VisitorContext<'_>, region: &str, mut rng: R
     let mut followed = EventListener { region, stream };
     while !context.stop.get() {
         let stay = Duration::from_millis(rng.between(STAY_MS.0, STAY_MS.1));
-        let Some(visitor) = context.pick(&mut rng) else { break };
+        let Some(visitor) = rng.pick(context.visitors) else { break };
         followed.stay(context, visitor, stay).await;
         sleep(PAUSE).await;
     }
     followed
+}
+
+/// Reconnects each listener to every node and waits for the final state.
+pub(super) async fn finish(
+    context: VisitorContext<'_>,
+    history: &CountHistory,
+    streams: &mut [EventListener],
+) {
+    for followed in streams {
+        for visitor in context.visitors {
+            let violation = followed.rest(context, visitor, history).await;
+            context.record.checked("events", violation);
+        }
+    }
 }
 
 impl EventListener {
@@ -92,23 +96,16 @@ impl EventListener {
     async fn stay(&mut self, context: VisitorContext<'_>, visitor: &Visitor, stay: Duration) {
         let (last, called_us) = (self.stream.last(), context.record.now_us());
         let call = (format!("listener at node {}", visitor.id), self.region.clone(), called_us);
-        let Some((visit, heard)) = visitor.listen(&path(&self.region), last, PATIENCE).await else {
+        let listened = visitor.listen(&path(&self.region), last, PATIENCE).await;
+        let Some((_, heard)) = listened.filter(|(visit, _)| visit.status == 200) else {
             return context.record.did(call, "read-events", OperationOutcome::Refused, 0, 0);
         };
-        if visit.status != 200 {
-            return context.record.did(call, "read-events", OperationOutcome::Refused, 0, 0);
-        }
         let before = self.stream.seen().len();
         self.connects(context);
         self.listen(context, visitor.id, heard, stay).await;
         let count = (self.stream.seen().len() - before) as u64;
-        context.record.did(
-            call,
-            "read-events",
-            OperationOutcome::Done,
-            count,
-            self.stream.last().unwrap_or_default(),
-        );
+        let last = self.stream.last().unwrap_or_default();
+        context.record.did(call, "read-events", OperationOutcome::Done, count, last);
     }
 
     fn connects(&mut self, context: VisitorContext<'_>) {
@@ -155,23 +152,7 @@ impl EventListener {
             violation.map(|violation| format!("node {node}, region {region}: {violation}")),
         );
     }
-}
 
-/// Reconnects each listener to every node and waits for the final state.
-pub(super) async fn finish(
-    context: VisitorContext<'_>,
-    history: &CountHistory,
-    streams: &mut [EventListener],
-) {
-    for followed in streams {
-        for visitor in context.visitors {
-            let violation = followed.rest(context, visitor, history).await;
-            context.record.checked("events", violation);
-        }
-    }
-}
-
-impl EventListener {
     /// Checks what a settled node sends after a reconnect.
     async fn rest(
         &mut self,
@@ -200,5 +181,13 @@ impl EventListener {
             }
         }
         Some(format!("node {node}, region {region}: the final event has {shown:?}, not {should:?}"))
+    }
+
+    /// Checks the events against the final count.
+    pub(super) fn check(&self, record: &Record, history: &CountHistory, pages: &Pages) {
+        let region = &self.region;
+        let (violation, met) = self.stream.end(region, history, pages);
+        record.checked("events", violation.map(|violation| format!("region {region}: {violation}")));
+        (0..met).for_each(|_| record.checked("events", None));
     }
 }

@@ -13,7 +13,6 @@ mod survivor_check;
 mod table;
 mod walkers;
 
-use api_contract::client::Client;
 use api_contract::dto::changes::Changes;
 use futures_util::future::join_all;
 
@@ -22,7 +21,7 @@ use crate::checkers::pages::Pages;
 use crate::checkers::{files, sirekap};
 use crate::count_history::{CountHistory, FeedChange};
 use crate::live::country;
-use crate::live::transport::HttpTransport;
+use crate::live::transport::HttpClient;
 use crate::rng::Rng;
 
 /// Changes per request. `ATTEMPTS` limits the failovers to another node.
@@ -56,7 +55,7 @@ pub(super) async fn attend(context: VisitorContext<'_>, mut rng: Rng) -> Visitor
 /// Runs the final checks. Call after writes have stopped.
 pub(super) async fn finish(
     context: VisitorContext<'_>,
-    nodes: &[Client<HttpTransport>],
+    nodes: &[HttpClient],
     mut visits: VisitorObservations,
     pages: &Pages,
 ) {
@@ -76,7 +75,7 @@ pub(super) async fn finish(
 }
 
 /// Reads the whole change feed, switching between nodes.
-async fn read_history(nodes: &[Client<HttpTransport>]) -> Option<CountHistory> {
+async fn read_history(nodes: &[HttpClient]) -> Option<CountHistory> {
     let (mut history, mut after) = (CountHistory::default(), 0);
     let mut failures: usize = 0;
     loop {

@@ -85,9 +85,8 @@ pub(super) async fn scrape(context: VisitorContext<'_>, mut rng: Rng) -> Vec<Fil
     while !context.stop.get() {
         sleep(PAUSE).await;
         let codes = if rng.percent(STATIONS_PERCENT) { &stations } else { &regions };
-        let (code, Some(visitor)) = (some_region(codes, &mut rng), context.pick(&mut rng)) else {
-            break;
-        };
+        let code = some_region(codes, &mut rng);
+        let Some(visitor) = rng.pick(context.visitors) else { break };
         let file = fetch(context, visitor, &code).await;
         files.extend(file.map(|file| File { content: inject_bug(file.content, context.injected), ..file }));
     }

@@ -47,9 +47,8 @@ pub(super) async fn search(context: VisitorContext<'_>, mut rng: Rng) {
     while !context.stop.get() {
         sleep(PAUSE).await;
         let count = if rng.coin() { names } else { searches.len() };
-        let (Some(search), Some(visitor)) = (searches.get(rng.index(count)), context.pick(&mut rng)) else {
-            break;
-        };
+        let Some(search) = searches.get(rng.index(count)) else { break };
+        let Some(visitor) = rng.pick(context.visitors) else { break };
         ask(context, visitor, search, &checker).await;
     }
 }

@@ -85,7 +85,7 @@ impl SurvivorCheck<'_> {
 
     async fn search(&self, survivor: &mut Survivor, rng: &mut Rng) {
         let searches = country::searches();
-        let Some((text, meant)) = searches.get(rng.index(searches.len())) else { return };
+        let Some((text, meant)) = rng.pick(&searches) else { return };
         let Some(visit) = self.ask(survivor, &searchers::path(text), &[]).await else { return };
         let answer = searchers::read(&visit);
         let (node, process) = (self.visitor.id, self.visitor.process());
@@ -163,7 +163,7 @@ impl SurvivorCheck<'_> {
         }
         let record = self.context.record;
         let took_us = (self.silent_ms() - called_ms) * 1_000;
-        let began_us = record.now_us().saturating_sub(took_us);
+        let began_us = record.now_us() - took_us;
         let call = (format!("vigil at node {}", self.visitor.id), address.to_owned(), began_us);
         let ended =
             if answer.status == Some(200) { OperationOutcome::Done } else { OperationOutcome::Refused };

@@ -53,7 +53,7 @@ async fn through(context: VisitorContext<'_>, region: &str, rng: &mut Rng) -> Op
     while !context.stop.get() && attempts < ATTEMPTS {
         sleep(PAUSE).await;
         attempts += 1;
-        let (limit, visitor) = (rng.between(LIMIT.0, LIMIT.1), context.pick(rng)?);
+        let (limit, visitor) = (rng.between(LIMIT.0, LIMIT.1), rng.pick(context.visitors)?);
         let visit = visitor.get(&path(region, limit, next.as_deref()), &[], PATIENCE).await;
         let Some(visit) = visit.filter(|visit| visit.status == 200) else { continue };
         if visit.index().is_none_or(|index| index < context.flagged.index) {
