@@ -29,7 +29,7 @@ fn bucket_error(cause: impl ToString) -> OperationError {
     OperationError::Precondition(texts::bucket_failing(cause.to_string()))
 }
 
-fn summary(progress: &ScrubProgress) -> BucketScrub {
+pub(super) fn summary(progress: &ScrubProgress) -> BucketScrub {
     let (running, last) = (progress.running, progress.last);
     // Ids are uniformly distributed, so the first byte of the last checked id gives the progress.
     let shard = progress.after.as_deref().and_then(store::attachments::parse_name).map_or(0, |id| id.0[0]);
@@ -44,15 +44,16 @@ fn summary(progress: &ScrubProgress) -> BucketScrub {
     }
 }
 
+/// Attachments without an intact copy. The sum saturates, because its terms come from the bucket.
+pub(super) const fn lost_count(scrub: &BucketScrub) -> u64 {
+    scrub.missing.saturating_add(scrub.damaged)
+}
+
 impl AttachmentStore {
     /// Tests access to the configured bucket. An edge needs no write permission.
     pub(super) async fn check(&self) -> Result<(), OperationError> {
-        self.bucket
-            .as_ref()
-            .map_err(bucket_error)?
-            .check(!self.cluster.settings().edge)
-            .await
-            .map_err(bucket_error)
+        let bucket = self.bucket.as_ref().map_err(bucket_error)?;
+        bucket.check(!self.cluster.settings().edge).await.map_err(bucket_error)
     }
 
     /// Begins or ends a move.
@@ -156,7 +157,7 @@ impl AttachmentStore {
         if self.choice().storage == Storage::Nodes {
             return local;
         }
-        let lost = self.scrub_summary().map_or(0, |scrub| scrub.missing.saturating_add(scrub.damaged));
+        let lost = self.scrub_summary().as_ref().map_or(0, lost_count);
         AttachmentStatus { lost, missing: local.missing.max(lost), ..local }
     }
 

@@ -128,22 +128,12 @@ impl Pass<'_> {
             let findings =
                 try_join_all(some.iter().map(|(id, written_s)| self.check(folder, *id, *written_s))).await?;
             let before = self.progress.running.bytes;
-            some.iter().zip(findings).for_each(|((id, _), finding)| self.count(*id, &finding));
+            some.iter().zip(findings).for_each(|((id, _), finding)| count(&mut self.progress, *id, &finding));
             let rate = self.store.cluster.settings().attachment_rates.scrub_bytes_per_s;
             throttle(some.len(), self.progress.running.bytes - before, rate).await;
             self.checkpoint().await?;
         }
-        let progress = &mut self.progress;
-        progress.after = page.next().map(|id| hex(&id.0));
-        match (&progress.after, folder) {
-            (Some(_), _) => {}
-            (None, Folder::Trash) => progress.folder = Some(Folder::Photos),
-            (None, Folder::Photos) => {
-                progress.folder = None;
-                progress.last = std::mem::take(&mut progress.running);
-                progress.passes = progress.passes.saturating_add(1);
-            }
-        }
+        advance(&mut self.progress, folder, page.next());
         Ok(())
     }
 
@@ -155,25 +145,6 @@ impl Pass<'_> {
         }
         named.retain(|id| *id <= page.through);
         Ok(named)
-    }
-
-    /// Adds a finding to the counters. They saturate, because they start from untrusted values in the bucket.
-    fn count(&mut self, id: AttachmentId, finding: &Finding) {
-        let (name, ScrubProgress { running, damaged, after, .. }) = (hex(&id.0), &mut self.progress);
-        damaged.remove(&name);
-        match finding {
-            Finding::Intact(bytes) => {
-                running.intact = running.intact.saturating_add(1);
-                running.bytes = running.bytes.saturating_add(*bytes);
-            }
-            Finding::Missing => running.missing = running.missing.saturating_add(1),
-            Finding::Damaged => {
-                running.damaged = running.damaged.saturating_add(1);
-                damaged.extend((damaged.len() < DAMAGED_MAX).then(|| name.clone()));
-            }
-            Finding::Other => {}
-        }
-        *after = Some(name);
     }
 
     async fn check(
@@ -234,5 +205,57 @@ impl Pass<'_> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;
         if is_old { self.bucket.delete(Folder::Trash, id).await } else { Ok(()) }
+    }
+}
+
+/// Adds a finding to the counters. They saturate, because they start from untrusted values in the bucket.
+fn count(progress: &mut ScrubProgress, id: AttachmentId, finding: &Finding) {
+    let (name, ScrubProgress { running, damaged, after, .. }) = (hex(&id.0), progress);
+    damaged.remove(&name);
+    *after = Some(name.clone());
+    let counter = match finding {
+        Finding::Intact(bytes) => {
+            running.bytes = running.bytes.saturating_add(*bytes);
+            &mut running.intact
+        }
+        Finding::Missing => &mut running.missing,
+        Finding::Damaged => {
+            damaged.extend((damaged.len() < DAMAGED_MAX).then_some(name));
+            &mut running.damaged
+        }
+        Finding::Other => return,
+    };
+    *counter = counter.saturating_add(1);
+}
+
+/// Moves to the next page. After a folder's last page, moves to the next folder or ends the pass.
+fn advance(progress: &mut ScrubProgress, folder: Folder, next: Option<AttachmentId>) {
+    progress.after = next.map(|id| hex(&id.0));
+    match (next, folder) {
+        (Some(_), _) => {}
+        (None, Folder::Trash) => progress.folder = Some(Folder::Photos),
+        (None, Folder::Photos) => {
+            progress.folder = None;
+            progress.last = std::mem::take(&mut progress.running);
+            progress.passes = progress.passes.saturating_add(1);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::choice::{lost_count, summary};
+    use super::*;
+
+    #[test]
+    fn huge_counts_from_the_bucket_saturate() {
+        let huge = ScrubCounts { intact: u64::MAX, bytes: u64::MAX, missing: u64::MAX, damaged: u64::MAX };
+        let mut progress = ScrubProgress { passes: u64::MAX, running: huge, ..ScrubProgress::default() };
+        for finding in [Finding::Intact(1), Finding::Missing, Finding::Damaged] {
+            count(&mut progress, AttachmentId([0; 32]), &finding);
+        }
+        advance(&mut progress, Folder::Photos, None);
+        assert_eq!((progress.passes, progress.last), (u64::MAX, huge));
+        assert_eq!(lost_count(&summary(&progress)), u64::MAX);
     }
 }
