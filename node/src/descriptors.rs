@@ -24,9 +24,9 @@ pub fn allocate(settings: &mut Settings) -> Result<(), Failure> {
         if setrlimit(Resource::Nofile, all).is_ok() { allowed.maximum } else { allowed.current };
     // `None` means unlimited.
     let Some(descriptors) = descriptors else { return Ok(()) };
-    let (for_bucket, limits) = (for_bucket(settings), &mut settings.limits);
+    let (available, limits) = (available(descriptors, &settings.bucket.url), &mut settings.limits);
     let wanted = (limits.public_connections, limits.officer_connections);
-    if !fit(limits, descriptors.saturating_sub(for_bucket)) {
+    if !fit(limits, available) {
         return Err(Failure::precondition(text!(
             "hanya {descriptors} berkas boleh dibuka; naikkan LimitNOFILE (systemd) atau ulimit -n, paling sedikit 16384",
             "only {descriptors} files may be open; raise LimitNOFILE (systemd) or ulimit -n, to 16384 at least"
@@ -42,25 +42,25 @@ pub fn allocate(settings: &mut Settings) -> Result<(), Failure> {
 /// How many uploads may hold a temporary file. Call it after [`allocate`].
 pub fn uploads_max(settings: &Settings) -> usize {
     let descriptors = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-    uploads_within(&settings.limits, descriptors.saturating_sub(for_bucket(settings)))
+    uploads_within(&settings.limits, available(descriptors, &settings.bucket.url))
 }
 
-const fn for_bucket(settings: &Settings) -> u64 {
-    if settings.bucket.url.is_empty() { 0 } else { BUCKET }
+/// The descriptors that remain for connections and uploads.
+fn available(descriptors: u64, bucket_url: &str) -> usize {
+    let reserved = if bucket_url.is_empty() { RESERVED } else { RESERVED + BUCKET };
+    usize::try_from(descriptors.saturating_sub(reserved)).unwrap_or(usize::MAX)
 }
 
 /// The upload limit: the descriptors left after all connections, but at most three quarters of the officer connections.
 /// The last quarter stays free for forms.
-fn uploads_within(limits: &Limits, descriptors: u64) -> usize {
-    let available = usize::try_from(descriptors.saturating_sub(RESERVED)).unwrap_or(usize::MAX);
+fn uploads_within(limits: &Limits, available: usize) -> usize {
     let connections = limits.public_connections + limits.officer_connections + limits.ops_connections;
     available.saturating_sub(connections).min(limits.officer_connections * 3 / 4)
 }
 
 /// Lowers the limits until all fit; `false` when they cannot.
-fn fit(limits: &mut Limits, descriptors: u64) -> bool {
-    let available = descriptors.saturating_sub(RESERVED);
-    let available = usize::try_from(available).unwrap_or(usize::MAX).saturating_sub(limits.ops_connections);
+fn fit(limits: &mut Limits, available: usize) -> bool {
+    let available = available.saturating_sub(limits.ops_connections);
     let officer = limits.officer_connections.min(available.saturating_sub(CONNECTIONS_MIN));
     let public = limits.public_connections.min(available - officer);
     if officer < CONNECTIONS_MIN.min(limits.officer_connections)
@@ -79,7 +79,8 @@ mod tests {
 
     fn fitted(descriptors: u64) -> Option<(usize, usize)> {
         let mut limits = Limits::default();
-        fit(&mut limits, descriptors).then_some((limits.public_connections, limits.officer_connections))
+        let fits = fit(&mut limits, available(descriptors, ""));
+        fits.then_some((limits.public_connections, limits.officer_connections))
     }
 
     #[test]
@@ -93,8 +94,7 @@ mod tests {
 
     #[test]
     fn uploads_get_only_spare_descriptors() {
-        let uploads =
-            [16_384, 9_000, 8_192].map(|descriptors| uploads_within(&Limits::default(), descriptors));
-        assert_eq!(uploads, [3_072, 232, 0]);
+        let uploads = |descriptors| uploads_within(&Limits::default(), available(descriptors, ""));
+        assert_eq!([16_384, 9_000, 8_192].map(uploads), [3_072, 232, 0]);
     }
 }

@@ -74,8 +74,7 @@ impl InheritedSockets {
         let Some(mut found) = self.0.remove(name) else { return Ok(None) };
         let Some(first) = found.first() else { return Ok(None) };
         warn_if_port_differs(name, first, configured);
-        let more = threads.saturating_sub(found.len());
-        let shared = (0..more).map(|_| first.try_clone()).collect::<Result<Vec<_>, _>>();
+        let shared = (found.len()..threads).map(|_| first.try_clone()).collect::<Result<Vec<_>, _>>();
         found.extend(shared.map_err(|_| not_listening_error(name))?);
         Ok(Some(found))
     }

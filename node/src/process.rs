@@ -39,7 +39,7 @@ impl Process {
         }
         if let Ok(open) = std::fs::read_dir("/proc/self/fd") {
             // Excludes the descriptor used to list the directory.
-            figures.gauge("process_open_fds", "File descriptors open").value(open.count().saturating_sub(1));
+            figures.gauge("process_open_fds", "File descriptors open").value(open.count() - 1);
         }
         if let Some(most) = getrlimit(Resource::Nofile).current {
             figures.gauge("process_max_fds", "Limit of open file descriptors").value(most);

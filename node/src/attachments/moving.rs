@@ -68,7 +68,7 @@ impl AttachmentStore {
     async fn drain(&self, choice: &StorageChoice) -> Result<(), BucketError> {
         let mut after = None;
         loop {
-            let page = self.on_disk(move |attachment_files| attachment_files.list(after, PAGE)).await?;
+            let page = self.on_disk(move |files| files.list(after, PAGE)).await?;
             after = page.last().copied();
             if after.is_none() {
                 return Ok(());
@@ -87,18 +87,15 @@ impl AttachmentStore {
         // An edge's files are only a cache, so they are removed without an upload.
         let size =
             if self.cluster.settings().edge { Some(0) } else { self.copy_to_bucket(bucket, id).await? };
-        self.on_disk(move |attachment_files| {
-            if size.is_some() { attachment_files.remove(id) } else { attachment_files.quarantine(id) }
-        })
-        .await?;
+        self.on_disk(move |files| if size.is_some() { files.remove(id) } else { files.quarantine(id) })
+            .await?;
         Ok(size)
     }
 
     /// Returns the size of the bucket's checked copy. `None` if neither the bucket nor this node has an intact one.
     async fn copy_to_bucket(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
-        let local = self.on_disk(move |attachment_files| {
-            match attachment_files.open_checked(id).and_then(|file| file.as_ref().map(read_whole).transpose())
-            {
+        let local = self.on_disk(move |files| {
+            match files.open_checked(id).and_then(|file| file.as_ref().map(read_whole).transpose()) {
                 Err(StoreError::AttachmentDamaged(_)) => Ok(None),
                 read => read,
             }
@@ -167,7 +164,7 @@ impl AttachmentStore {
         bucket: &Bucket,
         id: AttachmentId,
     ) -> Result<Result<Option<u64>, BucketError>, BucketError> {
-        if self.on_disk(move |attachment_files| attachment_files.contains(id)).await? {
+        if self.on_disk(move |files| files.contains(id)).await? {
             return Ok(Ok(None));
         }
         let attachment = match find_in_bucket(bucket, id).await {
@@ -190,8 +187,8 @@ impl AttachmentStore {
             return Err(unavailable("this node has too little disk space for attachments"));
         }
         let at = self.cluster.now();
-        self.on_disk(move |attachment_files| {
-            let mut writer = attachment_files.begin(ATTACHMENT_BYTES_MAX)?;
+        self.on_disk(move |files| {
+            let mut writer = files.begin(ATTACHMENT_BYTES_MAX)?;
             writer.write(&attachment.bytes)?;
             writer.finish_as(Some(attachment.id), &attachment.about, at).map(drop)
         })

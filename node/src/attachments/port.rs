@@ -175,10 +175,8 @@ impl AttachmentStore {
     ) -> Result<(), BucketError> {
         let bucket = self.verified_bucket(choice).await?;
         let verdict = |about: &AttachmentMetadata| about.scan.as_ref().map(|scan| scan.verdict);
-        if bucket
-            .head(Folder::Photos, id)
-            .await?
-            .is_some_and(|(_, stored)| verdict(&stored) != verdict(&about))
+        let head = bucket.head(Folder::Photos, id).await?;
+        if head.is_some_and(|(_, stored)| verdict(&stored) != verdict(&about))
             && let Some(stored) = bucket.get(Folder::Photos, id).await?
         {
             bucket.put(Folder::Photos, &Attachment { about, ..stored }).await?;

@@ -9,7 +9,6 @@ use api_reads::exposition::{DurationHistogram, Exposition, Figure};
 use api_reads::ports::{HealthCheck, Operations as _};
 use cluster::{MemberStatus, Role, Status};
 use store::FSYNC_BOUNDS_US;
-
 use tally::log::CheckpointKind;
 use tally::query::StateQueries as _;
 use transparency::checkpoint::Statement;
@@ -28,21 +27,6 @@ const fn role_name(role: Role) -> &'static str {
         Role::Learner => "learner",
         Role::Edge => "edge",
     }
-}
-
-/// The log indexes with their descriptions.
-fn indexes(status: &Status) -> [(&'static str, &'static str, u64); 5] {
-    [
-        ("rakit_raft_last_index", "Last entry in this node's log", status.last_index),
-        ("rakit_raft_committed_index", "Last entry known to be on a majority", status.committed),
-        ("rakit_raft_applied_index", "Last entry in this node's state", status.applied),
-        ("rakit_raft_purged_index", "Last entry that was removed from the log", status.purged),
-        (
-            "rakit_raft_snapshot_index",
-            "Last entry in the newest snapshot, 0 without one",
-            status.snapshot.unwrap_or_default(),
-        ),
-    ]
 }
 
 /// Metrics of the members. Only the leader knows their progress; other nodes know only the membership.
@@ -158,7 +142,14 @@ impl Gateway {
                 "Heartbeats without an answer when the next was due",
             )
             .value(unanswered);
-        for (name, help, index) in indexes(status) {
+        let snapshot = status.snapshot.unwrap_or_default();
+        for (name, help, index) in [
+            ("rakit_raft_last_index", "Last entry in this node's log", status.last_index),
+            ("rakit_raft_committed_index", "Last entry known to be on a majority", status.committed),
+            ("rakit_raft_applied_index", "Last entry in this node's state", status.applied),
+            ("rakit_raft_purged_index", "Last entry that was removed from the log", status.purged),
+            ("rakit_raft_snapshot_index", "Last entry in the newest snapshot, 0 without one", snapshot),
+        ] {
             figures.gauge(name, help).value(index);
         }
         if let Some(deviation_ms) = status.clock_deviation_ms {

@@ -22,6 +22,7 @@ use arc_swap::ArcSwapOption;
 use backups::Offers;
 use cluster::{Cluster, ProposeError, ReadMode};
 use futures_util::future::BoxFuture;
+use node_setup::settings::Settings;
 use node_setup::tls::live::LiveTls;
 use store::RocksEngine;
 use tally::command::{Command, Item, Principal};
@@ -36,7 +37,6 @@ use crate::attachments::AttachmentStore;
 use crate::process::Process;
 use crate::scanner::Clamd;
 use crate::signer::Signer;
-use node_setup::settings::Settings;
 
 /// `Retry-After` for a rejected request, in seconds.
 const RETRY_AFTER_S: u32 = 1;
@@ -109,10 +109,6 @@ impl Gateway {
     /// Creates the publisher. It reads through this gateway, and public readiness depends on it.
     pub fn publish(&self) -> Arc<Publisher> {
         Arc::clone(self.publisher.get_or_init(|| Publisher::new(Arc::new(self.clone()))))
-    }
-
-    fn publisher(&self) -> Option<&Arc<Publisher>> {
-        self.publisher.get()
     }
 
     fn is_demo(&self) -> bool {

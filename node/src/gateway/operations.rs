@@ -218,26 +218,19 @@ impl Operations for Gateway {
     fn state_hash(&self, index: Option<u64>) -> Result<StateHash, OperationError> {
         let machine = self.cluster.machine();
         let now = machine.state_hash();
-        let point = match index.filter(|index| *index != now.index) {
-            None => Some(now),
-            Some(index) => {
-                let points = machine.hash_points();
-                points.iter().find(|point| point.index == index).map(store::SumsPoint::hash_point)
-            }
-        };
-        let point = point.ok_or_else(|| OperationError::Precondition(texts::hash_not_remembered()))?;
-        Ok(StateHash { index: point.index, hash: hex(&point.hash.to_be_bytes()) })
+        let Some(index) = index.filter(|index| *index != now.index) else { return Ok(state_hash(now)) };
+        let points = machine.hash_points();
+        let point = points.iter().find(|point| point.index == index).map(store::SumsPoint::hash_point);
+        point.map(state_hash).ok_or_else(|| OperationError::Precondition(texts::hash_not_remembered()))
     }
 
     fn hash_points(&self) -> HashPoints {
         let machine = self.cluster.machine();
-        let shown =
-            |point: store::HashPoint| StateHash { index: point.index, hash: hex(&point.hash.to_be_bytes()) };
         let points = machine.hash_points();
         HashPoints {
             node: self.cluster.settings().node.0,
-            now: shown(machine.state_hash()),
-            points: points.iter().map(|point| shown(point.hash_point())).collect(),
+            now: state_hash(machine.state_hash()),
+            points: points.iter().map(|point| state_hash(point.hash_point())).collect(),
             equality: self.equality(),
         }
     }
@@ -273,6 +266,10 @@ impl Operations for Gateway {
     fn metrics(&self, figures: &mut Exposition) {
         self.export(figures);
     }
+}
+
+fn state_hash(point: store::HashPoint) -> StateHash {
+    StateHash { index: point.index, hash: hex(&point.hash.to_be_bytes()) }
 }
 
 fn operation_error(error: OperateError) -> OperationError {

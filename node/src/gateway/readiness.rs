@@ -53,23 +53,22 @@ impl Gateway {
 
     /// Fails on a quarantined node: a node whose state has diverged must not serve.
     fn not_quarantined(&self) -> HealthCheck {
-        let quarantine = self.cluster.quarantine();
-        Self::check("equality", quarantine.is_none(), || {
-            let reason = quarantine.as_deref().map_or("", String::as_str);
-            texts::node_quarantined(reason)
-        })
+        let failure = self.cluster.quarantine().map(|reason| texts::node_quarantined(reason.as_str()));
+        HealthCheck { name: "equality", failure }
+    }
+
+    fn not_failed(&self, name: &'static str) -> HealthCheck {
+        HealthCheck { name, failure: self.cluster.failure().map(texts::verbatim) }
     }
 
     pub(super) fn public_checks(&self) -> Vec<HealthCheck> {
-        let published = self.publisher().is_some_and(|publisher| publisher.ready());
+        let published = self.publisher.get().is_some_and(|publisher| publisher.ready());
         vec![
             self.not_stopping(),
             self.not_draining(),
             self.membership(),
             self.not_quarantined(),
-            Self::check("state", self.cluster.failure().is_none(), || {
-                texts::verbatim(self.cluster.failure().unwrap_or_default())
-            }),
+            self.not_failed("state"),
             Self::check("pages", published, texts::node_without_pages),
         ]
     }
@@ -94,9 +93,7 @@ impl Gateway {
             Self::check("disk", self.cluster.disk_pressure() < cluster::DiskLevel::Critical, || {
                 texts::node_disk_full(self.cluster.free_bytes())
             }),
-            Self::check("apply", self.cluster.failure().is_none(), || {
-                texts::verbatim(self.cluster.failure().unwrap_or_default())
-            }),
+            self.not_failed("apply"),
         ]
     }
 }

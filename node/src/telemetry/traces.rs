@@ -343,7 +343,7 @@ impl Visit for Fields {
     }
 
     fn record_str(&mut self, field: &Field, value: &str) {
-        if matches!(field.name(), "key" | "id") && (field.name() == "key" || self.trace.is_none()) {
+        if field.name() == "key" || (field.name() == "id" && self.trace.is_none()) {
             let number = uuid::Uuid::try_parse(value).ok();
             self.trace = number.map(|number| TraceId::from_bytes(number.into_bytes())).or(self.trace);
         }
