@@ -82,7 +82,7 @@ impl SitePath {
             return Some(Self::of(text.to_owned(), media));
         }
         if rest.is_empty() {
-            return Some(Self { text: text.to_owned(), media: Media::Html });
+            return Some(Self::home());
         }
         let (above, name) = rest.rsplit_once('/').map_or((None, rest), |(above, name)| (Some(above), name));
         let folders = above.is_none_or(|above| above.split('/').all(|part| allowed(part, false)));

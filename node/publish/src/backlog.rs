@@ -138,11 +138,7 @@ impl Backlog {
                 }
                 return Ok(Some(path));
             }
-            Outcome::Missing(previous) => {
-                if let Some(path) = previous {
-                    draft.forget(&path);
-                }
-            }
+            Outcome::Missing(Some(previous)) => draft.forget(&previous),
             Outcome::Failed { address, previous, why } => {
                 if let Some(path) = previous {
                     draft.hold(&path);
@@ -150,11 +146,8 @@ impl Backlog {
                 self.last_error = format!("{address}: {why}");
                 self.failed.insert(address);
             }
-            Outcome::Postponed(previous) => {
-                if let Some(path) = previous {
-                    draft.hold(&path);
-                }
-            }
+            Outcome::Postponed(Some(previous)) => draft.hold(&previous),
+            Outcome::Missing(None) | Outcome::Postponed(None) => {}
         }
         Ok(None)
     }
@@ -202,7 +195,7 @@ mod tests {
         assert_eq!(FetchBudget::new(Some(minute)).next(FAILURE_BUDGET), Some(minute * 2));
         let budget = FetchBudget::new(None);
         assert_eq!(budget.next(minute), Some(minute));
-        budget.spend(FAILURE_BUDGET.saturating_sub(second));
+        budget.spend(Duration::from_secs(FAILURE_BUDGET.as_secs() - 1));
         assert_eq!(budget.next(minute), Some(second));
         budget.spend(minute);
         assert_eq!(budget.next(minute), Some(Duration::ZERO), "each node is asked once");

@@ -5,10 +5,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use api_contract::dto::catalog::default_rank;
-use api_contract::dto::catalog::{BallotChoices, CatalogPage};
+use api_contract::dto::catalog::{BallotChoices, CatalogPage, default_rank};
 use node_setup::failure::Failure;
-use node_setup::text;
 use serde::Deserialize;
 use tally::election::Kind;
 use tally::ids::ContestId;
@@ -20,7 +18,7 @@ use super::log::OPTION_LISTS;
 use super::media::Media;
 use super::source::Source;
 use super::variants::Content;
-use super::walk::SiteContest;
+use super::walk::{SiteContest, contract_violation};
 
 pub(super) const CONTESTS: &str = "/api/v1/contests";
 
@@ -48,12 +46,7 @@ struct Outline {
 
 impl ContestList {
     pub(super) async fn read(source: &Source, floor: u64, before: Option<&Self>) -> Result<Self, Failure> {
-        let invalid = || {
-            Failure::failed(text!(
-                "{CONTESTS}: isinya tidak sesuai kontrak; tidak ada yang diterbitkan",
-                "{CONTESTS}: not what the contract says; nothing was published"
-            ))
-        };
+        let invalid = || contract_violation(&CONTESTS);
         let tag = before.and_then(|before| before.metadata.etag.as_deref());
         let answer =
             source.fetch_changed(&format!("{CONTESTS}?min_index={floor}"), Media::Json, tag, floor).await?;

@@ -37,9 +37,8 @@ pub(super) fn disk_failure(path: &Path, error: &io::Error) -> Failure {
     ))
 }
 
-fn unusable(path: &Path, fault: &str) -> Failure {
-    let shown = path.display();
-    Failure::precondition(format!("{shown}: {fault}"))
+fn unusable(path: &Path, fault: &dyn std::fmt::Display) -> Failure {
+    Failure::precondition(format!("{}: {fault}", path.display()))
 }
 
 fn name(number: u64) -> String {
@@ -49,6 +48,15 @@ fn name(number: u64) -> String {
 fn number(name: &str) -> Option<u64> {
     let digits = name.len() >= DIGITS && name.bytes().all(|byte| byte.is_ascii_digit());
     name.parse().ok().filter(|_| digits)
+}
+
+/// Removes a file, if it exists.
+pub(super) fn remove_file(path: &Path) -> Result<(), Failure> {
+    ignore_missing(fs::remove_file(path), path)
+}
+
+fn remove_folder(path: &Path) -> Result<(), Failure> {
+    ignore_missing(fs::remove_dir_all(path), path)
 }
 
 fn ignore_missing(removed: io::Result<()>, path: &Path) -> Result<(), Failure> {
@@ -62,10 +70,10 @@ impl Directory {
     /// Opens or creates the directory, and removes incomplete versions.
     pub fn open(root: &Path) -> Result<Self, Failure> {
         let versions = root.join(VERSIONS);
-        fs::create_dir_all(&versions).map_err(|error| unusable(&versions, &error.to_string()))?;
+        fs::create_dir_all(&versions).map_err(|error| unusable(&versions, &error))?;
         let lock = root.join(LOCK);
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(&lock);
-        let file = file.map_err(|error| unusable(&lock, &error.to_string()))?;
+        let file = file.map_err(|error| unusable(&lock, &error))?;
         flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
             let fault = text!(
                 "sedang dipakai `rakit publish` lain; hentikan dulu atau pilih direktori lain",
@@ -88,7 +96,7 @@ impl Directory {
         let target = match fs::read_link(&link) {
             Ok(target) => target,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(unusable(&link, &error.to_string())),
+            Err(error) => return Err(unusable(&link, &error)),
         };
         let below = target.strip_prefix(VERSIONS).ok().and_then(Path::to_str);
         let shown = below.and_then(number).ok_or_else(|| {
@@ -111,8 +119,7 @@ impl Directory {
     }
 
     pub fn discard(&self) -> Result<(), Failure> {
-        let partial = self.partial();
-        ignore_missing(fs::remove_dir_all(&partial), &partial)
+        remove_folder(&self.partial())
     }
 
     /// Flushes the new version and makes it current. Returns its number.
@@ -126,7 +133,7 @@ impl Directory {
         let versions = self.root.join(VERSIONS);
         sync_directory(&versions).map_err(|error| disk_failure(&versions, &error))?;
         let (link, next_link) = (self.root.join(CURRENT), self.root.join(NEXT));
-        ignore_missing(fs::remove_file(&next_link), &next_link)?;
+        remove_file(&next_link)?;
         let switched = symlink(Path::new(VERSIONS).join(name(next)), &next_link)
             .and_then(|()| fs::rename(&next_link, &link))
             .and_then(|()| sync_directory(&self.root));
@@ -141,8 +148,7 @@ impl Directory {
         let old = numbers.len().saturating_sub(keep.max(1));
         let mut removed = Vec::new();
         for number in numbers.into_iter().take(old) {
-            let version = self.version(number);
-            ignore_missing(fs::remove_dir_all(&version), &version)?;
+            remove_folder(&self.version(number))?;
             removed.push(name(number));
         }
         Ok(removed)
@@ -157,12 +163,10 @@ impl Directory {
     /// Removes the leftovers of a crashed publisher: a version that is incomplete or never became current.
     fn clean(&self) -> Result<(), Failure> {
         self.discard()?;
-        let next_link = self.root.join(NEXT);
-        ignore_missing(fs::remove_file(&next_link), &next_link)?;
+        remove_file(&self.root.join(NEXT))?;
         let shown = self.current()?.unwrap_or(0);
         for number in self.numbers()?.into_iter().filter(|number| *number > shown) {
-            let version = self.version(number);
-            ignore_missing(fs::remove_dir_all(&version), &version)?;
+            remove_folder(&self.version(number))?;
         }
         Ok(())
     }
@@ -170,17 +174,14 @@ impl Directory {
 
 #[cfg(test)]
 mod tests {
+    use node_setup::durable::{self, Access};
+
     use super::*;
 
     fn make(directory: &Directory, text: &str) -> u64 {
         let partial = directory.partial();
         fs::create_dir_all(&partial).expect("a folder");
-        node_setup::durable::write(
-            &partial.join("x"),
-            text.as_bytes(),
-            node_setup::durable::Access::Everyone,
-        )
-        .expect("a file");
+        durable::write(&partial.join("x"), text.as_bytes(), Access::Everyone).expect("a file");
         directory.publish().expect("shown")
     }
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
-use std::io::{self, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use node_setup::durable;
@@ -14,7 +14,7 @@ use tally::units;
 use tempfile::NamedTempFile;
 
 use super::address::{MANIFEST_FILE, SitePath};
-use super::directory::{Directory, disk_failure};
+use super::directory::{Directory, disk_failure, remove_file};
 use super::manifest::{Entries, Entry, FileDigest, Manifest, ResultsVersion, State};
 use super::variants::{Content, Packing, sha256};
 
@@ -135,7 +135,9 @@ impl<'d> Draft<'d> {
         content: &Content,
         metadata: &ResponseMetadata,
     ) -> Result<(), Failure> {
-        let entry = entry(content, metadata);
+        let digest = |bytes: &[u8]| FileDigest { size: units::to_u64(bytes.len()), sha256: sha256(bytes) };
+        let variants = [Packing::Gzip, Packing::Brotli].map(|packing| content.packed(packing).map(digest));
+        let entry = entry(digest(&content.plain), variants, metadata);
         if !self.has(path, &entry) {
             self.write(path, content)?;
         }
@@ -143,7 +145,7 @@ impl<'d> Draft<'d> {
         Ok(())
     }
 
-    /// The folder for downloads that [`Self::adopt`] takes over.
+    /// Creates the draft's folder. Downloads wait there for [`Self::adopt`].
     pub(super) fn folder(&self) -> Result<PathBuf, Failure> {
         let partial = self.directory.partial();
         fs::create_dir_all(&partial).map_err(|error| disk_failure(&partial, &error))?;
@@ -159,16 +161,7 @@ impl<'d> Draft<'d> {
     ) -> Result<(), Failure> {
         let StagedFile { file, content, packed } = staged;
         let (packed, gzip) = packed.unzip();
-        let entry = Entry {
-            size: content.size,
-            sha256: content.sha256,
-            etag: metadata.etag.clone(),
-            index: metadata.index,
-            late: metadata.late,
-            results: None,
-            gzip,
-            brotli: None,
-        };
+        let entry = entry(content, [gzip, None], metadata);
         if !self.has(path, &entry) {
             let place = self.directory.partial().join(path.file());
             let folder = place.parent().map_or(Ok(()), fs::create_dir_all);
@@ -178,7 +171,7 @@ impl<'d> Draft<'d> {
             };
             moved(file, &place)?;
             for packing in Packing::ALL {
-                remove_if_present(&packed_path(&place, packing))?;
+                remove_file(&packed_path(&place, packing))?;
             }
             packed.map_or(Ok(()), |packed| moved(packed, &packed_path(&place, Packing::Gzip)))?;
             self.fresh.insert(path.clone());
@@ -220,7 +213,7 @@ impl<'d> Draft<'d> {
             let place = packed_path(&place, packing);
             match content.packed(packing) {
                 Some(bytes) => create(&place, bytes)?,
-                None => remove_if_present(&place)?,
+                None => remove_file(&place)?,
             }
         }
         self.fresh.insert(path.clone());
@@ -236,14 +229,13 @@ impl<'d> Draft<'d> {
     }
 
     /// Links unchanged files, writes the manifest and makes the version current. Returns its number and the new base.
-    pub fn finish(mut self, state: State) -> Result<(u64, Base), Failure> {
-        let partial = self.directory.partial();
-        fs::create_dir_all(&partial).map_err(|error| disk_failure(&partial, &error))?;
+    pub fn finish(self, state: State) -> Result<(u64, Base), Failure> {
+        let partial = self.folder()?;
         if let Some(base) = self.base {
             let kept = self.entries.iter().filter(|(path, _)| !self.fresh.contains(*path));
             link_all(kept, &base.folder, &partial)?;
         }
-        let manifest = Manifest { state, entries: std::mem::take(&mut self.entries) };
+        let manifest = Manifest { state, entries: self.entries };
         let bytes = manifest.encode().map_err(|error| Failure::failed(error.to_string()))?;
         create(&partial.join(MANIFEST_FILE), &bytes)?;
         let number = self.directory.publish()?;
@@ -256,39 +248,18 @@ impl<'d> Draft<'d> {
     }
 }
 
-fn entry(content: &Content, metadata: &ResponseMetadata) -> Entry {
-    let size = |bytes: &[u8]| units::to_u64(bytes.len());
-    let variant = |packing: Packing| {
-        content.packed(packing).map(|bytes| FileDigest { size: size(bytes), sha256: sha256(bytes) })
-    };
-    Entry {
-        size: size(&content.plain),
-        sha256: sha256(&content.plain),
-        etag: metadata.etag.clone(),
-        index: metadata.index,
-        late: metadata.late,
-        results: None,
-        gzip: variant(Packing::Gzip),
-        brotli: variant(Packing::Brotli),
-    }
+fn entry(plain: FileDigest, [gzip, brotli]: [Option<FileDigest>; 2], metadata: &ResponseMetadata) -> Entry {
+    let (FileDigest { size, sha256 }, ResponseMetadata { index, late, etag }) = (plain, metadata.clone());
+    Entry { size, sha256, etag, index, late, results: None, gzip, brotli }
 }
 
 fn packed_path(place: &Path, packing: Packing) -> PathBuf {
-    let mut name = place.as_os_str().to_owned();
-    name.push(packing.extension());
-    PathBuf::from(name)
-}
-
-fn remove_if_present(place: &Path) -> Result<(), Failure> {
-    match fs::remove_file(place) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(disk_failure(place, &error)),
-        Ok(()) | Err(_) => Ok(()),
-    }
+    place.with_added_extension(packing.extension())
 }
 
 /// Always creates a new file, because an existing one may be a hard link into an earlier version.
 fn create(place: &Path, bytes: &[u8]) -> Result<(), Failure> {
-    remove_if_present(place)?;
+    remove_file(place)?;
     let written = place
         .parent()
         .map_or(Ok(()), fs::create_dir_all)

@@ -76,7 +76,7 @@ fn damaged_file_loses_its_etag_and_is_rewritten() {
     let mut draft = Draft::new(&directory, None, false).expect("a draft");
     draft.put(&home, &content("a"), &metadata(1)).expect("written");
     let (_, first) = draft.finish(state()).expect("shown");
-    remove_if_present(&packed_path(&first.folder.join("index.html"), Packing::Brotli)).expect("removed");
+    remove_file(&packed_path(&first.folder.join("index.html"), Packing::Brotli)).expect("removed");
     let mut draft = Draft::new(&directory, Some(&first), true).expect("a draft");
     assert_eq!(draft.tag(&home), None);
     draft.put(&home, &content("a"), &metadata(1)).expect("written");

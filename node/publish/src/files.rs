@@ -23,6 +23,7 @@ use super::draft::{Draft, ResponseMetadata, StagedFile};
 use super::manifest::{FileDigest, ResultsVersion};
 use super::media::Media;
 use super::source::{FileResponse, Source};
+use super::walk::Page;
 
 /// Timeout for a download. The national files take a node longer than any page.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
@@ -80,16 +81,10 @@ async fn stage_in_background(
     staged.map(Some).map_err(|error| write_failure(folder, &error))
 }
 
-/// A file to request, and the `ETag` of the local copy.
-struct FileRequest {
-    path: SitePath,
-    tag: Option<String>,
-}
-
 /// A region whose downloads are older than its results.
 pub(super) struct Region {
-    files: Vec<FileRequest>,
-    results: FileRequest,
+    files: Vec<Page>,
+    results: Page,
     shown: ResultsVersion,
     /// Log index at which its pages were last checked.
     seen: u64,
@@ -105,7 +100,7 @@ pub(super) fn outdated(
     due: &BTreeSet<String>,
     excluded: &BTreeSet<String>,
 ) -> Vec<Region> {
-    let asked = |path: SitePath| FileRequest { tag: draft.tag(&path), path };
+    let asked = |path| Page::new(draft, path);
     let mut regions = Vec::new();
     for (path, entry) in draft.entries() {
         let Some((shown, (contest, region))) = entry.results.zip(path.region_of_results()) else { continue };
@@ -141,7 +136,7 @@ pub(super) async fn fetch_region(
 ) -> Result<(Vec<Outcome>, Option<ResultsVersion>), Failure> {
     let Region { files, results, shown, seen } = region;
     let (mut outcomes, mut newest, mut has_fetched) = (Vec::new(), seen, false);
-    for FileRequest { path, tag } in files {
+    for Page { path, tag } in files {
         let Some(limit) = budget.next(DOWNLOAD_TIMEOUT) else {
             outcomes.push(Outcome::Postponed(Some(path)));
             continue;
@@ -170,7 +165,7 @@ pub(super) async fn fetch_region(
         return Ok((outcomes, None));
     }
     // If the results are unchanged afterwards, they did not change during the fetch.
-    let FileRequest { path, tag } = results;
+    let Page { path, tag } = results;
     let later = source.fetch_changed(path.as_str(), Media::Json, tag.as_deref(), newest).await?;
     let same = later.is_some_and(|later| match later.body {
         None => true,

@@ -94,10 +94,9 @@ impl Entry {
         }
     }
 
-    /// Total bytes of the file and its compressed variants.
-    pub fn bytes(&self) -> u64 {
-        let packed = Packing::ALL.into_iter().filter_map(|packing| self.variant(packing));
-        packed.fold(self.size, |sum, variant| sum.saturating_add(variant.size))
+    /// The bytes of the file, and of each compressed variant.
+    pub(super) fn sizes(&self) -> impl Iterator<Item = u64> {
+        self.gzip.iter().chain(&self.brotli).map(|variant| variant.size).chain([self.size])
     }
 }
 

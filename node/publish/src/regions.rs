@@ -16,51 +16,15 @@ use tally::region::{RegionCode, StationCode};
 
 use super::address::SitePath;
 use super::manifest::ResultsVersion;
-use super::source::Source;
 use super::station::FormVisit;
 use super::sums;
-use super::walk::{FetchedPage, Page, SiteContest, Walk, contract_violation, fetch_page, fetch_pages};
+use super::walk::{Page, Requests, Responses, SiteContest, Walk, contract_violation};
 
 #[derive(Clone, Copy)]
 struct RegionVisit {
     region: RegionCode,
     /// The region's change count, from its row on the parent's page.
     version: Option<u64>,
-}
-
-/// The pages to request for a region: register pages, pages that show forms, and last its results.
-struct RegionRequests {
-    visit: RegionVisit,
-    register: Vec<Page>,
-    shown: Vec<Page>,
-    results: Page,
-    /// Its previously published results.
-    former: Option<ResultsPage>,
-}
-
-/// The responses for a region. Pages that do not exist are omitted.
-struct RegionResponses {
-    visit: RegionVisit,
-    register: Vec<FetchedPage>,
-    shown: Vec<FetchedPage>,
-    /// Number of pages requested for `shown`.
-    shown_count: usize,
-    results: Option<FetchedPage>,
-    former: Option<ResultsPage>,
-}
-
-async fn fetch_changed(
-    source: &Source,
-    requests: RegionRequests,
-    floor: u64,
-) -> Result<RegionResponses, Failure> {
-    let RegionRequests { visit, register, shown, results, former } = requests;
-    let shown_count = shown.len();
-    let register = fetch_pages(source, register, floor).await?;
-    let shown = fetch_pages(source, shown, floor).await?;
-    // Fetch the results last, so that they are not older than the pages that show them.
-    let results = fetch_page(source, results, floor).await?;
-    Ok(RegionResponses { visit, register, shown, shown_count, results, former })
 }
 
 impl Walk<'_, '_> {
@@ -70,14 +34,15 @@ impl Walk<'_, '_> {
         while !level.is_empty() {
             let mut below = Vec::new();
             let mut forms = Vec::new();
-            let requests: Vec<RegionRequests> =
-                level.into_iter().map(|visit| self.region_requests(held, visit)).collect();
+            let requests: Vec<_> =
+                level.into_iter().map(|visit| (visit, self.region_requests(held, visit.region))).collect();
             let (source, floor) = (self.source, self.floor);
-            let fetches = requests.into_iter().map(|requests| fetch_changed(source, requests, floor));
+            let fetches = requests.into_iter().map(|(visit, (requests, former))| async move {
+                (visit, former, requests.fetch(source, floor).await)
+            });
             let mut fetches = stream::iter(fetches).buffer_unordered(self.plan.in_flight);
-            while let Some(responses) = fetches.next().await {
-                let page = self.take(held, responses?)?;
-                if let Some((page, former)) = page {
+            while let Some((visit, former, responses)) = fetches.next().await {
+                if let Some(page) = self.take(held.contest, visit, responses?)? {
                     below.extend(self.descend(held, &page, former.as_ref())?);
                     forms.extend(self.forms_of(held, &page)?);
                 }
@@ -93,8 +58,9 @@ impl Walk<'_, '_> {
         serde_json::from_slice(&self.draft.body(&SitePath::results(contest, region))?).ok()
     }
 
-    fn region_requests(&self, held: SiteContest, visit: RegionVisit) -> RegionRequests {
-        let (contest, region) = (held.contest, visit.region);
+    /// The pages to request for a region, and its previously published results.
+    fn region_requests(&self, held: SiteContest, region: RegionCode) -> (Requests, Option<ResultsPage>) {
+        let contest = held.contest;
         let former = self.former(contest, region);
         let mut register: Vec<Page> = self.register_page(SitePath::region(region)).into_iter().collect();
         let mut shown = vec![self.page(SitePath::page(contest, region))];
@@ -115,24 +81,18 @@ impl Walk<'_, '_> {
         }
         // A full check compares nothing, so drop the old results to save memory: a whole level is held at once.
         let former = former.filter(|_| !self.is_full_check);
-        RegionRequests {
-            visit,
-            register,
-            shown,
-            results: self.page(SitePath::results(contest, region)),
-            former,
-        }
+        (Requests { register, shown, numbers: self.page(SitePath::results(contest, region)) }, former)
     }
 
-    /// Stores a region's responses. Returns its new and previous results.
+    /// Stores a region's responses, and returns its new results.
     fn take(
         &mut self,
-        held: SiteContest,
-        responses: RegionResponses,
-    ) -> Result<Option<(ResultsPage, Option<ResultsPage>)>, Failure> {
-        let RegionResponses { visit, register, shown, shown_count, results, former } = responses;
-        let (contest, region) = (held.contest, visit.region);
-        let Some(results) = results else {
+        contest: ContestId,
+        visit: RegionVisit,
+        responses: Option<Responses>,
+    ) -> Result<Option<ResultsPage>, Failure> {
+        let region = visit.region;
+        let Some(responses) = responses else {
             // A contest without any known region has no national page. A missing page below the nation means that the
             // register changed.
             if region != RegionCode::NATION {
@@ -140,9 +100,8 @@ impl Walk<'_, '_> {
             }
             return Ok(None);
         };
-        for answer in register.iter().chain(&shown).chain([&results]) {
-            self.accept(answer)?;
-        }
+        responses.store(self.draft)?;
+        let Responses { shown, numbers: results, .. } = &responses;
         let page = self.former(contest, region).filter(|page| {
             page.contest == contest.as_str() && RegionCode::parse(&page.region.code) == Some(region)
         });
@@ -150,10 +109,7 @@ impl Walk<'_, '_> {
         sums::check(&page).map_err(|what| wrong_sums(&results.path, what))?;
         let shows = ResultsVersion { version: page.as_of.version, changed: page.as_of.index };
         self.draft.mark(&results.path, Some(shows));
-        let newest = results.metadata.index;
-        let span = shows.changed..=newest;
-        let settled = shown.len() == shown_count
-            && shown.iter().all(|answer| span.contains(&answer.metadata.index))
+        let settled = responses.are_consistent(shows.changed)
             && visit.version.is_none_or(|version| version == shows.version)
             && (!needs_check(&page)
                 || shown.iter().any(|answer| answer.path == SitePath::anomalies(contest, region)));
@@ -162,7 +118,7 @@ impl Walk<'_, '_> {
         } else {
             self.unsettled.insert((contest, region));
         }
-        Ok(Some((page, former)))
+        Ok(Some(page))
     }
 
     /// The child regions that must be visited.

@@ -3,9 +3,8 @@
 //! Invariant: a failed round leaves the current version unchanged, and the next round checks every page. A round
 //! without changes writes nothing.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use api_contract::dto::results::{ResultChild, ResultsPage};
@@ -26,7 +25,7 @@ use super::log::LogCopy;
 use super::manifest::{ContestState, Entry, State};
 use super::source::Source;
 use super::variants::Content;
-use super::walk::{InconsistentRegions, Plan, SiteContest, Walk, fetch_pages};
+use super::walk::{InconsistentRegions, Page, Plan, SiteContest, Walk, fetch_pages};
 
 /// Limit for walks per round. Each fetches only the pages that changed during the previous one. If forms arrive faster
 /// than that, the version is published anyway, with `whole: false`.
@@ -95,7 +94,8 @@ pub struct Publication {
 struct RoundInputs {
     status: Status,
     contests: ContestList,
-    held: Arc<[SiteContest]>,
+    /// The releases that the nodes run.
+    releases: BTreeSet<String>,
     floor: u64,
 }
 
@@ -135,15 +135,14 @@ impl Publication {
     async fn attempt(&mut self, may_repeat: bool) -> Result<Report, Failure> {
         let now = Instant::now();
         let begin = self.begin().await?;
-        let releases = begin.status.nodes.iter().filter_map(|node| node.release.clone()).collect();
-        let is_full_check = self.checks_everything(&begin, &releases);
+        let is_full_check = self.checks_everything(&begin);
         let mut unsettled = if is_full_check {
             InconsistentRegions::new()
         } else {
             std::mem::take(&mut self.memory.unsettled)
         };
         let mut draft = Draft::new(&self.directory, self.base.as_ref(), !is_full_check)?;
-        self.fixed(&mut draft, &begin, is_full_check).await?;
+        self.fixed(&mut draft, &begin).await?;
         if is_full_check {
             // This round visits all forms and collects their attachments again.
             self.backlog.attachments.clear();
@@ -152,12 +151,12 @@ impl Publication {
             if number > 0 {
                 tokio::time::sleep(WALK_PAUSE).await;
             }
-            for held in begin.held.iter() {
+            for held in begin.contests.held.iter() {
                 let mut walk = Walk {
                     source: &self.source,
                     draft: &mut draft,
                     plan: &self.plan,
-                    contests: &begin.held,
+                    contests: &begin.contests.held,
                     unsettled: &mut unsettled,
                     attachments: &mut self.backlog.attachments,
                     floor: begin.floor,
@@ -188,8 +187,8 @@ impl Publication {
         let (base, report) = finish(&self.directory, draft, state, self.base.as_ref())?;
         self.base = Some(base);
         let full_check_at = if is_full_check { Some(now) } else { self.memory.full_check_at };
-        self.memory =
-            Memory { full_check_at, releases, master_data_index: begin.status.master_data_index, unsettled };
+        let (releases, master_data_index) = (begin.releases, begin.status.master_data_index);
+        self.memory = Memory { full_check_at, releases, master_data_index, unsettled };
         let removed = self.directory.prune(self.plan.keep)?;
         let (missing, why) = self.backlog.missing();
         Ok(Report { missing, why_missing: why.to_owned(), removed, ..report })
@@ -210,25 +209,25 @@ impl Publication {
         let shown = shown.filter(|shown| shown.epoch == status.epoch);
         let floor = shown.into_iter().flat_map(|shown| &shown.contests).map(|contest| contest.index).max();
         let floor = floor.max(status.master_data_index).unwrap_or(0);
+        let releases: BTreeSet<_> = status.nodes.iter().filter_map(|node| node.release.clone()).collect();
         // Reread the list after an upgrade, which can add elections without changing any contest.
-        let upgraded = status.nodes.iter().filter_map(|node| node.release.clone()).collect::<BTreeSet<_>>()
-            != self.memory.releases;
+        let upgraded = releases != self.memory.releases;
         let contests =
             ContestList::read(&self.source, floor, self.contests.as_ref().filter(|_| !upgraded)).await?;
         self.contests = Some(contests.clone());
-        Ok(RoundInputs { status, held: Arc::clone(&contests.held), contests, floor })
+        Ok(RoundInputs { status, contests, releases, floor })
     }
 
     /// Whether to request every page: in the first round, periodically, and after a change that the change counters
     /// miss (names, templates, the staleness notice).
-    fn checks_everything(&self, begin: &RoundInputs, releases: &BTreeSet<String>) -> bool {
+    fn checks_everything(&self, begin: &RoundInputs) -> bool {
         let Some((base, full_check_at)) = self.base.as_ref().zip(self.memory.full_check_at) else {
             return true;
         };
         let entries = &base.manifest.entries;
         let contests = SitePath::parse(CONTESTS).and_then(|path| entries.get(&path));
         full_check_at.elapsed() >= self.plan.recheck
-            || *releases != self.memory.releases
+            || begin.releases != self.memory.releases
             || begin.status.master_data_index != self.memory.master_data_index
             || begin.status.epoch != base.manifest.state.epoch
             || contests.is_none_or(|known| known.etag != begin.contests.metadata.etag)
@@ -236,25 +235,9 @@ impl Publication {
     }
 
     /// Fetches the pages that do not depend on forms.
-    async fn fixed(
-        &self,
-        draft: &mut Draft<'_>,
-        begin: &RoundInputs,
-        is_full_check: bool,
-    ) -> Result<(), Failure> {
-        let (mut unsettled, mut attachments) = (InconsistentRegions::new(), BTreeMap::new());
-        let mut walk = Walk {
-            source: &self.source,
-            draft,
-            plan: &self.plan,
-            contests: &begin.held,
-            unsettled: &mut unsettled,
-            attachments: &mut attachments,
-            floor: begin.floor,
-            is_full_check,
-        };
-        let home = begin.held.is_empty().then_some("/");
-        let elections = self.plan.sirekap && begin.held.iter().any(|held| held.election);
+    async fn fixed(&self, draft: &mut Draft<'_>, begin: &RoundInputs) -> Result<(), Failure> {
+        let home = begin.contests.held.is_empty().then_some("/");
+        let elections = self.plan.sirekap && begin.contests.held.iter().any(|held| held.election);
         let lists = SIREKAP_LISTS.into_iter().filter(|_| elections);
         let paths = FIXED
             .into_iter()
@@ -262,9 +245,10 @@ impl Publication {
             .chain(home)
             .chain(lists)
             .filter_map(SitePath::parse);
-        let pages = paths.filter_map(|path| walk.register_page(path)).collect();
+        let missing = paths.filter(|path| !draft.entries().contains_key(path));
+        let pages = missing.map(|path| Page::new(draft, path)).collect();
         for answer in fetch_pages(&self.source, pages, begin.floor).await? {
-            walk.accept(&answer)?;
+            answer.store(draft)?;
         }
         if let Some(path) = SitePath::parse(CONTESTS) {
             draft.put(&path, &begin.contests.content, &begin.contests.metadata)?;
@@ -276,7 +260,7 @@ impl Publication {
     fn state(&self, draft: &Draft<'_>, begin: &RoundInputs, unsettled: &InconsistentRegions) -> State {
         let mut newest = (0, None);
         let mut contests = Vec::new();
-        for SiteContest { contest, .. } in begin.held.iter() {
+        for SiteContest { contest, .. } in begin.contests.held.iter() {
             let path = SitePath::results(*contest, RegionCode::NATION);
             let Some(Entry { index, results: Some(shown), .. }) = draft.entries().get(&path) else {
                 continue;
@@ -337,7 +321,7 @@ fn finish(
         at: base.manifest.state.at.clone(),
         whole: base.manifest.state.whole,
         files: entries.len(),
-        bytes: entries.values().fold(0, |sum, entry| sum.saturating_add(entry.bytes())),
+        bytes: entries.values().flat_map(Entry::sizes).fold(0, u64::saturating_add),
         written,
         missing: 0,
         why_missing: String::new(),
@@ -350,7 +334,7 @@ fn finish(
 /// Writes placeholders for the pages that only nodes can serve, and the 404 page.
 fn stand_ins(draft: &mut Draft<'_>, begin: &RoundInputs, site: SiteFiles) -> Result<(), Failure> {
     let mut links = Vec::new();
-    if let Some(SiteContest { contest, region, .. }) = begin.held.first() {
+    if let Some(SiteContest { contest, region, .. }) = begin.contests.held.first() {
         let body = draft.body(&SitePath::results(*contest, *region)).unwrap_or_default();
         let page = serde_json::from_slice::<ResultsPage>(&body).ok();
         for child in page.iter().flat_map(|page| &page.children) {
@@ -361,13 +345,10 @@ fn stand_ins(draft: &mut Draft<'_>, begin: &RoundInputs, site: SiteFiles) -> Res
         }
     }
     let metadata = ResponseMetadata { index: begin.contests.metadata.index, late: false, etag: None };
-    for (path, body) in (site.stand_ins)(&links) {
+    for (path, body) in (site.stand_ins)(&links).into_iter().chain([(MISSING_PAGE, (site.not_found)())]) {
         if let Some(path) = SitePath::parse(path) {
             draft.put(&path, &Content::pack(body), &metadata)?;
         }
     }
-    match SitePath::parse(MISSING_PAGE) {
-        Some(path) => draft.put(&path, &Content::pack((site.not_found)()), &metadata),
-        None => Ok(()),
-    }
+    Ok(())
 }

@@ -94,11 +94,9 @@ impl Source {
     ) -> Result<FileResponse, Failure> {
         let asked = format!("{address}?consistency=local&min_index={floor}");
         let wanted = DownloadRequest { address: &asked, tag, folder, keep_gzip: true, patience };
-        let (status, headers, download) = match self.downloads.fetch(wanted, |_| ()).await {
-            Ok(download) => (StatusCode::OK, download.headers.clone(), Some(download)),
-            Err(DownloadError::Status { status: StatusCode::NOT_MODIFIED, headers, .. }) => {
-                (StatusCode::NOT_MODIFIED, headers, None)
-            }
+        let (headers, download) = match self.downloads.fetch(wanted, |_| ()).await {
+            Ok(download) => (download.headers.clone(), Some(download)),
+            Err(DownloadError::Status { status: StatusCode::NOT_MODIFIED, headers, .. }) => (headers, None),
             // No form references the file any more, the scanner flagged it, or it would exceed its format's size limit.
             Err(DownloadError::Status {
                 status: StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::PAYLOAD_TOO_LARGE,
@@ -110,7 +108,7 @@ impl Source {
             Err(DownloadError::Failed(failure)) => return Err(failure),
         };
         let (index, _) = read_position(address, &headers)?;
-        let tag = if status == StatusCode::OK { header(&headers, "etag") } else { tag };
+        let tag = if download.is_some() { header(&headers, "etag") } else { tag };
         // Only pages show the staleness notice; files never do.
         let metadata = ResponseMetadata { index, late: false, etag: tag.map(str::to_owned) };
         let media_type = header(&headers, "content-type").unwrap_or_default().to_owned();

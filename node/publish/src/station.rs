@@ -10,8 +10,7 @@ use tally::region::StationCode;
 
 use super::address::SitePath;
 use super::files::Attachment;
-use super::source::Source;
-use super::walk::{FetchedPage, Page, SiteContest, Walk, contract_violation, fetch_page, fetch_pages};
+use super::walk::{Page, Requests, Responses, SiteContest, Walk, contract_violation};
 
 /// A form to fetch, with the values from its row in the village's results.
 pub(super) struct FormVisit {
@@ -20,44 +19,17 @@ pub(super) struct FormVisit {
     pub(super) revision: u32,
 }
 
-/// The pages to request for a form, the form itself last.
-struct FormRequests {
-    visit: FormVisit,
-    register: Vec<Page>,
-    shown: Vec<Page>,
-    form: Page,
-}
-
-struct FormResponses {
-    visit: FormVisit,
-    register: Vec<FetchedPage>,
-    shown: Vec<FetchedPage>,
-    shown_count: usize,
-    form: Option<FetchedPage>,
-}
-
-async fn fetch_changed(
-    source: &Source,
-    requests: FormRequests,
-    floor: u64,
-) -> Result<FormResponses, Failure> {
-    let FormRequests { visit, register, shown, form } = requests;
-    let shown_count = shown.len();
-    let register = fetch_pages(source, register, floor).await?;
-    let shown = fetch_pages(source, shown, floor).await?;
-    let form = fetch_page(source, form, floor).await?;
-    Ok(FormResponses { visit, register, shown, shown_count, form })
-}
-
 impl Walk<'_, '_> {
     pub(super) async fn forms(&mut self, held: SiteContest, forms: Vec<FormVisit>) -> Result<(), Failure> {
-        let requests: Vec<FormRequests> =
-            forms.into_iter().map(|visit| self.form_requests(held, visit)).collect();
+        let requests: Vec<_> =
+            forms.into_iter().map(|visit| (self.form_requests(held, visit.station), visit)).collect();
         let (source, floor) = (self.source, self.floor);
-        let fetches = requests.into_iter().map(|requests| fetch_changed(source, requests, floor));
+        let fetches = requests
+            .into_iter()
+            .map(|(requests, visit)| async move { (visit, requests.fetch(source, floor).await) });
         let mut fetches = stream::iter(fetches).buffer_unordered(self.plan.in_flight);
-        while let Some(responses) = fetches.next().await {
-            self.take_form(held.contest, responses?)?;
+        while let Some((visit, responses)) = fetches.next().await {
+            self.take_form(held.contest, visit, responses?)?;
         }
         Ok(())
     }
@@ -65,9 +37,8 @@ impl Walk<'_, '_> {
     fn form_requests(
         &self,
         SiteContest { contest, kind, .. }: SiteContest,
-        visit: FormVisit,
-    ) -> FormRequests {
-        let station = visit.station;
+        station: StationCode,
+    ) -> Requests {
         let mut register: Vec<Page> = self.register_page(SitePath::station(station)).into_iter().collect();
         if !self.is_full_check {
             // The pages of the station's other ballots show the state of this form too.
@@ -89,7 +60,7 @@ impl Walk<'_, '_> {
             let files = [contest].into_iter().chain(election).map(|id| SitePath::sirekap_form(id, station));
             shown.extend(files.map(|path| self.page(path)));
         }
-        FormRequests { visit, register, shown, form: self.page(SitePath::form(station, contest)) }
+        Requests { register, shown, numbers: self.page(SitePath::form(station, contest)) }
     }
 
     /// Whether the station's page shows this contest. Contests are walked in order, so the pages of earlier ones
@@ -100,24 +71,24 @@ impl Walk<'_, '_> {
         !before.into_iter().any(has)
     }
 
-    fn take_form(&mut self, contest: ContestId, responses: FormResponses) -> Result<(), Failure> {
-        let FormResponses { visit, register, shown, shown_count, form } = responses;
+    fn take_form(
+        &mut self,
+        contest: ContestId,
+        visit: FormVisit,
+        responses: Option<Responses>,
+    ) -> Result<(), Failure> {
         let village = (contest, visit.station.village());
-        let Some(form) = form else {
+        let Some(responses) = responses else {
             self.unsettled.insert(village);
             return Ok(());
         };
-        for answer in register.iter().chain(&shown).chain([&form]) {
-            self.accept(answer)?;
-        }
+        responses.store(self.draft)?;
+        let form = &responses.numbers;
         let page = self.draft.body(&form.path).and_then(|body| serde_json::from_slice(&body).ok());
         let page: TallyPage = page.ok_or_else(|| contract_violation(&form.path))?;
         let changed = page.history.last().map_or(0, |event| event.index);
-        let span = changed..=form.metadata.index;
-        let settled = shown.len() == shown_count
-            && shown.iter().all(|answer| span.contains(&answer.metadata.index))
-            && (page.state, page.revision) == (visit.state, visit.revision);
-        if !settled {
+        if !responses.are_consistent(changed) || (page.state, page.revision) != (visit.state, visit.revision)
+        {
             self.unsettled.insert(village);
         }
         let named = page.attachments.into_iter().map(|attachment| attachment.sha256);

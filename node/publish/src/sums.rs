@@ -18,6 +18,10 @@ fn add<'n>(sums: &mut [u64], more: impl IntoIterator<Item = &'n u64>) -> Option<
     Some(())
 }
 
+fn options(totals: &Totals) -> impl Iterator<Item = &String> {
+    totals.votes.0.iter().map(|(option, _)| option)
+}
+
 const fn others(totals: &Totals) -> [u64; 5] {
     [totals.valid, totals.invalid, totals.total, totals.registered, totals.turnout]
 }
@@ -27,7 +31,11 @@ const fn counts(progress: &Progress) -> [u64; 5] {
 }
 
 impl Sums {
-    fn add_totals(&mut self, totals: &Totals) -> Result<(), &'static str> {
+    /// Adds a row, which must have the options of the page's own totals.
+    fn add_totals(&mut self, totals: &Totals, own: &Totals) -> Result<(), &'static str> {
+        if !options(totals).eq(options(own)) {
+            return Err("votes");
+        }
         add(&mut self.votes, totals.votes.0.iter().map(|(_, votes)| votes)).ok_or("votes")?;
         add(&mut self.others, &others(totals)).ok_or("totals")
     }
@@ -35,33 +43,18 @@ impl Sums {
 
 /// Checks a page's sums against its rows. The error names the mismatch.
 pub(super) fn check(page: &ResultsPage) -> Result<(), &'static str> {
-    let options = page.totals.votes.0.iter();
-    let mut sums = Sums { votes: vec![0; options.len()], ..Sums::default() };
-    let named = |totals: &Totals| {
-        totals.votes.0.iter().map(|(option, _)| option).eq(page
-            .totals
-            .votes
-            .0
-            .iter()
-            .map(|(option, _)| option))
-    };
+    let mut sums = Sums { votes: vec![0; page.totals.votes.0.len()], ..Sums::default() };
     let mut stations = false;
     for child in &page.children {
         match child {
             ResultChild::Region(line) => {
-                if !named(&line.totals) {
-                    return Err("votes");
-                }
-                sums.add_totals(&line.totals)?;
+                sums.add_totals(&line.totals, &page.totals)?;
                 add(&mut sums.progress, &counts(&line.progress)).ok_or("progress")?;
             }
             ResultChild::Station(line) => {
                 stations = true;
                 if let Some(totals) = &line.totals {
-                    if !named(totals) {
-                        return Err("votes");
-                    }
-                    sums.add_totals(totals)?;
+                    sums.add_totals(totals, &page.totals)?;
                 }
                 let reported = u64::from(line.revision > 0);
                 let held = u64::from(line.state == "held");

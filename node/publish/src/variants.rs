@@ -28,8 +28,8 @@ impl Packing {
 
     pub const fn extension(self) -> &'static str {
         match self {
-            Self::Gzip => ".gz",
-            Self::Brotli => ".br",
+            Self::Gzip => "gz",
+            Self::Brotli => "br",
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The state of one walk over the site, and the fetching of single pages.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::time::Duration;
 
 use node_setup::failure::Failure;
@@ -86,10 +87,16 @@ pub(super) struct Walk<'w, 'd> {
     pub(super) is_full_check: bool,
 }
 
-/// A page to request, and the `ETag` of the local copy.
+/// A page or file to request, and the `ETag` of the local copy.
 pub(super) struct Page {
-    path: SitePath,
-    tag: Option<String>,
+    pub(super) path: SitePath,
+    pub(super) tag: Option<String>,
+}
+
+impl Page {
+    pub(super) fn new(draft: &Draft<'_>, path: SitePath) -> Self {
+        Self { tag: draft.tag(&path), path }
+    }
 }
 
 pub(super) struct FetchedPage {
@@ -98,12 +105,61 @@ pub(super) struct FetchedPage {
     content: Option<Content>,
 }
 
+impl FetchedPage {
+    pub(super) fn store(&self, draft: &mut Draft<'_>) -> Result<(), Failure> {
+        if let Some(content) = &self.content {
+            return draft.put(&self.path, content, &self.metadata);
+        }
+        draft.keep(&self.path, &self.metadata);
+        Ok(())
+    }
+}
+
+/// The pages to request for one region or form.
+pub(super) struct Requests {
+    /// Pages that need not match `numbers`, such as those of the register.
+    pub(super) register: Vec<Page>,
+    /// Pages that show the numbers.
+    pub(super) shown: Vec<Page>,
+    /// The numbers as JSON.
+    pub(super) numbers: Page,
+}
+
+/// The responses to [`Requests`]. Pages that do not exist are omitted.
+pub(super) struct Responses {
+    register: Vec<FetchedPage>,
+    pub(super) shown: Vec<FetchedPage>,
+    has_all_shown: bool,
+    pub(super) numbers: FetchedPage,
+}
+
+impl Requests {
+    /// `None` if the page of the numbers does not exist.
+    pub(super) async fn fetch(self, source: &Source, floor: u64) -> Result<Option<Responses>, Failure> {
+        let shown_count = self.shown.len();
+        let register = fetch_pages(source, self.register, floor).await?;
+        let shown = fetch_pages(source, self.shown, floor).await?;
+        let has_all_shown = shown.len() == shown_count;
+        // Fetch the numbers last, so that they are not older than the pages that show them.
+        let numbers = fetch_page(source, self.numbers, floor).await?;
+        Ok(numbers.map(|numbers| Responses { register, shown, has_all_shown, numbers }))
+    }
+}
+
+impl Responses {
+    pub(super) fn store(&self, draft: &mut Draft<'_>) -> Result<(), Failure> {
+        self.register.iter().chain(&self.shown).chain([&self.numbers]).try_for_each(|page| page.store(draft))
+    }
+
+    /// Whether all shown pages exist and match the numbers, which last changed at log index `changed`.
+    pub(super) fn are_consistent(&self, changed: u64) -> bool {
+        let span = changed..=self.numbers.metadata.index;
+        self.has_all_shown && self.shown.iter().all(|page| span.contains(&page.metadata.index))
+    }
+}
+
 /// Fetches a page and compresses it if it is new.
-pub(super) async fn fetch_page(
-    source: &Source,
-    page: Page,
-    floor: u64,
-) -> Result<Option<FetchedPage>, Failure> {
+async fn fetch_page(source: &Source, page: Page, floor: u64) -> Result<Option<FetchedPage>, Failure> {
     let Page { path, tag } = page;
     let seen = source.fetch_changed(path.as_str(), path.media(), tag.as_deref(), floor).await?;
     let Some(seen) = seen else { return Ok(None) };
@@ -131,26 +187,17 @@ pub(super) async fn fetch_pages(
 }
 
 impl Walk<'_, '_> {
-    /// A page request with the `ETag` of the local copy.
     pub(super) fn page(&self, path: SitePath) -> Page {
-        Page { tag: self.draft.tag(&path), path }
+        Page::new(self.draft, path)
     }
 
     /// A request for a page that does not depend on forms; `None` if the draft already has it.
     pub(super) fn register_page(&self, path: SitePath) -> Option<Page> {
         (!self.draft.entries().contains_key(&path)).then(|| self.page(path))
     }
-
-    pub(super) fn accept(&mut self, answer: &FetchedPage) -> Result<(), Failure> {
-        if let Some(content) = &answer.content {
-            return self.draft.put(&answer.path, content, &answer.metadata);
-        }
-        self.draft.keep(&answer.path, &answer.metadata);
-        Ok(())
-    }
 }
 
-pub(super) fn contract_violation(path: &SitePath) -> Failure {
+pub(super) fn contract_violation(path: &dyn Display) -> Failure {
     Failure::failed(text!(
         "{path}: isinya tidak sesuai kontrak; tidak ada yang diterbitkan",
         "{path}: not what the contract says; nothing was published"
