@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::{BufRead as _, BufReader, Seek as _, Write as _};
 
 use api_contract::dto::amendments::AmendmentEntry;
-use api_contract::dto::catalog::{CatalogEntry, CatalogPage};
+use api_contract::dto::catalog::{CatalogEntry, CatalogPage, ContestPage};
 use api_contract::dto::contests;
 use api_contract::dto::master::Defined;
 use api_contract::loading::Change;
@@ -235,7 +235,7 @@ pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
         ))
     };
     let path = format!("/api/v1/contests/{}", ContestId::parse(id).ok_or_else(missing)?);
-    let contest = if let Some(page) = client.find::<api_contract::dto::catalog::ContestPage>(&path).await? {
+    let contest = if let Some(page) = client.find::<ContestPage>(&path).await? {
         // The identifier may name a whole election, which accepts no forms.
         (page.value.election.as_deref() != Some(id)).then_some(page.value.contest)
     } else {

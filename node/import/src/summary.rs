@@ -93,20 +93,6 @@ impl Summary {
             }
         }
     }
-
-    /// The sum of all outcomes. Always equal to `read`.
-    pub fn ended(&self) -> u64 {
-        let endings = [
-            self.skipped,
-            self.accepted,
-            self.confirmed,
-            self.corrected,
-            self.held,
-            self.unchanged,
-            self.refused,
-        ];
-        endings.into_iter().sum()
-    }
 }
 
 #[cfg(test)]
@@ -127,7 +113,8 @@ mod tests {
         summary.count(RowStatus::Refused, Some("confirmation-required"), ["R07"]);
         summary.count(RowStatus::Refused, Some("not-found"), ["R01"]);
         assert_eq!(summary.read, 8);
-        assert_eq!(summary.ended(), summary.read);
+        let Summary { skipped, accepted, confirmed, corrected, held, unchanged, refused, .. } = summary;
+        assert_eq!(skipped + accepted + confirmed + corrected + held + unchanged + refused, summary.read);
         assert_eq!(summary.by_code.values().sum::<u64>(), summary.refused);
         assert_eq!(
             summary.by_rule.get("R07"),

@@ -139,38 +139,27 @@ impl<'i> Import<'i> {
     ) -> Result<bool, Failure> {
         while batch.len() < size {
             let Some(Entry { rows, content }) = feed.next().transpose()? else { return Ok(false) };
-            let (ending, refusal) = match content {
+            let (code, rule, fault) = match content {
                 Content::Form(station, form) => {
                     batch.push(sender.submission(rows, station, &form));
                     continue;
                 }
-                Content::WithoutVotes => (RowStatus::Skipped, None),
+                Content::WithoutVotes => {
+                    self.count(Outcome::new(RowStatus::Skipped))?;
+                    continue;
+                }
                 Content::Repeated(station) => {
                     self.repeated.push(station);
                     self.progress.inc(1);
                     continue;
                 }
-                Content::WrongStation(fault) => (RowStatus::Refused, Some(("not-found", Some("R01"), fault))),
-                Content::WrongCount(fault) => {
-                    (RowStatus::Refused, Some(("invalid-form", Some("R03"), fault)))
-                }
-                Content::Held(fault) => (RowStatus::Refused, Some(("held-at-source", None, fault))),
-                Content::Malformed(fault) => (RowStatus::Refused, Some(("bad-request", None, fault))),
+                Content::WrongStation(fault) => ("not-found", Some("R01"), fault),
+                Content::WrongCount(fault) => ("invalid-form", Some("R03"), fault),
+                Content::Held(fault) => ("held-at-source", None, fault),
+                Content::Malformed(fault) => ("bad-request", None, fault),
             };
-            let mut outcome = Outcome {
-                ending,
-                stored: None,
-                code: None,
-                rules: Vec::new(),
-                reject: None,
-                changes: Vec::new(),
-            };
-            if let Some((code, rule, fault)) = refusal {
-                let reject = rows.first().map(|row| Reject::of(row, &fault));
-                (outcome.code, outcome.reject) = (Some(code.to_owned()), reject.map(|reject| (rows, reject)));
-                outcome.rules.extend(rule.map(str::to_owned));
-            }
-            self.count(outcome)?;
+            let reject = rows.first().map(|row| Reject::of(row, &fault));
+            self.count(Outcome::refused(code, rule.into_iter().map(str::to_owned).collect(), rows, reject))?;
         }
         Ok(true)
     }

@@ -32,8 +32,8 @@ struct Step {
     from: RegionCode,
     to: RegionCode,
     name: String,
-    /// `None` if the target region does not exist; otherwise whether it is dissolved.
-    target: Option<bool>,
+    /// Whether the region `to` is dissolved; `None` if it does not exist.
+    is_dissolved: Option<bool>,
     stations: Vec<(StationCode, StationCode)>,
 }
 
@@ -87,13 +87,8 @@ impl Plan {
                 waiting.extend(codes.map(|(from, to)| (from, to, Target::New(None))));
             }
             let stations = new_codes(&source, to, existing.as_ref())?;
-            steps.push(Step {
-                from,
-                to,
-                name,
-                target: existing.map(|page| page.closure.is_some()),
-                stations,
-            });
+            let is_dissolved = existing.map(|page| page.closure.is_some());
+            steps.push(Step { from, to, name, is_dissolved, stations });
         }
         Ok(Self(steps))
     }
@@ -118,12 +113,12 @@ impl Plan {
 
     /// Makes the new regions, moves the stations, and dissolves the old regions.
     pub async fn apply(&self, amender: &Amender<'_>, progress: &ProgressBar) -> Result<(), Failure> {
-        for Step { to, name, target, .. } in &self.0 {
-            if target.is_none() {
+        for Step { to, name, is_dissolved, .. } in &self.0 {
+            if is_dissolved.is_none() {
                 let regions = vec![RegionEntry { code: to.to_string(), name: name.clone() }];
                 let body = RegionsBody { regions, stations: Vec::new() };
                 amender.client.post::<_, Defined>("/api/v1/master/regions", &body, None).await?;
-            } else if *target == Some(true) {
+            } else if *is_dissolved == Some(true) {
                 amender.send(vec![AmendmentEntry::RestoreRegion { region: to.to_string() }]).await?;
             }
         }

@@ -52,8 +52,7 @@ pub fn print(
 
 /// The first six digits of a scope, which select the card's sheet.
 fn district(scope: Scope) -> String {
-    let text = scope.to_string();
-    text.get(..6.min(text.len())).unwrap_or_default().to_owned()
+    scope.to_string().chars().take(6).collect()
 }
 
 #[cfg(test)]
@@ -94,18 +93,8 @@ mod tests {
         for row in rows.iter().take(3) {
             issued.digest_for(&row.username).expect("a code");
         }
-        assert_eq!(
-            print(
-                &rows,
-                &issued,
-                directory.path(),
-                "https://petugas.contoh",
-                &PlaceNames::new(),
-                &SmsCodes::default()
-            )
-            .expect("prints"),
-            3
-        );
+        let (url, names, sms) = ("https://petugas.contoh", PlaceNames::new(), SmsCodes::default());
+        assert_eq!(print(&rows, &issued, directory.path(), url, &names, &sms).expect("prints"), 3);
         let files = std::fs::read_dir(directory.path()).expect("a directory").flatten();
         let mut names: Vec<String> =
             files.map(|file| file.file_name().to_string_lossy().into_owned()).collect();

@@ -35,21 +35,11 @@ const PLAIN: Name<'static> = Name(b"P");
 const BOLD: Name<'static> = Name(b"B");
 const FIXED: Name<'static> = Name(b"F");
 
-/// Allocates PDF object numbers in order.
-struct Numbers(i32);
-
-impl Numbers {
-    fn next(&mut self) -> Ref {
-        self.0 += 1;
-        Ref::new(self.0)
-    }
-}
-
 pub(super) fn pdf(cards: &[Card]) -> io::Result<Vec<u8>> {
-    let mut numbers = Numbers(0);
-    let (catalog, tree) = (numbers.next(), numbers.next());
+    let mut next_id = Ref::new(1);
+    let (catalog, tree) = (next_id.bump(), next_id.bump());
     let fonts = [(PLAIN, b"Helvetica".as_slice()), (BOLD, b"Helvetica-Bold"), (FIXED, b"Courier-Bold")]
-        .map(|(name, base)| (name, base, numbers.next()));
+        .map(|(name, base)| (name, base, next_id.bump()));
     let mut document = Pdf::new();
     document.catalog(catalog).pages(tree);
     for (_, base, font) in &fonts {
@@ -58,17 +48,11 @@ pub(super) fn pdf(cards: &[Card]) -> io::Result<Vec<u8>> {
     let mut pages = Vec::new();
     let (rows, height) = if cards.iter().any(|card| card.sms.is_some()) { SMS_ROWS } else { ROWS };
     for chunk in cards.chunks(COLUMNS * rows) {
-        let (page, content) = (numbers.next(), numbers.next());
+        let (page, content) = (next_id.bump(), next_id.bump());
         pages.push(page);
         let mut written = document.page(page);
         written.parent(tree).media_box(Rect::new(0.0, 0.0, PAGE_WIDTH, PAGE_HEIGHT)).contents(content);
-        {
-            let mut resources = written.resources();
-            let mut named = resources.fonts();
-            for (name, _, font) in &fonts {
-                named.pair(*name, *font);
-            }
-        }
+        written.resources().fonts().pairs(fonts.map(|(name, _, font)| (name, font)));
         drop(written);
         let bytes = compress(&draw_page(chunk, height)?)?;
         document.stream(content, &bytes).filter(Filter::FlateDecode);
@@ -176,7 +160,5 @@ fn draw_qr_code(content: &mut Content, text: &str, (left, bottom): (f32, f32)) -
 
 /// Encodes text for the fonts. An unsupported character becomes a question mark.
 fn encode(text: &str) -> Vec<u8> {
-    text.chars()
-        .map(|character| if character.is_ascii() { u8::try_from(character).unwrap_or(b'?') } else { b'?' })
-        .collect()
+    text.chars().map(|character| u8::try_from(character).ok().filter(u8::is_ascii).unwrap_or(b'?')).collect()
 }

@@ -78,16 +78,13 @@ impl CodeStore {
     /// Rewrites the file.
     pub fn save(&self) -> Result<(), Failure> {
         let Some(path) = &self.path else { return Ok(()) };
-        let mut writer = csv::Writer::from_writer(Vec::new());
-        let rows = self.codes.iter().map(|(username, code)| [username.as_str(), code.as_str()]);
-        let written = writer
-            .write_record(["username", "code"])
-            .and_then(|()| rows.into_iter().try_for_each(|row| writer.write_record(row)));
-        let bytes = written
-            .map_err(io::Error::from)
-            .and_then(|()| writer.into_inner().map_err(|error| io::Error::other(error.to_string())));
-        bytes
-            .and_then(|bytes| durable::write(path, &bytes, Access::Owner))
-            .map_err(|error| unwritable(path, &error))
+        let write = || {
+            let mut writer = csv::Writer::from_writer(Vec::new());
+            writer.write_record(["username", "code"])?;
+            self.codes.iter().try_for_each(|(username, code)| writer.write_record([username, code]))?;
+            let bytes = writer.into_inner().map_err(csv::IntoInnerError::into_error)?;
+            durable::write(path, &bytes, Access::Owner)
+        };
+        write().map_err(|error| unwritable(path, &error))
     }
 }

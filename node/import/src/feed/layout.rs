@@ -76,11 +76,9 @@ impl Layout {
             layout.options_to_check.clear();
         } else if !numbering::is_in_ballot_order(&contest.options) {
             // Remove the `suara_pN` names, so that a later header in the file cannot use them.
-            layout
-                .shape
-                .columns
-                .iter_mut()
-                .for_each(|column| column.names.retain(|name| !numbering::is_numbered(name)));
+            for column in &mut layout.shape.columns {
+                column.names.retain(|name| !numbering::is_numbered(name));
+            }
         }
         if numbering == Some(Numbering::Number) {
             let names = numbering::by_number(&contest.options).ok_or_else(|| Failure::usage(text!(

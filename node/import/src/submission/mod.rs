@@ -58,6 +58,17 @@ pub(super) struct Outcome {
     pub(super) changes: Vec<Change>,
 }
 
+impl Outcome {
+    pub(super) const fn new(ending: RowStatus) -> Self {
+        Self { ending, stored: None, code: None, rules: Vec::new(), reject: None, changes: Vec::new() }
+    }
+
+    pub(super) fn refused(code: &str, rules: Vec<String>, rows: Vec<Row>, reject: Option<Reject>) -> Self {
+        let (code, reject) = (Some(code.to_owned()), reject.map(|reject| (rows, reject)));
+        Self { code, rules, reject, ..Self::new(RowStatus::Refused) }
+    }
+}
+
 enum Step {
     Done(Outcome),
     Again(Submission),
@@ -99,14 +110,8 @@ impl Submission {
     }
 
     fn ended(self, ending: RowStatus, rules: Vec<String>) -> Outcome {
-        Outcome {
-            ending,
-            stored: StationCode::parse(&self.item.station),
-            code: None,
-            rules,
-            reject: None,
-            changes: self.changes,
-        }
+        let stored = StationCode::parse(&self.item.station);
+        Outcome { stored, rules, changes: self.changes, ..Outcome::new(ending) }
     }
 
     fn refused(self, code: &str, rules: Vec<String>, fault: impl FnOnce(&Row) -> Fault) -> Outcome {
@@ -115,15 +120,7 @@ impl Submission {
             differences: self.changes,
             ..Reject::of(row, &fault(row))
         });
-        let reject = reject.map(|reject| (self.rows, reject));
-        Outcome {
-            ending: RowStatus::Refused,
-            stored: None,
-            code: Some(code.to_owned()),
-            rules,
-            reject,
-            changes: Vec::new(),
-        }
+        Outcome::refused(code, rules, self.rows, reject)
     }
 
     fn with_fresh_key(mut self) -> Self {
