@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use indicatif::ProgressBar;
 use node_setup::text;
 use tally::contest::Contest;
 use tally::election::{KINDS, Kind};
@@ -22,7 +23,6 @@ use super::replay::{RegionLog, Replay};
 use super::sirekap;
 use super::site::{Presence, Site};
 use super::walk::{Collection, Reason, Selection, SirekapMismatch, Visits, Walk};
-use indicatif::ProgressBar;
 
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub const RECHECK_PAUSE: Duration = Duration::from_secs(3);

@@ -14,11 +14,11 @@ use tally::region::{Level, RegionCode, StationCode};
 use tally::shares::Shares;
 use tally::station::TallyState;
 
-/// Limit for the rows of a page. A child's code adds at most four digits to its parent's code.
-const ROWS_MAX: usize = 10_000;
 use super::finding::{FindingKind, Mismatch};
 use super::markup::PageText;
 
+/// Limit for the rows of a page. A child's code adds at most four digits to its parent's code.
+const ROWS_MAX: usize = 10_000;
 const FIELD_COUNT: usize = 9;
 
 /// The subject of a row.
@@ -216,17 +216,11 @@ impl Rows {
             |code: RegionCode, of: &Progress| [code.number(), of.reported, of.held, of.certified, of.partial];
         push_row(&mut rows, start(region, &page.progress), Some(&page.totals), &options, has_counted)?;
         for child in &page.children {
-            match child {
+            let (first, totals) = match child {
                 ResultChild::Region(line) => {
                     let code = RegionCode::parse(&line.code).filter(|code| code.parent() == Some(region))?;
-                    push_row(
-                        &mut rows,
-                        start(code, &line.progress),
-                        Some(&line.totals),
-                        &options,
-                        has_counted,
-                    )?;
                     children.push(code);
+                    (start(code, &line.progress), Some(&line.totals))
                 }
                 ResultChild::Station(line) => {
                     let code = StationCode::parse(&line.code).filter(|code| code.village() == region)?;
@@ -234,10 +228,10 @@ impl Rows {
                     (state.is_some() || line.state == "absent").then_some(())?;
                     let (reported, held) = (state.is_some().into(), (state == Some(TallyState::Held)).into());
                     let state = state.map_or(0, TallyState::number).into();
-                    let start = [code.number(), reported, held, state, line.revision.into()];
-                    push_row(&mut rows, start, line.totals.as_ref(), &options, has_counted)?;
+                    ([code.number(), reported, held, state, line.revision.into()], line.totals.as_ref())
                 }
-            }
+            };
+            push_row(&mut rows, first, totals, &options, has_counted)?;
         }
         Some((Self { options, varints: rows.into(), has_counted }, children))
     }

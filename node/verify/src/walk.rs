@@ -10,6 +10,7 @@ use std::sync::Arc;
 use api_contract::dto::results::ResultsPage;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
+use indicatif::ProgressBar;
 use node_setup::text;
 use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
@@ -21,7 +22,6 @@ use super::markup::PageText;
 use super::pages::{Content, Page, Rows, check_page, json_path};
 use super::site::{IN_FLIGHT_MAX, Presence, Site};
 use super::{json, sirekap};
-use indicatif::ProgressBar;
 
 /// Limit for the pages of one walk. A general election has less than a million.
 const PAGES_MAX: usize = 4_000_000;
@@ -153,15 +153,14 @@ impl Walk<'_> {
     /// Fetches the pages of these regions and of those below them.
     pub(crate) async fn run(&mut self, mut visits: Visits, progress: &ProgressBar) -> Result<(), AuditError> {
         let (site, ballots, selection) = (self.site, self.ballots, self.selection);
-        for level in Level::ALL.into_iter().filter(|level| selection.reaches(*level)) {
+        let levels = Level::ALL.into_iter().filter(|level| selection.reaches(*level));
+        let last = levels.clone().count();
+        for level in levels {
             let wave: Vec<_> = visits.0.extract_if(.., |(_, region), _| region.level() == level).collect();
             // The rows of one level name the pages of the next, so only the current level's total is known.
             progress.reset();
             progress.set_length(tally::units::to_u64(wave.len()));
-            let (step, last) = (
-                level.number() + 1,
-                Level::ALL.into_iter().filter(|level| selection.reaches(*level)).count(),
-            );
+            let step = level.number() + 1;
             progress
                 .set_message(text!("halaman tingkat {step} dari {last}", "pages of level {step} of {last}"));
             let visit = async |(place, reason)| (place, reason, fetch(site, ballots, place, reason).await);

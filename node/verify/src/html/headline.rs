@@ -26,13 +26,8 @@ impl Layout<'_> {
         }
         let names: Vec<String> = leaders.iter().map(|list| self.name(list.head)).collect();
         let (mut expected, own) = (strings![names.join(" dan ")], percent(share(most, whole)));
-        match self
-            .lists
-            .iter()
-            .map(|list| list.votes(numbers))
-            .filter(|votes| (1..most).contains(votes))
-            .max()
-        {
+        let votes = self.lists.iter().map(|list| list.votes(numbers));
+        match votes.filter(|votes| (1..most).contains(votes)).max() {
             _ if leaders.len() > 1 => expected.push(format!("sama kuat, masing-masing {own}")),
             None => expected.push(format!("meraih {own}")),
             Some(second) => {
@@ -88,7 +83,8 @@ impl Layout<'_> {
             "Menang satu putaran perlu lebih dari 50% suara (garis tegak), dan sedikitnya 20% di {} dari {all} provinsi.",
             all / 2 + 1
         )];
-        if let (most, [leader]) = (self.leaders(numbers).0, &self.leaders(numbers).1[..]) {
+        let (most, leaders) = self.leaders(numbers);
+        if let [leader] = leaders[..] {
             let has_fifth = |of: &&Numbers| leader.votes(of) >= of.counted_sum().div_ceil(5).max(1);
             let (spread, name) = (provinces().filter(has_fifth).count(), self.name(leader.head));
             let own = percent(share(most, numbers.counted_sum()));

@@ -86,18 +86,10 @@ impl Layout<'_> {
                 candidates
                     .extend(row("Suara partai saja".to_owned(), numbers.counted_at(list.head.position)));
                 candidates.extend(list.candidates.iter().flat_map(|line| {
-                    let (label, votes) = (
-                        format!("{} {}", line.number(), line.option.name),
-                        numbers.counted_at(line.position),
-                    );
-                    strings![
-                        ROW,
-                        CELL,
-                        label,
-                        disqualified(numbers.votes_at(line.position), votes),
-                        CELL,
-                        grouped(votes)
-                    ]
+                    let label = format!("{} {}", line.number(), line.option.name);
+                    let votes = numbers.counted_at(line.position);
+                    let note = disqualified(numbers.votes_at(line.position), votes);
+                    strings![ROW, CELL, label, note, CELL, grouped(votes)]
                 }));
                 candidates.extend(row("Jumlah".to_owned(), votes));
             }
@@ -191,12 +183,11 @@ impl Layout<'_> {
             let (stations, flagged) =
                 unlogged_counts(shown.rsplit(|text| text == CELL).next().unwrap_or(&[]));
             let done = progress(reported, stations);
-            let counts = format!("{} dari {}", grouped(reported), grouped(stations));
             expected.extend(strings![ROW, CELL, &link, text_at(shown, 2)]);
             expected.extend(self.cells(&numbers));
             expected.extend(done.map(Some).map(percent));
             expected.extend((stations > 0 && reported == stations).then(|| "\u{2713}".to_owned()));
-            expected.push(counts.clone());
+            expected.push(format!("{} dari {}", grouped(reported), grouped(stations)));
             expected.extend(marks([(held, "ditahan"), (flagged, "ditandai")]));
             rows.push((code.number(), [reported, stations, flagged, 0]));
             children.push(Child {
