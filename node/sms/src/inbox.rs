@@ -10,14 +10,14 @@ use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use jiff::civil::DateTime;
 use node_setup::failure::Failure;
 use node_setup::text;
 use rustix::fs::Access;
+use tally::units;
 
 use super::backlog::Backlog;
 use super::log::Warnings;
@@ -130,8 +130,7 @@ pub(super) fn spool_folder(spool: &Path, name: &str) -> Result<PathBuf, Failure>
 
 /// When a file was last written, in milliseconds since 1970.
 pub(super) fn modified_ms(metadata: &Metadata) -> u64 {
-    let ms = metadata.mtime().saturating_mul(1_000).saturating_add(metadata.mtime_nsec() / 1_000_000);
-    u64::try_from(ms).unwrap_or(0)
+    metadata.modified().ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok()).map_or(0, units::millis)
 }
 
 /// Decodes a file in gammu's `unicode` or `standard` format. A `unicode` file may end with a NUL followed by garbage.
@@ -163,8 +162,7 @@ impl Inbox {
     }
 
     fn warn(&mut self, kind: &'static str, name: &str, fault: &dyn std::fmt::Display) {
-        let (path, fault) = (self.path.display(), format!("{}: {fault}", name.escape_debug()));
-        self.warnings.warn(kind, &format!("{path}/{fault}"));
+        self.warnings.warn(kind, &format!("{}/{}: {fault}", self.path.display(), name.escape_debug()));
     }
 
     fn names(&self) -> io::Result<BTreeSet<String>> {

@@ -115,6 +115,11 @@ impl Messages {
         self.records.push(record);
     }
 
+    /// The number for a new submission or answer. It saturates, because it starts from a value in the journal.
+    const fn next_number(&self) -> u64 {
+        self.state.totals.number.saturating_add(1)
+    }
+
     fn set_reply(&mut self, identity: &Identity, reply: Reply, now: u64) {
         let at = self.state.arrivals.get(identity).map_or(now, |arrival| arrival.at);
         self.record(Record::Arrival(identity.clone(), Arrival { at, reply }));
@@ -148,7 +153,7 @@ impl Messages {
             Ok(_) | Err(_) => Some(vec![text]),
         });
         self.set_reply(&identity, if texts.is_some() { Reply::Pending } else { Reply::Empty }, now);
-        let (number, texts) = (self.state.totals.number.saturating_add(1), texts?);
+        let (number, texts) = (self.next_number(), texts?);
         self.record(Record::Submission(Submission {
             number,
             at: now,
@@ -268,7 +273,7 @@ impl Messages {
         if self.state.answers.len() >= ANSWERS_MAX {
             return add(&mut self.state.totals.dropped, 1);
         }
-        let number = self.state.totals.number.saturating_add(1);
+        let number = self.next_number();
         self.record(Record::Answer(Answer { number, at: now, route, to, text }));
     }
 
