@@ -53,6 +53,15 @@ fn check_rules(station: &StationForm, contest: &Contest) {
     assert_eq!(rules::check(form, contest, &row), [], "{station:?}");
 }
 
+/// The first forms of the play, by station.
+fn sample(register: &Register, stations: usize) -> BTreeMap<StationCode, Form> {
+    by_code(Play::new(register, SEED).unwrap().take(stations))
+}
+
+fn by_code(stations: impl IntoIterator<Item = StationForm>) -> BTreeMap<StationCode, Form> {
+    stations.into_iter().map(|station| (station.place.code, station.form)).collect()
+}
+
 #[test]
 fn every_province_ends_at_its_official_votes() {
     let register = Register::shipped().unwrap();
@@ -102,41 +111,28 @@ fn other_seeds_end_at_the_official_votes() {
 #[test]
 fn sample_covers_all_provinces_and_nests_in_larger_ones() {
     let register = Register::shipped().unwrap();
-    let small: BTreeMap<StationCode, Form> = Play::new(&register, SEED)
-        .unwrap()
-        .take(2_000)
-        .map(|station| (station.place.code, station.form))
-        .collect();
+    let small = sample(&register, 2_000);
     assert_eq!(small.len(), 2_000);
     let provinces: BTreeSet<u64> = small.keys().map(|code| code.number() / 100_000_000_000).collect();
     assert_eq!(provinces.len(), 39);
     let java = small.keys().filter(|code| (31..=36).contains(&(code.number() / 100_000_000_000))).count();
     assert!((1_100..=1_108).contains(&java), "{java}");
-    let larger: BTreeMap<StationCode, Form> = Play::new(&register, SEED)
-        .unwrap()
-        .take(5_000)
-        .map(|station| (station.place.code, station.form))
-        .collect();
+    let larger = sample(&register, 5_000);
     assert!(small.iter().all(|(code, form)| larger.get(code) == Some(form)));
 }
 
 #[test]
 fn early_forms_come_from_provinces_proportionally() {
     let register = Register::shipped().unwrap();
-    let early: Vec<u64> = Play::new(&register, SEED)
-        .unwrap()
-        .take(4_000)
-        .map(|station| station.place.code.number() / 100_000_000_000)
-        .collect();
-    let jabar = early.iter().filter(|code| **code == 32).count();
+    let early = sample(&register, 4_000);
+    let jabar = early.keys().filter(|code| code.number() / 100_000_000_000 == 32).count();
     assert!((650..720).contains(&jabar), "{jabar}");
 }
 
 #[test]
 fn staggered_sample_keeps_its_forms_but_changes_the_lead() {
     let register = Register::shipped().unwrap();
-    let play = || Play::new(&register, SEED).unwrap();
-    let arriving: Vec<StationForm> = play().staggered(2_000, SEED).collect();
+    let arriving: Vec<StationForm> = Play::new(&register, SEED).unwrap().staggered(2_000, SEED).collect();
     let leader = |forms: &[StationForm]| {
         let mut sum = [0; 3];
         for station in forms {
@@ -145,9 +141,7 @@ fn staggered_sample_keeps_its_forms_but_changes_the_lead() {
         (0..3).max_by_key(|option| sum[*option])
     };
     assert_eq!((leader(&arriving[..20]), leader(&arriving)), (Some(0), Some(1)));
-    let by_code = |station: StationForm| (station.place.code, station.form);
-    let sample: BTreeMap<_, _> = play().take(2_000).map(by_code).collect();
-    assert_eq!((arriving.len(), arriving.into_iter().map(by_code).collect()), (2_000, sample));
+    assert_eq!((arriving.len(), by_code(arriving)), (2_000, sample(&register, 2_000)));
 }
 
 #[test]

@@ -289,20 +289,18 @@ mod tests {
         }
     }
 
-    fn pace() -> ArrivalSchedule {
-        ArrivalSchedule { curve: Curve::shipped().unwrap(), speed: 1_000_000 }
+    fn forms() -> Vec<StationForm> {
+        Play::new(&Register::shipped().unwrap(), SEED).unwrap().take(1_000).collect()
     }
 
     async fn play(sink: Arc<FlakySink>, played: u64) -> PlayProgress {
-        let register = Register::shipped().unwrap();
-        let forms = Play::new(&register, SEED).unwrap().take(1_000);
-        Player::new(sink, forms, pace(), 1_000, played).play(|_| Ok::<(), ()>(())).await.unwrap()
+        let pace = ArrivalSchedule { curve: Curve::shipped().unwrap(), speed: 1_000_000 };
+        Player::new(sink, forms().into_iter(), pace, 1_000, played).play(|_| Ok::<(), ()>(())).await.unwrap()
     }
 
     fn expected() -> Votes {
-        let register = Register::shipped().unwrap();
         let mut votes = [0; 3];
-        for station in Play::new(&register, SEED).unwrap().take(1_000) {
+        for station in forms() {
             official::add(&mut votes, &station.form.votes);
         }
         votes
@@ -319,8 +317,7 @@ mod tests {
 
     #[tokio::test]
     async fn refused_form_is_reported_without_blocking_others() {
-        let register = Register::shipped().unwrap();
-        let victim = Play::new(&register, SEED).unwrap().nth(300).unwrap().place.code;
+        let victim = forms()[300].place.code;
         let sink = Arc::new(FlakySink { refused: Some(victim), ..FlakySink::default() });
         let status = play(sink, 0).await;
         assert_eq!((status.played, status.frontier, status.refused), (999, 1_000, 1));
@@ -332,8 +329,7 @@ mod tests {
         let sink = Arc::new(FlakySink::default());
         let again = play(Arc::clone(&sink), 400).await;
         assert_eq!((again.played, again.votes), (1_000, expected()));
-        let register = Register::shipped().unwrap();
-        let rest = Play::new(&register, SEED).unwrap().take(1_000).skip(400);
+        let rest = forms().into_iter().skip(400);
         assert_eq!(*sink.taken.lock(), rest.map(|station| station.place.code).collect());
     }
 }

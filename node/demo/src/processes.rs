@@ -252,9 +252,9 @@ mod tests {
     }
 
     /// A process that looks like a node and waits for its standard input to end.
-    fn stand_in(directory: &Directory, node: u16, script: &str) -> Child {
+    fn stand_in(directory: &Directory, node: u16) -> Child {
         let place = directory.node(node);
-        durable::write(&place.join("serve"), script.as_bytes(), Access::Everyone).unwrap();
+        durable::write(&place.join("serve"), b"echo x; read line", Access::Everyone).unwrap();
         let mut child = Command::new("sh")
             .args(["serve", "--config"])
             .arg(directory.settings(node))
@@ -265,7 +265,7 @@ mod tests {
             .unwrap();
         let pid = child.id();
         durable::write(&directory.pid_file(node), pid.to_string().as_bytes(), Access::Everyone).unwrap();
-        // The script writes a byte once its signal handlers are installed.
+        // The script writes a byte once it runs.
         let mut ready = [0; 1];
         std::io::Read::read_exact(child.stdout.as_mut().unwrap(), &mut ready).unwrap();
         child
@@ -275,8 +275,8 @@ mod tests {
     async fn node_processes_are_tracked_until_stopped() {
         let parent = tempfile::tempdir().unwrap();
         let directory = directory(parent.path());
-        let mut first = stand_in(&directory, 0, "echo x; read line");
-        let mut second = stand_in(&directory, 1, "echo x; read line");
+        let mut first = stand_in(&directory, 0);
+        let mut second = stand_in(&directory, 1);
         assert_eq!(running(&directory, 0), Some(first.id()));
         assert_eq!(running(&directory, 2), None);
         let mut watch = Watch::new(&directory).unwrap();
@@ -299,7 +299,7 @@ mod tests {
         // The pid files name the test's own process and a node of another demo.
         let own = std::process::id().to_string();
         durable::write(&directory.pid_file(0), own.as_bytes(), Access::Everyone).unwrap();
-        let mut other = stand_in(&another, 1, "echo x; read line");
+        let mut other = stand_in(&another, 1);
         let pid = other.id().to_string();
         durable::write(&directory.pid_file(1), pid.as_bytes(), Access::Everyone).unwrap();
         assert!((0..3).all(|node| running(&directory, node).is_none()));
@@ -314,7 +314,7 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let directory = directory(parent.path());
         let mut watch = Watch::new(&directory).unwrap();
-        let mut child = stand_in(&directory, 2, "echo x; read line");
+        let mut child = stand_in(&directory, 2);
         durable::write(&directory.pid_file(2), b"1\n", Access::Everyone).unwrap();
         assert_eq!(watch.poll(&directory).len(), 2);
         assert_eq!(pid_in_file(&directory, 2), Some(child.id()));
