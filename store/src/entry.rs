@@ -13,6 +13,13 @@ pub struct LogId {
     pub index: u64,
 }
 
+impl LogId {
+    /// The index of the entry after this one. Saturates, because a log id may come from a peer or the disk.
+    pub const fn next_index(self) -> u64 {
+        self.index.saturating_add(1)
+    }
+}
+
 /// A node's Raft vote.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Vote {

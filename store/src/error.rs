@@ -1,22 +1,10 @@
-//! The store's errors, grouped by what the caller does next.
+//! The store's errors.
 //!
 //! Invariant: the message of an error that an operator has to act on says what is wrong and what to do.
 
 use crate::codec::CodecError;
 use crate::engine::EngineError;
 
-/// How the caller handles a [`StoreError`].
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub enum NextStep {
-    /// Nothing was changed. An operator must act and then restart the node.
-    Operator,
-    /// The node stops: its disk or its data cannot be trusted.
-    Stop,
-    /// The request fails, but the node is healthy.
-    Refuse,
-}
-
-/// An error of the store. [`Self::next_step`] says how to handle it.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     #[error(
@@ -159,41 +147,15 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    pub const fn next_step(&self) -> NextStep {
-        match self {
-            Self::Newer { .. }
-            | Self::LevelNewer { .. }
-            | Self::LevelOlder { .. }
-            | Self::Missing { .. }
-            | Self::NotEmpty { .. }
-            | Self::Incomplete { .. }
-            | Self::HalfMissing { .. }
-            | Self::FileMissing { .. }
-            | Self::StateBehind { .. }
-            | Self::Unopenable { .. }
-            | Self::IdentitiesDiffer { .. }
-            | Self::OtherCluster { .. }
-            | Self::OtherNode { .. }
-            | Self::Locked { .. }
-            | Self::AcknowledgedLost { .. } => NextStep::Operator,
-            Self::Undecodable { .. }
-            | Self::Damaged { .. }
-            | Self::LogBroken { .. }
-            | Self::Rules { .. }
-            | Self::Engine(_)
-            | Self::File { .. }
-            | Self::FlushFailed { .. } => NextStep::Stop,
-            Self::SnapshotGone(_)
-            | Self::SnapshotRefused(_)
-            | Self::BackupRefused(_)
-            | Self::AttachmentDamaged(_)
-            | Self::AttachmentRefused(_) => NextStep::Refuse,
-        }
-    }
-
     /// Wraps an I/O error with a description of the operation.
     pub(crate) fn file(what: impl Into<String>) -> impl FnOnce(std::io::Error) -> Self {
         let what = what.into();
         move |source| Self::File { what, source }
+    }
+
+    /// Wraps a decoding error with the name of the row, entry or file.
+    pub(crate) fn damaged(what: impl Into<String>) -> impl FnOnce(CodecError) -> Self {
+        let what = what.into();
+        move |source| Self::Damaged { what, source }
     }
 }

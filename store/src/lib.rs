@@ -41,7 +41,7 @@ pub use engine::memory_disk::MemoryDisk;
 #[cfg(feature = "rocks")]
 pub use engine::rocks::{RocksDisk, RocksEngine};
 pub use entry::{FlushCallback, LogEntry, LogId, Payload, Vote};
-pub use error::{NextStep, StoreError};
+pub use error::StoreError;
 pub use flush_probe::slowest_flush;
 pub use identity::{ExpectedIdentity, Identity};
 pub use lifecycle::{Pair, check_together, create_on, open_on};

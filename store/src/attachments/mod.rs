@@ -4,7 +4,6 @@
 //! against the name. No call lists more than one of the 4,096 directories, so reads and writes do not slow down as
 //! files accumulate.
 
-mod files;
 mod read;
 mod record;
 mod totals;
@@ -20,11 +19,11 @@ use tally::ids::{AttachmentId, LogTime, hex};
 pub use crate::records::{
     AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
 };
-pub use files::AttachmentDisk;
 pub use read::{AttachmentFileReader, PART_BYTES_MAX};
 pub use record::TRAILER_BYTES;
 pub use write::AttachmentWriter;
 
+use crate::engine::Disk;
 use crate::error::StoreError;
 use totals::{Change, TotalsTracker};
 
@@ -103,7 +102,7 @@ fn failed(what: &str, path: &str) -> impl FnOnce(std::io::Error) -> StoreError {
     StoreError::file(format!("{what} {path}"))
 }
 
-impl<F: AttachmentDisk> AttachmentFiles<F> {
+impl<F: Disk> AttachmentFiles<F> {
     /// Opens the store and removes incomplete uploads. Writes nothing if no attachment was ever stored.
     pub fn open(files: F) -> Result<Self, StoreError> {
         files.remove_tree(STAGING).map_err(failed("clearing", STAGING))?;

@@ -8,7 +8,7 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::hex;
 use tally::units;
 
-use super::files::AttachmentDisk;
+use crate::engine::Disk;
 use crate::error::StoreError;
 use crate::records::AttachmentRecord;
 
@@ -29,7 +29,7 @@ pub struct AttachmentFileReader<F> {
     checksums: Vec<u32>,
 }
 
-impl<F: AttachmentDisk> AttachmentFileReader<F> {
+impl<F: Disk> AttachmentFileReader<F> {
     pub(super) fn check(files: F, path: String, record: AttachmentRecord) -> Result<Self, StoreError> {
         let mut hasher = Sha256::new();
         let mut checksums = Vec::new();

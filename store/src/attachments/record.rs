@@ -5,8 +5,8 @@
 
 use tally::ids::AttachmentId;
 
-use super::files::AttachmentDisk;
 use crate::codec;
+use crate::engine::Disk;
 use crate::records::AttachmentRecord;
 
 /// Bytes of a slot: a length (2 bytes), a frame, zeros.
@@ -40,7 +40,7 @@ fn parse(slot: &[u8]) -> Option<AttachmentRecord> {
 }
 
 /// Reads the record of a file, if it matches the attachment and the file's length.
-pub(super) fn read<F: AttachmentDisk>(
+pub(super) fn read<F: Disk>(
     files: &F,
     path: &str,
     id: AttachmentId,
@@ -54,7 +54,7 @@ pub(super) fn read<F: AttachmentDisk>(
 }
 
 /// Writes a newer record into the slot that the current one does not use.
-pub(super) fn write<F: AttachmentDisk>(
+pub(super) fn write<F: Disk>(
     files: &F,
     path: &str,
     record: &AttachmentRecord,

@@ -5,9 +5,9 @@
 
 use parking_lot::Mutex;
 
-use super::files::AttachmentDisk;
 use super::{SHARDS, TOTALS_FILE};
 use crate::codec;
+use crate::engine::Disk;
 use crate::error::StoreError;
 use crate::records::Totals;
 
@@ -49,7 +49,7 @@ struct State {
 pub(super) struct TotalsTracker(Mutex<State>);
 
 impl TotalsTracker {
-    pub(super) fn open<F: AttachmentDisk>(files: &F) -> Result<Self, StoreError> {
+    pub(super) fn open<F: Disk>(files: &F) -> Result<Self, StoreError> {
         let failed = || StoreError::file(format!("reading {TOTALS_FILE}"));
         let saved = files.read(TOTALS_FILE).map_err(failed())?;
         // Nothing was ever stored when there is neither file nor directory.
@@ -66,7 +66,7 @@ impl TotalsTracker {
     }
 
     /// Call before a change. Marks the file as inexact, and creates it if needed, so that a crash is noticed.
-    pub(super) fn begin<F: AttachmentDisk>(&self, files: &F) -> Result<(), StoreError> {
+    pub(super) fn begin<F: Disk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             save(files, Totals { exact: false, ..state.current })?;
@@ -94,7 +94,7 @@ impl TotalsTracker {
     }
 
     /// Saves the numbers. Marks them exact if they are and no change is in progress.
-    pub(super) fn save<F: AttachmentDisk>(&self, files: &F) -> Result<(), StoreError> {
+    pub(super) fn save<F: Disk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
             return Ok(());
@@ -132,7 +132,7 @@ fn failed() -> impl FnOnce(std::io::Error) -> StoreError {
     StoreError::file(format!("writing {TOTALS_FILE}"))
 }
 
-fn save<F: AttachmentDisk>(files: &F, totals: Totals) -> Result<(), StoreError> {
+fn save<F: Disk>(files: &F, totals: Totals) -> Result<(), StoreError> {
     files.make_directory(super::ROOT).map_err(failed())?;
     files.write_whole(TOTALS_FILE, &codec::encode_attachment_totals(&totals)).map_err(failed())
 }

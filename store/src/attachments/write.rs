@@ -9,12 +9,12 @@ use sha2::{Digest as _, Sha256};
 use tally::ids::{AttachmentId, LogTime, hex};
 use tally::units;
 
-use super::files::AttachmentDisk;
 use super::record;
 use super::totals::Change;
 use super::{
     AttachmentFiles, Condition, STAGING, check_metadata, failed, path_of, quarantine_path, shard_of,
 };
+use crate::engine::Disk;
 use crate::error::StoreError;
 use crate::records::{AttachmentMetadata, AttachmentRecord};
 
@@ -22,7 +22,7 @@ const BUFFER_BYTES: usize = 256 * 1024;
 
 /// Writes one attachment. Every call may block on the disk.
 #[derive(Debug)]
-pub struct AttachmentWriter<F: AttachmentDisk> {
+pub struct AttachmentWriter<F: Disk> {
     attachment_files: AttachmentFiles<F>,
     path: String,
     hasher: Sha256,
@@ -36,7 +36,7 @@ pub struct AttachmentWriter<F: AttachmentDisk> {
     settled: bool,
 }
 
-impl<F: AttachmentDisk> AttachmentWriter<F> {
+impl<F: Disk> AttachmentWriter<F> {
     pub(super) fn new(attachment_files: AttachmentFiles<F>, bytes_max: u64) -> Result<Self, StoreError> {
         attachment_files.prepare()?;
         let number = attachment_files.shared.staged.fetch_add(1, Ordering::Relaxed);
@@ -52,11 +52,6 @@ impl<F: AttachmentDisk> AttachmentWriter<F> {
             touched: false,
             settled: false,
         })
-    }
-
-    /// Bytes written so far.
-    pub const fn size(&self) -> u64 {
-        self.size
     }
 
     /// Appends bytes. Fails beyond the size limit, after which the writer is unusable.
@@ -138,7 +133,7 @@ impl<F: AttachmentDisk> AttachmentWriter<F> {
 }
 
 /// Removes the quarantined copy once an intact one has arrived.
-fn remove_quarantined<F: AttachmentDisk>(attachment_files: &AttachmentFiles<F>, id: AttachmentId) {
+fn remove_quarantined<F: Disk>(attachment_files: &AttachmentFiles<F>, id: AttachmentId) {
     let files = &attachment_files.shared.files;
     let path = quarantine_path(id);
     if attachment_files.quarantined_count() > 0
@@ -152,7 +147,7 @@ fn remove_quarantined<F: AttachmentDisk>(attachment_files: &AttachmentFiles<F>, 
     }
 }
 
-impl<F: AttachmentDisk> Drop for AttachmentWriter<F> {
+impl<F: Disk> Drop for AttachmentWriter<F> {
     fn drop(&mut self) {
         if self.settled || !self.touched {
             return;

@@ -11,6 +11,7 @@ use super::{
     BACKUP_FORMAT, BACKUPS, BackupManifest, BackupObject, FORMAT, FORMAT_PREFIX, HASH_SUFFIX, MANIFEST,
     MANIFEST_SUFFIX, OBJECTS, PARTIAL,
 };
+use crate::directory::{place, refuse_occupied};
 use crate::engine::Disk;
 use crate::error::StoreError;
 use crate::snapshot::{CHUNK_BYTES_MAX, digest};
@@ -58,13 +59,13 @@ fn hash_line(id: &str, frame: &[u8]) -> String {
 impl<D: Disk> BackupDirectory<D> {
     /// Opens or creates a directory to add a backup. Locks it against other writers.
     pub fn open_or_create(disk: D) -> Result<Self, StoreError> {
-        let place = disk.root().display().to_string();
-        let failed = || StoreError::file(format!("opening {place}"));
+        let dir = place(&disk);
+        let failed = || StoreError::file(format!("opening {dir}"));
         let Some(lock) = disk.lock().map_err(failed())? else {
-            return Err(StoreError::Locked { dir: place });
+            return Err(StoreError::Locked { dir });
         };
         if disk.read(FORMAT).map_err(failed())?.is_none() {
-            crate::directory::refuse_occupied(&disk)?;
+            refuse_occupied(&disk)?;
             let text = format!("{FORMAT_PREFIX}{BACKUP_FORMAT}\n");
             disk.write_whole(FORMAT, text.as_bytes()).map_err(failed())?;
         }
@@ -87,12 +88,8 @@ impl<D: Disk> BackupDirectory<D> {
         &self.disk
     }
 
-    fn place(&self) -> String {
-        self.disk.root().display().to_string()
-    }
-
     fn check_format(&self) -> Result<(), StoreError> {
-        let dir = self.place();
+        let dir = place(&self.disk);
         let text = self.disk.read(FORMAT).map_err(StoreError::file(format!("reading {FORMAT} in {dir}")))?;
         let Some(text) = text else { return refused(format!("{dir} holds no backups: {FORMAT} is missing")) };
         let text = String::from_utf8_lossy(&text).into_owned();

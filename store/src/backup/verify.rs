@@ -74,9 +74,7 @@ impl<D: Disk> BackupDirectory<D> {
         }
         let rows = scratch.open(STATE, Purpose::State, OpenMode::ReadOnly)?;
         let value = rows.get(&keys::IDENTITY)?.unwrap_or_default();
-        let identity = codec::decode_identity(&value);
-        let identity =
-            identity.map_err(|source| StoreError::Damaged { what: "the identity".to_owned(), source })?;
+        let identity = codec::decode_identity(&value).map_err(StoreError::damaged("the identity"))?;
         let owner = Identity { cluster: manifest.meta.cluster, epoch: manifest.meta.epoch, ..identity };
         if identity != owner || describe(&rows, &identity)? != manifest.meta {
             return refused(format!("the rows of {id} are of another state than its manifest says"));

@@ -36,7 +36,7 @@ pub(crate) use meta::{
 use extended::{
     row_format, seal_contest, seal_extended, seal_ledger, unseal_contest, unseal_extended, unseal_ledger,
 };
-use frame::{Format, Stored, seal, unseal};
+use frame::{Decode, Format, Stored, seal, unseal};
 
 /// Encodes a proposal as the payload of a log entry.
 pub fn encode_proposal(proposal: &Proposal) -> Bytes {
@@ -121,40 +121,35 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
                 &mut row.sms_key
             })?)
         }
-        RowKey::Username(_) => Row::Username(unseal::<u64>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Session(_) => Row::Session(unseal::<v1::SessionV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Tally(..) => Row::Tally(unseal::<v1::TallyV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Event(..) => Row::Event(unseal::<v1::EventV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Aggregate(..) => Row::Aggregate(unseal::<v1::AggregateV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Change(..) => Row::Change(unseal::<v1::ChangeV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Request(..) => Row::Request(unseal::<v1::RequestRecordV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::RequestQueue(_) => {
-            Row::RequestQueue(unseal::<v1::QueuedRequestV1>(Format::RowV1, bytes)?.restore()?)
-        }
-        RowKey::Attachment(_) => Row::Attachment(unseal::<v1::ChangeV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Neighbourhood(..) => {
-            Row::Neighbourhood(unseal::<v1::NeighbourhoodV1>(Format::RowV1, bytes)?.restore()?)
-        }
-        RowKey::Audit(..) => Row::Audit(unseal::<v1::AuditRecordV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Epoch(_) => Row::Epoch(unseal::<v1::EpochV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::EarlierResult(..) => {
-            Row::EarlierResult(unseal::<v1::EarlierResultV1>(Format::RowV1, bytes)?.restore()?)
-        }
-        RowKey::SeatPlan(_) => Row::SeatPlan(unseal::<v1::SeatPlanV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Amendment(..) => {
-            Row::Amendment(unseal::<v1::AmendmentRecordV1>(Format::RowV1, bytes)?.restore()?)
-        }
-        RowKey::SetAside(..) => Row::SetAside(unseal::<v1::TallyV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Log => Row::Log(unseal::<v1::LogStateV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::LogNode(..) => Row::LogNode(unseal::<v1::LogNodeV1>(Format::RowV1, bytes)?.restore()?),
+        RowKey::Username(_) => Row::Username(row_v1::<u64, _>(bytes)?),
+        RowKey::Session(_) => Row::Session(row_v1::<v1::SessionV1, _>(bytes)?),
+        RowKey::Tally(..) => Row::Tally(row_v1::<v1::TallyV1, _>(bytes)?),
+        RowKey::Event(..) => Row::Event(row_v1::<v1::EventV1, _>(bytes)?),
+        RowKey::Aggregate(..) => Row::Aggregate(row_v1::<v1::AggregateV1, _>(bytes)?),
+        RowKey::Change(..) => Row::Change(row_v1::<v1::ChangeV1, _>(bytes)?),
+        RowKey::Request(..) => Row::Request(row_v1::<v1::RequestRecordV1, _>(bytes)?),
+        RowKey::RequestQueue(_) => Row::RequestQueue(row_v1::<v1::QueuedRequestV1, _>(bytes)?),
+        RowKey::Attachment(_) => Row::Attachment(row_v1::<v1::ChangeV1, _>(bytes)?),
+        RowKey::Neighbourhood(..) => Row::Neighbourhood(row_v1::<v1::NeighbourhoodV1, _>(bytes)?),
+        RowKey::Audit(..) => Row::Audit(row_v1::<v1::AuditRecordV1, _>(bytes)?),
+        RowKey::Epoch(_) => Row::Epoch(row_v1::<v1::EpochV1, _>(bytes)?),
+        RowKey::EarlierResult(..) => Row::EarlierResult(row_v1::<v1::EarlierResultV1, _>(bytes)?),
+        RowKey::SeatPlan(_) => Row::SeatPlan(row_v1::<v1::SeatPlanV1, _>(bytes)?),
+        RowKey::Amendment(..) => Row::Amendment(row_v1::<v1::AmendmentRecordV1, _>(bytes)?),
+        RowKey::SetAside(..) => Row::SetAside(row_v1::<v1::TallyV1, _>(bytes)?),
+        RowKey::Log => Row::Log(row_v1::<v1::LogStateV1, _>(bytes)?),
+        RowKey::LogNode(..) => Row::LogNode(row_v1::<v1::LogNodeV1, _>(bytes)?),
         RowKey::Signatures => {
             Row::Signatures(unseal::<v1::SignaturesV1>(Format::RowV1, bytes)?.restore()?.into())
         }
-        RowKey::Storage => Row::Storage(unseal::<v1::StorageChoiceV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Node(_) => Row::Node(unseal::<v1::NodeReleaseV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Complaint(..) => Row::Complaint(unseal::<v1::ComplaintV1>(Format::RowV1, bytes)?.restore()?),
-        RowKey::Complaints(..) => {
-            Row::Complaints(unseal::<v1::ComplaintsV1>(Format::RowV1, bytes)?.restore()?)
-        }
+        RowKey::Storage => Row::Storage(row_v1::<v1::StorageChoiceV1, _>(bytes)?),
+        RowKey::Node(_) => Row::Node(row_v1::<v1::NodeReleaseV1, _>(bytes)?),
+        RowKey::Complaint(..) => Row::Complaint(row_v1::<v1::ComplaintV1, _>(bytes)?),
+        RowKey::Complaints(..) => Row::Complaints(row_v1::<v1::ComplaintsV1, _>(bytes)?),
     })
+}
+
+/// Decodes a row that has only format 1, through its stored shape `S`.
+fn row_v1<S: Decode<()> + Stored<T>, T>(bytes: &[u8]) -> Result<T, CodecError> {
+    unseal::<S>(Format::RowV1, bytes)?.restore()
 }

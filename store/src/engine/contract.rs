@@ -10,6 +10,8 @@ use super::{Batch, Direction, Disk, Engine, KeyRange, OpenMode, Purpose, Reader,
 
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
+const DATABASES: [(&str, Purpose); 2] = [("log", Purpose::Log), ("state", Purpose::State)];
+
 fn rows<R: Reader>(reader: &R, lower: &[u8], upper: &[u8], direction: Direction, limit: usize) -> Rows {
     let mut found = Vec::new();
     let mut visit = |key: &[u8], value: &[u8]| {
@@ -33,27 +35,29 @@ fn batch(puts: &[(&[u8], &[u8])]) -> Batch {
 }
 
 /// Reads, scans both ways, batches in order, range deletes.
-fn gets_and_scans_return_written_rows<D: Disk>(disk: &D, purpose: Purpose) {
-    let engine = disk.open("database", purpose, OpenMode::Create).unwrap();
-    assert_eq!(engine.get(b"a").unwrap(), None);
-    engine.write(&batch(&[(b"a", b"1"), (b"b", b"2"), (b"c", b"3"), (b"d", b"4")])).unwrap();
-    assert_eq!(engine.get(b"b").unwrap().as_deref(), Some(b"2".as_slice()));
-    let found = |lower: &[u8], upper: &[u8], direction, limit| -> Vec<u8> {
-        rows(&engine, lower, upper, direction, limit).into_iter().map(|(key, _)| key[0]).collect()
-    };
-    assert_eq!(found(b"b", b"d", Direction::Forward, 9), b"bc");
-    assert_eq!(found(b"b", b"d", Direction::Reverse, 9), b"cb");
-    assert_eq!(found(b"a", b"z", Direction::Reverse, 1), b"d");
-    assert_eq!(found(b"d", b"b", Direction::Forward, 9), b"");
-    let mut mixed = batch(&[(b"a", b"x")]);
-    mixed.delete(b"a".as_slice());
-    mixed.delete_range(b"b".as_slice(), b"d".as_slice());
-    mixed.put(b"c".as_slice(), Bytes::from_static(b"new"));
-    mixed.delete_range(b"z".as_slice(), b"a".as_slice());
-    let before = engine.sequence();
-    engine.write(&mixed).unwrap();
-    assert!(engine.sequence() > before);
-    assert_eq!(all(&engine), [(b"c".to_vec(), b"new".to_vec()), (b"d".to_vec(), b"4".to_vec())]);
+fn gets_and_scans_return_written_rows<D: Disk>(disk: &D) {
+    for (path, purpose) in DATABASES {
+        let engine = disk.open(path, purpose, OpenMode::Create).unwrap();
+        assert_eq!(engine.get(b"a").unwrap(), None);
+        engine.write(&batch(&[(b"a", b"1"), (b"b", b"2"), (b"c", b"3"), (b"d", b"4")])).unwrap();
+        assert_eq!(engine.get(b"b").unwrap().as_deref(), Some(b"2".as_slice()));
+        let found = |lower: &[u8], upper: &[u8], direction, limit| -> Vec<u8> {
+            rows(&engine, lower, upper, direction, limit).into_iter().map(|(key, _)| key[0]).collect()
+        };
+        assert_eq!(found(b"b", b"d", Direction::Forward, 9), b"bc");
+        assert_eq!(found(b"b", b"d", Direction::Reverse, 9), b"cb");
+        assert_eq!(found(b"a", b"z", Direction::Reverse, 1), b"d");
+        assert_eq!(found(b"d", b"b", Direction::Forward, 9), b"");
+        let mut mixed = batch(&[(b"a", b"x")]);
+        mixed.delete(b"a".as_slice());
+        mixed.delete_range(b"b".as_slice(), b"d".as_slice());
+        mixed.put(b"c".as_slice(), Bytes::from_static(b"new"));
+        mixed.delete_range(b"z".as_slice(), b"a".as_slice());
+        let before = engine.sequence();
+        engine.write(&mixed).unwrap();
+        assert!(engine.sequence() > before);
+        assert_eq!(all(&engine), [(b"c".to_vec(), b"new".to_vec()), (b"d".to_vec(), b"4".to_vec())]);
+    }
 }
 
 /// A snapshot stays as it was, through overwrites, deletes and its database's other handles being dropped.
@@ -77,20 +81,22 @@ fn snapshots_ignore_later_writes<D: Disk>(disk: &D) {
 }
 
 /// Durable writes survive a reopen, and the sequence does not fall behind them.
-fn durable_rows_survive_reopen<D: Disk>(disk: &D, purpose: Purpose) {
-    let engine = disk.open("database", purpose, OpenMode::Create).unwrap();
-    engine.write(&batch(&[(b"a", b"1")])).unwrap();
-    match purpose {
-        Purpose::Log => engine.sync().unwrap(),
-        Purpose::State => engine.flush().unwrap(),
+fn durable_rows_survive_reopen<D: Disk>(disk: &D) {
+    for (path, purpose) in DATABASES {
+        let engine = disk.open(path, purpose, OpenMode::Create).unwrap();
+        engine.write(&batch(&[(b"a", b"1")])).unwrap();
+        match purpose {
+            Purpose::Log => engine.sync().unwrap(),
+            Purpose::State => engine.flush().unwrap(),
+        }
+        let sequence = engine.sequence();
+        drop(engine);
+        assert!(disk.open(path, purpose, OpenMode::Create).is_err(), "made once");
+        let engine = disk.open(path, purpose, OpenMode::Open).unwrap();
+        assert_eq!(engine.get(b"a").unwrap().as_deref(), Some(b"1".as_slice()));
+        assert!(engine.sequence() >= sequence);
+        assert!(disk.open("elsewhere", purpose, OpenMode::Open).is_err(), "never made by opening");
     }
-    let sequence = engine.sequence();
-    drop(engine);
-    assert!(disk.open("database", purpose, OpenMode::Create).is_err(), "made once");
-    let engine = disk.open("database", purpose, OpenMode::Open).unwrap();
-    assert_eq!(engine.get(b"a").unwrap().as_deref(), Some(b"1".as_slice()));
-    assert!(engine.sequence() >= sequence);
-    assert!(disk.open("elsewhere", purpose, OpenMode::Open).is_err(), "never made by opening");
 }
 
 /// Ingested rows replace and delete stored ones, stay out of earlier snapshots, and survive a reopen.
@@ -213,76 +219,50 @@ fn random_history_matches_ordered_map<D: Disk>(disk: &D, steps: &[Step]) {
     }
 }
 
-/// The whole contract, on a fresh disk each time.
+/// Runs each check as a test on a fresh disk of each engine.
 macro_rules! contract {
-    ($name:ident, $fresh:expr) => {
-        mod $name {
-            use super::*;
+    ($($check:ident),* $(,)?) => {
+        mod memory {
+            $(#[test]
+            fn $check() {
+                super::$check(&crate::MemoryDisk::new());
+            })*
+        }
 
-            #[test]
-            fn gets_and_scans_return_written_rows() {
-                for purpose in [Purpose::Log, Purpose::State] {
-                    let fresh = $fresh;
-                    super::gets_and_scans_return_written_rows(&fresh.0, purpose);
-                }
-            }
-
-            #[test]
-            fn snapshots_ignore_later_writes() {
-                let fresh = $fresh;
-                super::snapshots_ignore_later_writes(&fresh.0);
-            }
-
-            #[test]
-            fn durable_rows_survive_reopen() {
-                for purpose in [Purpose::Log, Purpose::State] {
-                    let (disk, _directory) = $fresh;
-                    super::durable_rows_survive_reopen(&disk, purpose);
-                }
-            }
-
-            #[test]
-            fn ingested_rows_are_durable() {
-                let fresh = $fresh;
-                super::ingested_rows_are_durable(&fresh.0);
-            }
-
-            #[test]
-            fn ranges_equal_single_scans() {
-                let fresh = $fresh;
-                super::ranges_equal_single_scans(&fresh.0);
-            }
-
-            #[test]
-            fn checkpoint_holds_exactly_the_earlier_writes() {
-                let fresh = $fresh;
-                super::checkpoint_holds_exactly_the_earlier_writes(&fresh.0);
-            }
-
-            #[test]
-            fn file_operations_follow_disk_contract() {
-                let (disk, _directory) = $fresh;
-                super::file_operations_follow_disk_contract(&disk);
-            }
-
-            proptest! {
-                #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
-                #[test]
-                fn random_history_matches_ordered_map(steps in proptest::collection::vec(step(), 0..60)) {
-                    let (disk, _directory) = $fresh;
-                    super::random_history_matches_ordered_map(&disk, &steps);
-                }
-            }
+        #[cfg(feature = "rocks")]
+        mod rocks {
+            $(#[test]
+            fn $check() {
+                let directory = tempfile::tempdir().unwrap();
+                super::$check(&crate::RocksDisk::new(directory.path()));
+            })*
         }
     };
 }
 
-contract!(memory, (super::super::memory_disk::MemoryDisk::new(), ()));
-#[cfg(feature = "rocks")]
-contract!(rocks, {
-    let directory = tempfile::tempdir().unwrap();
-    (super::super::rocks::RocksDisk::new(directory.path()), directory)
-});
+contract!(
+    gets_and_scans_return_written_rows,
+    snapshots_ignore_later_writes,
+    durable_rows_survive_reopen,
+    ingested_rows_are_durable,
+    ranges_equal_single_scans,
+    checkpoint_holds_exactly_the_earlier_writes,
+    file_operations_follow_disk_contract,
+);
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 24, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn random_history_matches_ordered_map_on_both_engines(steps in proptest::collection::vec(step(), 0..60)) {
+        random_history_matches_ordered_map(&crate::MemoryDisk::new(), &steps);
+        #[cfg(feature = "rocks")]
+        {
+            let directory = tempfile::tempdir().unwrap();
+            random_history_matches_ordered_map(&crate::RocksDisk::new(directory.path()), &steps);
+        }
+    }
+}
 
 #[test]
 fn memory_disk_crash_loses_unsynced_writes() {

@@ -48,20 +48,17 @@ impl Rows {
             match change {
                 Change::Put(key, value) => self.set(key.clone(), Some(value.clone().into())),
                 Change::Delete(key) => self.set(key.clone(), None),
-                Change::DeleteRange(first, end) => {
-                    let range = (Bound::Included(first.as_slice()), Bound::Excluded(end.as_slice()));
-                    let live = |versions: &[Version]| versions.last().is_some_and(|last| last.1.is_some());
-                    let found = if first < end { Some(self.versions.range::<[u8], _>(range)) } else { None };
-                    let keys: Vec<Vec<u8>> = found
-                        .into_iter()
-                        .flatten()
-                        .filter(|(_, versions)| live(versions))
-                        .map(|(key, _)| key.clone())
-                        .collect();
+                Change::DeleteRange(first, end) if first < end => {
+                    let bounds = (Bound::Included(first.as_slice()), Bound::Excluded(end.as_slice()));
+                    let found = self.versions.range::<[u8], _>(bounds);
+                    let live =
+                        found.filter(|(_, versions)| versions.last().is_some_and(|last| last.1.is_some()));
+                    let keys: Vec<Vec<u8>> = live.map(|(key, _)| key.clone()).collect();
                     for key in keys {
                         self.set(key, None);
                     }
                 }
+                Change::DeleteRange(..) => {}
             }
         }
         self.prune();
@@ -85,16 +82,14 @@ impl Rows {
         if bounds.0 >= bounds.1 {
             return;
         }
-        let range = self.versions.range::<[u8], _>((Bound::Included(bounds.0), Bound::Excluded(bounds.1)));
+        let mut range =
+            self.versions.range::<[u8], _>((Bound::Included(bounds.0), Bound::Excluded(bounds.1)));
         let mut show = |(key, versions): (&Vec<u8>, &Vec<Version>)| match Self::at(versions, sequence) {
             Some(value) => visit(key, value),
             None => ControlFlow::Continue(()),
         };
         let _ended = match direction {
-            Direction::Forward => {
-                let mut range = range;
-                range.try_for_each(&mut show)
-            }
+            Direction::Forward => range.try_for_each(&mut show),
             Direction::Reverse => range.rev().try_for_each(&mut show),
         };
     }
@@ -139,7 +134,6 @@ pub(super) struct Database {
     fail_next: bool,
     /// Set by tests: `flush` blocks until `set_hangs` removes and notifies this condition variable.
     pub(super) hanging: Option<Arc<Condvar>>,
-    syncs: u64,
     pub(super) faults: InjectedFaults,
 }
 
@@ -148,7 +142,6 @@ impl Database {
         if std::mem::take(&mut self.fail_next) {
             return Err(EngineError { operation, message: "injected".to_owned() });
         }
-        self.syncs += 1;
         if self.faults.lies() {
             return Ok(());
         }
@@ -219,11 +212,6 @@ impl MemoryEngine {
         {
             waiting.notify_all();
         }
-    }
-
-    /// The number of syncs and flushes so far.
-    pub fn syncs(&self) -> u64 {
-        self.database.lock().syncs
     }
 
     pub(super) fn with_rows(rows: BTreeMap<Vec<u8>, Bytes>) -> Self {

@@ -65,6 +65,13 @@ fn inside<'a>(path: &'a str, directory: &str) -> Option<&'a str> {
     path.strip_prefix(directory)?.strip_prefix('/')
 }
 
+/// Renames `from` and every path inside it.
+fn move_tree<T>(paths: &mut BTreeMap<String, T>, from: &str, to: &str) {
+    let moved: Vec<_> =
+        paths.extract_if(.., |path, _| path == from || inside(path, from).is_some()).collect();
+    paths.extend(moved.into_iter().map(|(path, value)| (path.replacen(from, to, 1), value)));
+}
+
 fn missing(path: &str) -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, path.to_owned())
 }
@@ -228,9 +235,9 @@ impl Disk for MemoryDisk {
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
         let contents = self.contents.lock();
         let file = contents.files.get(path).ok_or_else(|| missing(path))?;
-        let first = usize::try_from(offset).map_err(io::Error::other)?.min(file.content.len());
-        let end = first.saturating_add(length).min(file.content.len());
-        Ok(Bytes::copy_from_slice(file.content.get(first..end).unwrap_or_default()))
+        let first = usize::try_from(offset).map_err(io::Error::other)?;
+        let rest = file.content.get(first..).unwrap_or_default();
+        Ok(Bytes::copy_from_slice(rest.get(..length).unwrap_or(rest)))
     }
 
     fn make_directory(&self, _path: &str) -> io::Result<()> {
@@ -265,23 +272,8 @@ impl Disk for MemoryDisk {
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
         let mut contents = self.contents.lock();
-        let moved = |path: &str| {
-            if path == from { Some(to.to_owned()) } else { Some(format!("{to}/{}", inside(path, from)?)) }
-        };
-        let files: Vec<(String, String)> =
-            contents.files.keys().filter_map(|path| Some((path.clone(), moved(path)?))).collect();
-        for (old, new) in files {
-            if let Some(file) = contents.files.remove(&old) {
-                contents.files.insert(new, file);
-            }
-        }
-        let databases: Vec<(String, String)> =
-            contents.databases.keys().filter_map(|path| Some((path.clone(), moved(path)?))).collect();
-        for (old, new) in databases {
-            if let Some(database) = contents.databases.remove(&old) {
-                contents.databases.insert(new, database);
-            }
-        }
+        move_tree(&mut contents.files, from, to);
+        move_tree(&mut contents.databases, from, to);
         Ok(())
     }
 

@@ -37,25 +37,17 @@ impl InjectedFaults {
     }
 
     pub(super) fn lies(&mut self) -> bool {
-        self.0.iter_mut().any(|(fault, count)| match fault {
-            InjectedFault::LyingFlush(honest) => {
-                *count += 1;
-                *count > *honest
-            }
-            InjectedFault::Hides(..)
-            | InjectedFault::Drops(..)
-            | InjectedFault::Omits(_)
-            | InjectedFault::Tears(_) => false,
+        self.0.iter_mut().any(|(fault, count)| {
+            let InjectedFault::LyingFlush(honest) = fault else { return false };
+            *count += 1;
+            *count > *honest
         })
     }
 
     pub(super) fn hides(&mut self, key: &[u8]) -> bool {
-        self.0.iter_mut().any(|(fault, count)| match fault {
-            InjectedFault::Hides(prefix, every) => key.starts_with(prefix) && due(count, *every),
-            InjectedFault::LyingFlush(_)
-            | InjectedFault::Drops(..)
-            | InjectedFault::Omits(_)
-            | InjectedFault::Tears(_) => false,
+        self.0.iter_mut().any(|(fault, count)| {
+            let InjectedFault::Hides(prefix, every) = fault else { return false };
+            key.starts_with(prefix) && due(count, *every)
         })
     }
 
@@ -81,12 +73,8 @@ impl InjectedFaults {
 
     /// The part of an unsynced batch that survives a crash, if any.
     pub(super) fn torn(&self, batch: &Batch) -> Option<Batch> {
-        let torn = self.0.iter().find_map(|(fault, _)| match fault {
-            InjectedFault::Tears(prefix) => Some(prefix),
-            InjectedFault::LyingFlush(_)
-            | InjectedFault::Drops(..)
-            | InjectedFault::Omits(_)
-            | InjectedFault::Hides(..) => None,
+        let torn = self.0.iter().find_map(|(fault, _)| {
+            if let InjectedFault::Tears(prefix) = fault { Some(prefix) } else { None }
         })?;
         let mut left = batch.clone();
         left.retain(|change| match change {

@@ -94,10 +94,6 @@ impl Batch {
     pub(crate) fn retain(&mut self, keep: impl FnMut(&Change) -> bool) {
         self.changes.retain(keep);
     }
-
-    pub const fn is_empty(&self) -> bool {
-        self.changes.is_empty()
-    }
 }
 
 /// A key with its value, or with `None` if it is deleted.

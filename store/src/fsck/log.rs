@@ -44,7 +44,7 @@ fn mark<T>(read: Result<Option<T>, StoreError>, findings: &mut Findings) -> Opti
 fn entries<E: Engine>(log: &StoredLog<E>, purged: Option<LogId>, report: &mut Report) -> Option<LogId> {
     let mut findings = Findings::default();
     let mut before = purged;
-    let first = purged.map_or(0, |purged| purged.index.saturating_add(1));
+    let first = purged.map_or(0, LogId::next_index);
     let scanned = log.entries(first, &mut |key, value| {
         findings.count();
         let Some(index) = keys::entry_index(key) else {

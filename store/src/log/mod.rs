@@ -19,7 +19,7 @@ mod worker;
 
 use std::sync::Arc;
 
-use crate::codec::{self, CodecError};
+use crate::codec;
 use crate::engine::{Batch, Disk, Engine};
 use crate::entry::{FlushCallback, LogEntry, LogId, Vote};
 use crate::error::StoreError;
@@ -190,7 +190,7 @@ impl<E: Engine> Log<E> {
 
     /// Removes all entries after `last_kept`, all of them for `None`; `flushed` is called when that is on disk.
     pub fn truncate_after(&self, last_kept: Option<LogId>, flushed: FlushCallback) -> Result<(), StoreError> {
-        let first_removed = last_kept.map_or(0, |last| last.index.saturating_add(1));
+        let first_removed = last_kept.map_or(0, LogId::next_index);
         self.change(flushed, |ends| {
             if ends.state.last.is_some_and(|last| last.index >= first_removed) {
                 self.write_to_database(ends, |batch| {
@@ -279,9 +279,4 @@ impl<E: Engine> Log<E> {
             StoreError::from(error)
         })
     }
-}
-
-fn damaged(what: &str) -> impl FnOnce(CodecError) -> StoreError {
-    let what = what.to_owned();
-    move |source| StoreError::Damaged { what, source }
 }

@@ -11,7 +11,7 @@ use super::segments::{Appender, DIRECTORY, Spares};
 use super::stored::StoredLog;
 use super::tail::Tail;
 use super::worker::Worker;
-use super::{Ends, Log, LogState, Shared, damaged};
+use super::{Ends, Log, LogState, Shared};
 use crate::codec::{self, CodecError, Mark};
 use crate::directory::{LOG, damaged_file, unopenable};
 use crate::engine::{Batch, Disk, Engine};
@@ -141,7 +141,7 @@ impl Entries {
     fn survey<E: Engine>(stored: &StoredLog<E>, purged: Option<LogId>) -> Result<Self, StoreError> {
         // A database that was never purged may begin anywhere.
         let mut entries = Self { last: purged, broken: None };
-        let lower = keys::entry(purged.map_or(0, |purged| purged.index.saturating_add(1)));
+        let lower = keys::entry(purged.map_or(0, LogId::next_index));
         stored
             .database
             .survey(&lower, &stored.database_end(), &mut |key, value| {
@@ -157,7 +157,7 @@ impl Entries {
             .map_err(|source| unopenable(&stored.disk, "log", LOG, source))?;
         // The segments were checked when they were read. They must begin where the database ends.
         if let Some(segments) = &stored.segments {
-            let after = |last: Option<LogId>| last.map(|last| last.index.saturating_add(1));
+            let after = |last: Option<LogId>| last.map(LogId::next_index);
             let next = segments.index.first().or(after(segments.positions.last));
             // If no entry is in the database or purged, the segments must begin at the log's first index, which is 0 or
             // 1.
@@ -171,7 +171,7 @@ impl Entries {
     }
 
     fn check(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
-        let expected = self.last.map(|last| last.index.saturating_add(1));
+        let expected = self.last.map(LogId::next_index);
         let found = keys::entry_index(key);
         let index = found.or(expected).unwrap_or_default();
         if found.is_none() || expected.is_some_and(|expected| expected != index) {
@@ -179,7 +179,7 @@ impl Entries {
             return Err(StoreError::LogBroken { index, detail: "an entry is missing" });
         }
         let entry = codec::decode_entry(index, &Bytes::copy_from_slice(value))
-            .map_err(damaged(&format!("log entry {index}")))?;
+            .map_err(StoreError::damaged(format!("log entry {index}")))?;
         self.last = Some(entry.id);
         Ok(())
     }

@@ -6,10 +6,10 @@ use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 
+use super::Log;
 use super::segments::DiskRead;
-use super::{Log, damaged};
 use crate::engine::Engine;
-use crate::entry::LogEntry;
+use crate::entry::{LogEntry, LogId};
 use crate::error::StoreError;
 use crate::{codec, keys};
 
@@ -61,14 +61,14 @@ impl<E: Engine> Log<E> {
     /// The next entries to read from disk. `None` if memory has supplied the rest.
     fn next_disk_read(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<DiskRead> {
         let ends = self.shared.ends.lock();
-        let kept = ends.state.purged.map_or(0, |purged| purged.index.saturating_add(1));
+        let kept = ends.state.purged.map_or(0, LogId::next_index);
         if found.next < kept {
             *found = ReadBatch::new(kept, found.bytes_max);
         }
         found.truncations = ends.truncations;
         // A log that was never purged may begin above the first index asked for.
         found.begins_anywhere = ends.state.purged.is_none();
-        let end = end.min(ends.state.last.map_or(0, |last| last.index.saturating_add(1)));
+        let end = end.min(ends.state.last.map_or(0, LogId::next_index));
         let unflushed =
             |index: &u64| ends.segments.as_ref().is_some_and(|segments| !segments.is_flushed(*index));
         let in_memory = match source {
@@ -140,6 +140,6 @@ impl ReadBatch {
             return Err(StoreError::LogBroken { index: self.next, detail: "an entry is missing" });
         }
         codec::decode_entry(self.next, &Bytes::copy_from_slice(value))
-            .map_err(damaged(&format!("log entry {}", self.next)))
+            .map_err(StoreError::damaged(format!("log entry {}", self.next)))
     }
 }

@@ -4,7 +4,6 @@
 
 use std::ops::ControlFlow;
 
-use super::damaged;
 use super::segments::{DiskRead, RecoveredSegments, recover};
 use crate::codec::{self, CodecError, LogPositions, Mark};
 use crate::directory::{LOG, unopenable};
@@ -38,7 +37,7 @@ impl<E: Engine> StoredLog<E> {
             return Ok(of_group(&segments.positions));
         }
         let value = self.database.get(key).map_err(|source| unopenable(&self.disk, "log", LOG, source))?;
-        value.map(|value| decode(&value)).transpose().map_err(damaged(name))
+        value.map(|value| decode(&value)).transpose().map_err(StoreError::damaged(name))
     }
 
     pub(crate) fn vote(&self) -> Result<Option<Vote>, StoreError> {
@@ -58,7 +57,7 @@ impl<E: Engine> StoredLog<E> {
     /// The key after the last entry that counts in the database. Later ones were replaced or truncated in the segments.
     pub(super) fn database_end(&self) -> Vec<u8> {
         let Some(segments) = &self.segments else { return keys::ENTRIES_END.to_vec() };
-        let end = segments.positions.last.map_or(0, |last| last.index.saturating_add(1));
+        let end = segments.positions.last.map_or(0, LogId::next_index);
         keys::entry(segments.index.first().unwrap_or(end))
     }
 

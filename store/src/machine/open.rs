@@ -34,11 +34,6 @@ use crate::snapshot::SnapshotDirectory;
 /// Sizes a table of the write buffer for the keys between two regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
 
-fn damaged(what: impl Into<String>) -> impl FnOnce(codec::CodecError) -> StoreError {
-    let what = what.into();
-    move |source| StoreError::Damaged { what, source }
-}
-
 /// Makes the state of a new node: no rows.
 pub(crate) fn create<E: Engine>(engine: &E, identity: &Identity) -> Result<(), StoreError> {
     let mut batch = Batch::new();
@@ -52,19 +47,18 @@ pub(crate) fn create<E: Engine>(engine: &E, identity: &Identity) -> Result<(), S
 /// Reads the applied position of a state database.
 pub(crate) fn read_applied<R: Reader>(reader: &R) -> Result<AppliedRecord, StoreError> {
     let value = reader.get(&keys::APPLIED)?;
-    let record =
-        value.map(|value| codec::decode_applied(&value)).transpose().map_err(damaged("applied mark"))?;
-    Ok(record.unwrap_or_default())
+    let record = value.map(|value| codec::decode_applied(&value)).transpose();
+    Ok(record.map_err(StoreError::damaged("applied mark"))?.unwrap_or_default())
 }
 
 /// Reads the running sums, whose hash the applied record repeats. They are zero if no row was ever written.
 pub(crate) fn read_sums<R: Reader>(reader: &R, applied: &AppliedRecord) -> Result<StateSums, StoreError> {
     let value = reader.get(&keys::SUMS)?;
-    let sums = value.map(|value| codec::decode_sums(&value)).transpose().map_err(damaged("running sums"))?;
-    let sums = sums.unwrap_or_default();
+    let sums = value.map(|value| codec::decode_sums(&value)).transpose();
+    let sums = sums.map_err(StoreError::damaged("running sums"))?.unwrap_or_default();
     if sums.hash != applied.hash || !sums.is_consistent() {
         let source = codec::CodecError::Value("hash");
-        return Err(damaged("running sums")(source));
+        return Err(StoreError::damaged("running sums")(source));
     }
     Ok(sums)
 }
@@ -113,7 +107,7 @@ pub(super) fn read_catalog<R: Reader>(reader: &R, contests: &Contests) -> Result
 pub(crate) fn read_ledger<R: Reader>(reader: &R) -> Result<Option<Ledger>, StoreError> {
     let value = reader.get(&keys::row(&RowKey::Ledger))?;
     let row = value.map(|value| codec::decode_row(&RowKey::Ledger, &value)).transpose();
-    let row = row.map_err(damaged("the ledger"))?;
+    let row = row.map_err(StoreError::damaged("the ledger"))?;
     Ok(if let Some(Row::Ledger(ledger)) = row { Some(ledger) } else { None })
 }
 

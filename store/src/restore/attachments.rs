@@ -16,8 +16,7 @@ pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>,
     let rows = disk.open(&directory::current(disk)?, Purpose::State, OpenMode::ReadOnly)?;
     let storage =
         rows.get(&keys::row(&RowKey::Storage))?.map(|bytes| codec::decode_row(&RowKey::Storage, &bytes));
-    let storage =
-        storage.transpose().map_err(|source| StoreError::Damaged { what: "Storage".to_owned(), source })?;
+    let storage = storage.transpose().map_err(StoreError::damaged("Storage"))?;
     if matches!(storage, Some(Row::Storage(choice)) if choice.storage != Storage::Nodes) {
         return Ok(None);
     }

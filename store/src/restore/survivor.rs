@@ -210,7 +210,7 @@ fn continue_with_log<D: Disk>(
     }
     let (last, mut membership) = (found.last.unwrap_or_default().max(applied), report.membership.clone());
     // A log begins at 0 or 1, depending on how it was founded.
-    let first = if has_state { applied.index.saturating_add(1) } else { first_index(&stored)? };
+    let first = if has_state { applied.next_index() } else { first_index(&stored)? };
     walk(&stored, first, last.index, |round| {
         for entry in round {
             match entry.payload {

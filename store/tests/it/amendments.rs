@@ -4,9 +4,7 @@
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
-use store::codec::{
-    decode_answers, decode_proposal, decode_row, encode_answers, encode_proposal, encode_row,
-};
+use store::codec::encode_row;
 use tally::amendment::{
     Amendment, AmendmentRecord, ContestStatus, MasterData, Obstacle, Rehearsal, Subject, ValueChange,
     Withdrawal,
@@ -24,11 +22,11 @@ use tally::region::{RegionCode, StationCode};
 use tally::row::{Row, RowKey};
 use tally::station::{CountKind, StationKind};
 
-use crate::codec::golden;
 use crate::elections::contest;
 use crate::fixture::{
     entries, form, founding, machine_with, memory, ppwp, proposal, state_memory, station, submission,
 };
+use crate::golden::golden_values;
 
 /// Numbers 0 to 2 are existing stations of the sample country. Higher numbers give codes that are unused at first.
 fn code(number: u64) -> StationCode {
@@ -238,15 +236,11 @@ fn every_row() -> Vec<(RowKey, Row)> {
 #[test]
 fn level_4_frames_match_golden_bytes() {
     let (proposed, answers, rows) = (proposal(1, unkeyed(every_amendment())), every_obstacle(), every_row());
-    let mut frames = vec![encode_proposal(&proposed).to_vec(), encode_answers(&answers).to_vec()];
-    frames.extend(rows.iter().map(|(_, row)| encode_row(row)));
-    golden("level-4-v1", &frames);
-    assert_eq!(decode_proposal(&frames[0]).unwrap(), proposed);
-    assert_eq!(decode_answers(&frames[1]).unwrap(), answers);
-    for ((key, row), frame) in rows.iter().zip(&frames[2..]) {
-        assert_eq!(&decode_row(key, frame).unwrap(), row);
-    }
-    assert_eq!(frames[2..].iter().map(|frame| frame[0]).collect::<Vec<_>>(), [2, 2, 2, 2, 1, 1, 1, 1, 1]);
+    golden_values("level-4-v1", &[proposed], &answers, &rows);
+    assert_eq!(
+        rows.iter().map(|(_, row)| encode_row(row)[0]).collect::<Vec<_>>(),
+        [2, 2, 2, 2, 1, 1, 1, 1, 1]
+    );
 }
 
 #[test]
@@ -258,15 +252,11 @@ fn disqualification_and_unmarked_count_match_golden_bytes() {
     let correction = FormStep::Correct { revision: 1, submission: unmarked }.on(ppwp(), code(0));
     let proposed = proposal(1, unkeyed(vec![amend(amendment), correction]));
     let outcome = Outcome::Refused(Refusal::Obstructed(Obstacle::OptionUnknown));
-    let answers = vec![Answer { outcome, replay: false }];
+    let answers = [Answer { outcome, replay: false }];
     let disqualified = vec![tally::disqualification::Disqualification { option, reason: "SK 1".to_owned() }];
     let status = ContestStatus { index: 8, disqualified, ..ContestStatus::default() };
     let row = Row::Contest(Contest { status, ..contest(0) }.into());
-    let frames = [encode_proposal(&proposed).to_vec(), encode_answers(&answers).to_vec(), encode_row(&row)];
-    golden("disqualification-v1", &frames);
-    assert_eq!(decode_proposal(&frames[0]).unwrap(), proposed);
-    assert_eq!(decode_answers(&frames[1]).unwrap(), answers);
-    assert_eq!(decode_row(&RowKey::Contest(contest(0).id), &frames[2]).unwrap(), row);
+    golden_values("disqualification-v1", &[proposed], &answers, &[(RowKey::Contest(contest(0).id), row)]);
 }
 
 #[test]
@@ -274,7 +264,5 @@ fn attach_command_matches_golden_bytes() {
     let (attachments, holders) = (vec![AttachmentId([7; 32])], vec![NodeId(1), NodeId(3)]);
     let command = FormStep::Attach { revision: 2, attachments, holders }.on(ppwp(), station(1));
     let proposed = proposal(1, unkeyed(vec![command]));
-    let frame = encode_proposal(&proposed).to_vec();
-    assert_eq!(decode_proposal(&frame).unwrap(), proposed);
-    golden("photos-follow-v1", &[frame]);
+    golden_values("photos-follow-v1", &[proposed], &[], &[]);
 }

@@ -1,17 +1,14 @@
 //! Attachments on both disks, and on one that stops at any step.
 
-use std::io;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-
-use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
-use store::attachments::{AttachmentDisk, AttachmentRecord, Condition, TRAILER_BYTES, Totals};
+use store::attachments::{AttachmentRecord, Condition, TRAILER_BYTES, Totals};
 use store::engine::Disk;
 use store::{
     AttachmentFiles, AttachmentMetadata, MediaType, MemoryDisk, RocksDisk, Scan, ScanResult, StoreError,
 };
 use tally::ids::{AttachmentId, LogTime, hex};
+
+use crate::steps::StepDisk;
 
 const CAP: u64 = 10 * 1024 * 1024;
 
@@ -37,11 +34,7 @@ fn path(id: AttachmentId) -> String {
     format!("blobs/{}/{name}", &name[..3])
 }
 
-fn put<F: AttachmentDisk>(
-    files: &AttachmentFiles<F>,
-    bytes: &[u8],
-    at: u64,
-) -> Result<AttachmentRecord, StoreError> {
+fn put<F: Disk>(files: &AttachmentFiles<F>, bytes: &[u8], at: u64) -> Result<AttachmentRecord, StoreError> {
     let mut writer = files.begin(CAP)?;
     for part in bytes.chunks(100_000) {
         writer.write(part)?;
@@ -49,7 +42,7 @@ fn put<F: AttachmentDisk>(
     writer.finish(&about(), LogTime(at))
 }
 
-fn all<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
+fn all<F: Disk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
     let mut found = Vec::new();
     loop {
         let page = files.list(found.last().copied(), 3).unwrap();
@@ -62,7 +55,7 @@ fn all<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
 }
 
 /// Counts until the totals are exact, and compares them with what is there.
-fn check_totals<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Totals {
+fn check_totals<F: Disk>(files: &AttachmentFiles<F>) -> Totals {
     while files.recount_next_shard().unwrap() {}
     let totals = files.totals();
     let sizes: Vec<u64> = all(files).into_iter().map(|id| files.record(id).unwrap().unwrap().size).collect();
@@ -140,15 +133,15 @@ fn oversized_or_mismatched_upload_leaves_no_file() {
     writer.write(&content(1, 900_000)).unwrap();
     let other = Some(AttachmentId([1; 32]));
     assert!(matches!(writer.finish_as(other, &about(), LogTime(1)), Err(StoreError::AttachmentRefused(_))));
-    assert!(Disk::list(&disk, "blobs/staging").unwrap().is_empty());
+    assert!(disk.list("blobs/staging").unwrap().is_empty());
     assert!(all(&files).is_empty());
 }
 
 /// Flips one bit of a file.
 fn flip(disk: &MemoryDisk, path: &str, place: u64) {
-    let byte = Disk::read_at(disk, path, place, 1).unwrap()[0];
-    Disk::write_at(disk, path, place, &[byte ^ 4]).unwrap();
-    Disk::sync_file(disk, path).unwrap();
+    let byte = disk.read_at(path, place, 1).unwrap()[0];
+    disk.write_at(path, place, &[byte ^ 4]).unwrap();
+    disk.sync_file(path).unwrap();
 }
 
 #[test]
@@ -178,7 +171,7 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
     put(&files, &bytes, 1).unwrap();
     assert_eq!((files.check(id).unwrap(), files.quarantined_count()), (Condition::Whole, 0));
     check_totals(&files);
-    Disk::write_whole(&disk, &path(id), &bytes[..1_000]).unwrap();
+    disk.write_whole(&path(id), &bytes[..1_000]).unwrap();
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
     // Storing the same bytes again replaces the damaged file.
     put(&files, &bytes, 1).unwrap();
@@ -186,105 +179,34 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
     check_totals(&files);
 }
 
-/// A disk that fails after a number of steps. `last_is_done` selects whether the failing step still takes effect.
-#[derive(Clone)]
-struct FailingDisk {
-    disk: MemoryDisk,
-    left: Arc<AtomicU64>,
-    last_is_done: bool,
-    steps: Arc<AtomicU64>,
-}
+type FailingDisk = StepDisk<MemoryDisk>;
 
-impl FailingDisk {
-    fn step(&self, action: impl FnOnce(&MemoryDisk) -> io::Result<()>) -> io::Result<()> {
-        self.steps.fetch_add(1, Ordering::Relaxed);
-        match self.left.load(Ordering::Relaxed) {
-            0 => return Err(io::Error::other("stopped")),
-            1 if !self.last_is_done => {
-                self.left.store(0, Ordering::Relaxed);
-                return Err(io::Error::other("stopped"));
-            }
-            left => self.left.store(left - 1, Ordering::Relaxed),
-        }
-        action(&self.disk)
-    }
-}
-
-impl AttachmentDisk for FailingDisk {
-    fn list(&self, directory: &str) -> io::Result<Vec<String>> {
-        self.steps.fetch_add(1, Ordering::Relaxed);
-        Disk::list(&self.disk, directory)
-    }
-    fn exists(&self, path: &str) -> io::Result<bool> {
-        Disk::exists(&self.disk, path)
-    }
-    fn read(&self, path: &str) -> io::Result<Option<Bytes>> {
-        Disk::read(&self.disk, path)
-    }
-    fn size(&self, path: &str) -> io::Result<u64> {
-        Disk::size(&self.disk, path)
-    }
-    fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
-        self.steps.fetch_add(1, Ordering::Relaxed);
-        Disk::read_at(&self.disk, path, offset, length)
-    }
-    fn make_directory(&self, path: &str) -> io::Result<()> {
-        self.step(|disk| Disk::make_directory(disk, path))
-    }
-    fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
-        self.step(|disk| Disk::write_whole(disk, path, bytes))
-    }
-    fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.step(|disk| Disk::write_at(disk, path, offset, bytes))
-    }
-    fn sync_file(&self, path: &str) -> io::Result<()> {
-        self.step(|disk| Disk::sync_file(disk, path))
-    }
-    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        self.step(|disk| Disk::rename(disk, from, to))
-    }
-    fn remove_tree(&self, path: &str) -> io::Result<()> {
-        self.step(|disk| Disk::remove_tree(disk, path))
-    }
-}
-
-/// Runs an operation on a disk that stops at each step in turn, then crashes the disk and checks it. Returns the number
-/// of steps.
+/// Runs an operation on a disk that stops at each durable step in turn, then crashes the disk and checks it. Returns
+/// the number of steps.
 fn stop_at_every_step(
     prepare: impl Fn(&MemoryDisk),
     action: impl Fn(&AttachmentFiles<FailingDisk>) -> Result<(), StoreError>,
     verify: impl Fn(&AttachmentFiles<MemoryDisk>, bool),
 ) -> u64 {
     let mut stops = 0;
-    for last_is_done in [false, true] {
-        for left in 1.. {
-            let disk = MemoryDisk::new();
-            prepare(&disk);
-            let counter = Arc::new(AtomicU64::new(u64::MAX));
-            let failing = FailingDisk {
-                disk: disk.clone(),
-                left: Arc::clone(&counter),
-                last_is_done,
-                steps: Arc::default(),
-            };
-            let files = AttachmentFiles::open(failing).unwrap();
-            counter.store(left, Ordering::Relaxed);
-            let done = action(&files).is_ok();
-            let stopped = counter.load(Ordering::Relaxed) == 0;
-            counter.store(0, Ordering::Relaxed);
-            drop(files);
-            disk.crash();
-            let files = AttachmentFiles::open(disk.clone()).unwrap();
-            assert!(Disk::list(&disk, "blobs/staging").unwrap().is_empty());
-            verify(&files, done);
-            check_totals(&files);
-            if !stopped {
-                break;
-            }
-            stops += 1;
+    loop {
+        let disk = MemoryDisk::new();
+        prepare(&disk);
+        let failing = StepDisk::new(disk.clone());
+        let files = AttachmentFiles::open(failing.clone()).unwrap();
+        failing.steps.arm(stops);
+        let done = action(&files).is_ok();
+        drop(files);
+        disk.crash();
+        let files = AttachmentFiles::open(disk.clone()).unwrap();
+        assert!(disk.list("blobs/staging").unwrap().is_empty());
+        verify(&files, done);
+        check_totals(&files);
+        if !failing.steps.over() {
+            return stops;
         }
+        stops += 1;
     }
-    stops
 }
 
 #[test]
@@ -302,7 +224,7 @@ fn attachment_operations_are_atomic_across_crashes() {
         assert!(condition == Condition::Whole || (condition == Condition::Absent && !done), "{condition:?}");
         assert_eq!(files.check(other_id).unwrap(), Condition::Whole);
     });
-    assert!(stops > 12, "{stops} stops");
+    assert!(stops > 6, "{stops} stops");
     let remove = |files: &AttachmentFiles<FailingDisk>| files.remove(other_id).map(drop);
     stop_at_every_step(old, remove, |files, done| {
         let condition = files.check(other_id).unwrap();
@@ -340,21 +262,17 @@ fn attachment_operations_are_atomic_across_crashes() {
 
 #[test]
 fn disk_operations_do_not_grow_with_attachment_count() {
-    let disk = MemoryDisk::new();
-    let left = Arc::new(AtomicU64::new(u64::MAX));
-    let steps = Arc::new(AtomicU64::new(0));
-    let files =
-        AttachmentFiles::open(FailingDisk { disk, left, last_is_done: false, steps: Arc::clone(&steps) })
-            .unwrap();
+    let disk = StepDisk::new(MemoryDisk::new());
+    let files = AttachmentFiles::open(disk.clone()).unwrap();
     // The first write creates the shared directories.
     put(&files, &content(0, 5), 1).unwrap();
     let costs: Vec<u64> = (1..400)
         .map(|number| {
             // The content repeats every 256 numbers, so a different length keeps each attachment unique.
-            let before = steps.load(Ordering::Relaxed);
+            let before = disk.steps.operations();
             let id = put(&files, &content(number, 300 + number), 1).unwrap().id;
             files.open_checked(id).unwrap().unwrap().read(0, 300).unwrap();
-            steps.load(Ordering::Relaxed) - before
+            disk.steps.operations() - before
         })
         .collect();
     // A write takes one step less if its directory exists already.
@@ -368,7 +286,7 @@ fn attachment_file_holds_content_then_trailer() {
     let files = AttachmentFiles::open(disk.clone()).unwrap();
     let bytes = content(5, 70_000);
     let id = put(&files, &bytes, 3).unwrap().id;
-    let file = Disk::read(&disk, &path(id)).unwrap().unwrap();
+    let file = disk.read(&path(id)).unwrap().unwrap();
     assert_eq!(long(file.len()), 70_000 + TRAILER_BYTES);
     assert_eq!(file[..70_000], bytes);
     assert_eq!(file[70_002], 0x61);

@@ -5,15 +5,13 @@ use bytes::Bytes;
 use store::backup::{BackupDirectory, BackupSource, ObjectProgress};
 use store::engine::{Disk, Engine, OpenMode, Purpose};
 use store::restore::{EpochPlan, INDEX_LEAP, Survivor, TERM_LEAP, leap, recover, restore};
-use store::{
-    Identity, LogId, Machine, MemoryDisk, NextStep, Options, RocksDisk, StoreError, create_on, open_on,
-};
+use store::{Identity, LogId, Machine, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
 use tally::epoch::{EpochCause, EpochRecord};
 use tally::ids::{LogTime, NodeId, SessionId, hex};
 use tally::query::StateQueries as _;
 
 use crate::fixture::{
-    IDENTITY, apply, entries, flushed, founding, memory, ppwp, reports, rocks, station, wait,
+    IDENTITY, append, apply, entries, founded, founding, memory, ppwp, reports, rocks, station,
 };
 
 const NEXT: Identity =
@@ -113,8 +111,7 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, [kept, scratch, target]: [D;
 
 #[test]
 fn restore_ends_sessions_on_request() {
-    let (_disk, (_log, source)) = memory();
-    apply(&source, 1, &founding());
+    let (_disk, (_log, source)) = founded();
     let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
     let backup = source.build_backup().unwrap();
     fetch(&backup, &mut directory);
@@ -147,8 +144,7 @@ fn backup_restores_as_new_cluster_on_disk() {
 
 #[test]
 fn interrupted_backup_resumes_at_its_offset() {
-    let (_disk, (_log, source)) = memory();
-    apply(&source, 1, &founding());
+    let (_disk, (_log, source)) = founded();
     let kept = MemoryDisk::new();
     let from = source.build_backup().unwrap();
     let object = from.manifest().objects[0].clone();
@@ -213,14 +209,12 @@ fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: u
     let (log, machine) = create_on(disk, identity, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();
     let entries = entries(1, &all);
-    let (callback, done) = flushed();
-    log.append(entries.clone(), callback).unwrap();
-    wait(&done);
+    append(&log, &entries);
     log.save_committed(Some(entries[5].id)).unwrap();
     machine.apply(entries[..applied].to_vec()).unwrap();
     machine.flush().unwrap();
     let served = Survivor::examine(disk.clone()).map(drop).unwrap_err();
-    assert_eq!(served.next_step(), NextStep::Operator, "a node that runs is left alone");
+    assert!(matches!(served, StoreError::Locked { .. }), "a node that runs is left alone");
     drop((log, machine));
 
     let survivor = Survivor::examine(disk.clone()).unwrap();
@@ -256,8 +250,7 @@ fn recovery_applies_whole_log_of_survivor() {
 
 #[test]
 fn backups_with_same_id_are_both_kept() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let source = machine.build_backup().unwrap();
     let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
     fetch(&source, &mut directory);
@@ -277,9 +270,7 @@ fn survivor_with_log_gap_recovers_from_state_only() {
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();
     let entries = entries(1, &all);
-    let (callback, done) = flushed();
-    log.append(entries.clone(), callback).unwrap();
-    wait(&done);
+    append(&log, &entries);
     machine.apply(entries[..4].to_vec()).unwrap();
     machine.flush().unwrap();
     drop((log, machine));
@@ -307,9 +298,7 @@ fn open_log_reports_deleted_file() {
         let (log, _machine) =
             create_on(&disk, &IDENTITY, Options { segment_bytes, ..Options::default() }).unwrap();
         log.use_segments().unwrap();
-        let (callback, done) = flushed();
-        log.append(entries(1, &founding()), callback).unwrap();
-        wait(&done);
+        append(&log, &entries(1, &founding()));
         assert_eq!(log.missing_file().unwrap(), None);
         // The open database may create a file while its directory is removed.
         assert!((0..10).any(|_| disk.remove_tree(deleted).is_ok()));

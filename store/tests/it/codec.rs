@@ -1,14 +1,10 @@
 //! Every format round-trips, refuses invalid bytes, and never changes. The golden files hold the bytes of a release: if
 //! one differs, add a new format byte, never a new golden file.
 
-use std::fmt::Write as _;
-
 use bytes::Bytes;
 use proptest::prelude::*;
 use store::backup::{BackupManifest, BackupObject, ObjectKind};
-use store::codec::{
-    decode_answers, decode_proposal, decode_row, encode_answers, encode_proposal, encode_row,
-};
+use store::codec::{decode_answers, decode_proposal, decode_row, encode_proposal};
 use store::{LogId, Manifest, ManifestFile, SnapshotMeta};
 use tally::account::{Account, ActivationCode, CodeUse, Role, Scope, SecondFactor, Session};
 use tally::audit::{AccountChange, Actor, AuditEvent, AuditRecord, Observation, RejectionKind};
@@ -26,6 +22,7 @@ use tally::rules::{Flag, RuleId, Severity};
 use tally::station::TallyState;
 
 use crate::fixture::{form, founding, ppwp, proposal, proposals, reports, station, submission};
+use crate::golden::{golden, golden_values};
 
 /// A proposal with each command that the founding and the reports do not have.
 fn every_command() -> Vec<Proposal> {
@@ -244,37 +241,14 @@ fn manifest() -> Manifest {
     Manifest { id: "00000000000000000004-0000000003-1".to_owned(), meta, files }
 }
 
-/// Compares with the golden file. If it is missing, writes it and fails, so that it gets reviewed.
-pub(crate) fn golden(name: &str, frames: &[impl AsRef<[u8]>]) {
-    let mut text = String::new();
-    for frame in frames {
-        writeln!(text, "{}", tally::ids::hex(frame.as_ref())).unwrap();
-    }
-    // Read at run time, not at build time: checkouts may share a build directory.
-    let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
-    let path = format!("{package}/tests/golden/{name}.hex");
-    if let Ok(expected) = std::fs::read_to_string(&path) {
-        assert!(expected == text, "{name}: the format changed; give it a new format byte");
-        return;
-    }
-    std::io::Write::write_all(&mut std::fs::File::create(&path).unwrap(), text.as_bytes()).unwrap();
-    panic!("{path} was not there and is written now: look at it, and keep it");
-}
-
 #[test]
 fn proposals_match_golden_bytes() {
-    let frames: Vec<Bytes> = every_command().iter().map(encode_proposal).collect();
-    golden("proposal-v1", &frames);
-    for (frame, proposal) in frames.iter().zip(every_command()) {
-        assert_eq!(decode_proposal(frame).unwrap(), proposal);
-    }
+    golden_values("proposal-v1", &every_command(), &[], &[]);
 }
 
 #[test]
 fn answers_match_golden_bytes() {
-    let frame = encode_answers(&every_answer());
-    golden("answers-v1", std::slice::from_ref(&frame));
-    assert_eq!(decode_answers(&frame).unwrap(), every_answer());
+    golden_values("answers-v1", &[], &every_answer(), &[]);
 }
 
 #[test]
@@ -283,11 +257,7 @@ fn rows_match_golden_bytes() {
     let kinds: std::collections::BTreeSet<_> =
         rows.iter().map(|(_, row)| std::mem::discriminant(row)).map(|kind| format!("{kind:?}")).collect();
     assert_eq!(kinds.len(), 17, "one of each kind");
-    let frames: Vec<Vec<u8>> = rows.iter().map(|(_, row)| encode_row(row)).collect();
-    golden("rows-v1", &frames);
-    for ((key, row), frame) in rows.iter().zip(&frames) {
-        assert_eq!(&decode_row(key, frame).unwrap(), row);
-    }
+    golden_values("rows-v1", &[], &[], &rows);
 }
 
 #[test]

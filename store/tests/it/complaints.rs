@@ -1,8 +1,5 @@
 //! Complaints on disk: their released bytes, and the query for a region.
 
-use store::codec::{
-    decode_answers, decode_proposal, decode_row, encode_answers, encode_proposal, encode_row,
-};
 use store::engine::Engine;
 use store::{Dirty, Machine};
 use tally::account::Role;
@@ -19,8 +16,8 @@ use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
-use crate::codec::golden;
 use crate::fixture::{apply, founding, memory, ppwp, proposal, reports, rocks, station};
+use crate::golden::golden_values;
 
 fn complain(number: u64) -> Command {
     let complaint = NewComplaint {
@@ -107,18 +104,7 @@ fn answers() -> Vec<Answer> {
 fn complaints_match_golden_bytes() {
     let proposals =
         [by_the_public(9, complain(0)), proposal(9, vec![Item { request: None, command: answer(0) }])];
-    let mut frames: Vec<Vec<u8>> =
-        proposals.iter().map(|proposal| encode_proposal(proposal).to_vec()).collect();
-    frames.push(encode_answers(&answers()).to_vec());
-    frames.extend(rows().iter().map(|(_, row)| encode_row(row)));
-    golden("complaints-v1", &frames);
-    for (frame, proposal) in frames.iter().zip(&proposals) {
-        assert_eq!(&decode_proposal(frame).unwrap(), proposal);
-    }
-    assert_eq!(decode_answers(&frames[2]).unwrap(), answers());
-    for ((key, row), frame) in rows().iter().zip(&frames[3..]) {
-        assert_eq!(&decode_row(key, frame).unwrap(), row);
-    }
+    golden_values("complaints-v1", &proposals, &answers(), &rows());
 }
 
 /// Stations 0, 1 and 2 lie in three villages; the first two have an open complaint, the third an answered one.

@@ -9,11 +9,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use store::engine::{Disk, Engine};
 use store::{
-    Flusher, Identity, LogEntry, LogId, Machine, MemoryDisk, Options, RocksDisk, SnapshotHandle, StoreError,
+    Flusher, Identity, LogEntry, LogId, MemoryDisk, Options, RocksDisk, SnapshotHandle, StoreError,
     create_on, open_on,
 };
 
-use crate::fixture::{IDENTITY, LEVELS_NEXT, apply, entries, founding, memory, raise_level, reports};
+use crate::fixture::{
+    IDENTITY, LEVELS_NEXT, apply, entries, founded, founding, raise_level, reports, transfer,
+};
 use crate::steps::{CrashMode, StepDisk, Steps};
 
 /// More steps than anything here takes.
@@ -71,23 +73,12 @@ fn interrupted_creation_never_opens_as_partial_data() {
     assert!(steps >= 8, "only {steps} steps were found");
 }
 
-fn transfer<A: Engine, B: Engine>(from: &SnapshotHandle<A>, to: &Machine<B>) -> Result<(), StoreError> {
-    let mut receiving = to.receive_snapshot(from.manifest().clone())?;
-    for file in &from.manifest().files {
-        let mut offset = receiving.offset(&file.name)?;
-        while offset < file.size {
-            let chunk = from.read(&file.name, offset, 3_000)?;
-            receiving.write(&file.name, offset, &chunk)?;
-            offset += u64::try_from(chunk.len()).unwrap();
-        }
-    }
-    to.install_snapshot(receiving.finish()?).map(drop)
-}
-
 /// Opens, receives a snapshot and installs it.
 fn install<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>) -> Result<(), StoreError> {
     let (_log, machine) = open_on(disk, None, driven())?;
-    transfer(source, &machine)
+    let mut receiving = machine.receive_snapshot(source.manifest().clone())?;
+    transfer(source, &mut receiving)?;
+    machine.install_snapshot(receiving.finish()?).map(drop)
 }
 
 /// Checks that the disk holds the whole old state or the whole new one, and the new one after a repeated installation.
@@ -112,8 +103,7 @@ fn check_old_or_new_state<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<
 
 #[test]
 fn snapshot_install_is_atomic_across_crashes() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     apply(&machine, 5, &reports(4));
     let source = machine.build_snapshot().unwrap();
     let prepare = || {

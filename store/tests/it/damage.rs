@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use store::{LogEntry, Options, RocksDisk, create_on, open_on};
 
-use crate::fixture::{IDENTITY, entries, flushed, founding, reports, wait};
+use crate::fixture::{IDENTITY, append, entries, flushed, founding, reports, transfer, wait};
 
 /// The damage done to a file.
 #[derive(Clone, Copy, Debug)]
@@ -52,11 +52,6 @@ fn fixture() -> Fixture {
     let disk = RocksDisk::new(place.path());
     let proposals: Vec<_> = founding().into_iter().chain(reports(9)).collect();
     let all = entries(1, &proposals);
-    let append = |log: &store::Log<_>, part: &[LogEntry]| {
-        let (callback, result) = flushed();
-        log.append(part.to_vec(), callback).unwrap();
-        wait(&result);
-    };
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     let (callback, result) = flushed();
     log.save_vote(store::Vote { term: TERM, node: 2, committed: true }, callback).unwrap();
@@ -69,10 +64,7 @@ fn fixture() -> Fixture {
     let (log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let snapshot = machine.build_snapshot().unwrap();
     let mut receiving = machine.receive_snapshot(snapshot.manifest().clone()).unwrap();
-    for file in &snapshot.manifest().files {
-        let bytes = snapshot.read(&file.name, 0, usize::MAX).unwrap();
-        receiving.write(&file.name, 0, &bytes).unwrap();
-    }
+    transfer(&snapshot, &mut receiving).unwrap();
     machine.install_snapshot(receiving.finish().unwrap()).unwrap();
     log.purge(store::LogId { term: TERM, index: PURGED }).unwrap();
     append(&log, &all[6..9]);

@@ -1,16 +1,12 @@
 //! A data directory that should not be opened is refused, with what to do, and left as it is.
 
 use store::engine::Disk;
-use store::{
-    ExpectedIdentity, Identity, MemoryDisk, NextStep, Options, RocksDisk, StoreError, create_on, open_on,
-};
+use store::{ExpectedIdentity, Identity, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
 
 use crate::fixture::{IDENTITY, memory};
 
 fn refusal<D: Disk>(disk: &D, expected: Option<&ExpectedIdentity>) -> StoreError {
-    let error = open_on(disk, expected, Options::default()).map(|_| ()).unwrap_err();
-    assert_eq!(error.next_step(), NextStep::Operator, "{error}");
-    error
+    open_on(disk, expected, Options::default()).map(drop).unwrap_err()
 }
 
 #[test]

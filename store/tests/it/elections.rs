@@ -1,7 +1,9 @@
 //! The sums of an election equal those of its forms after every round, and after a restart.
 
 use proptest::prelude::*;
-use store::{MemoryEngine, Options, View, open_on};
+use store::codec::encode_row;
+use store::engine::{Batch, Engine as _};
+use store::{Machine, MemoryEngine, Options, View, open_on};
 use tally::aggregate::Aggregate;
 use tally::command::{Command, FormStep, Item, StationDefinition};
 use tally::contest::{Contest, ContestOption};
@@ -12,7 +14,7 @@ use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 use tally::station::StationKind;
 
-use crate::fixture::{STATIONS, apply, form, founding, memory, proposal, station, submission};
+use crate::fixture::{STATIONS, apply, form, founded, founding, memory, proposal, station, submission};
 
 /// Identifier, region, and the party of each option. The last contest overlaps the first two.
 const CONTESTS: [(&str, &str, [u32; 3]); 4] = [
@@ -74,6 +76,11 @@ fn command() -> impl Strategy<Value = Command> {
     )
 }
 
+/// Applies one command as the entry at `index`.
+fn run(machine: &Machine<MemoryEngine>, index: u64, command: Command) {
+    apply(machine, index, &[proposal(index, vec![Item { request: None, command }])]);
+}
+
 fn recount(view: &View<MemoryEngine>, region: RegionCode) {
     let Some(election) = view.catalog().election(&id("pdpr")) else { return };
     let (mut votes, mut stations, mut reported) = ([0_u64; 5], 0, 0);
@@ -129,15 +136,8 @@ proptest! {
 
 #[test]
 fn catalog_resolves_party_and_election_id_collisions() {
-    let (_, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
-    let define = |index, contest| {
-        apply(
-            &machine,
-            index,
-            &[proposal(index, vec![Item { request: None, command: Command::DefineContest(contest) }])],
-        );
-    };
+    let (_, (_log, machine)) = founded();
+    let define = |index, contest| run(&machine, index, Command::DefineContest(contest));
     let mut renumbered = contest(1);
     renumbered.options[2].order = 1;
     define(5, contest(0));
@@ -152,14 +152,43 @@ fn catalog_resolves_party_and_election_id_collisions() {
 
 #[test]
 fn catalog_reports_removal_of_sums_that_were_never_added() {
-    let (_, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
-    let define = Item { request: None, command: Command::DefineContest(contest(0)) };
-    apply(&machine, 5, &[proposal(5, vec![define])]);
+    let (_, (_log, machine)) = founded();
+    run(&machine, 5, Command::DefineContest(contest(0)));
     let mut catalog = machine.view().catalog().clone();
     let key = RowKey::Aggregate(id("pdpr-1"), RegionCode::NATION);
     let row = Row::Aggregate(Aggregate { reported: 1, ..Aggregate::default() });
     assert_eq!(catalog.update(&key, None, Some(&row)), Ok(()));
     assert_eq!(catalog.update(&key, Some(&row), None), Ok(()));
     assert_eq!(catalog.update(&key, Some(&row), None), Err(SumUnderflow));
+}
+
+#[test]
+fn catalog_is_read_again_from_the_rows_after_an_underflow() {
+    let report = |name, number| {
+        FormStep::Report { submission: submission(form([10, 40, 7], 1)) }.on(id(name), station(number))
+    };
+    let (disk, (log, machine)) = founded();
+    run(&machine, 5, Command::DefineContest(contest(0)));
+    run(&machine, 6, Command::DefineContest(contest(1)));
+    run(&machine, 7, report("pdpr-1", 0));
+    run(&machine, 8, report("pdpr-2", 1));
+    machine.flush().unwrap();
+    drop((log, machine));
+
+    // After a restart no cache has the row. Change it in the database, so that it exceeds the catalog's two forms.
+    let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
+    let (contest, nation) = (id("pdpr-1"), RegionCode::NATION);
+    let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();
+    let key = [&[0x19][..], &contest.bytes()[..], &[nation.level().number()], &nation.number().to_be_bytes()]
+        .concat();
+    let mut batch = Batch::new();
+    batch.put(key, encode_row(&Row::Aggregate(Aggregate { reported: 5, ..sums })));
+    disk.database("state-000001").unwrap().write(&batch).unwrap();
+
+    run(&machine, 9, report("pdpr-1", 3));
+    let view = machine.view();
+    let election = view.catalog().election(&id("pdpr")).unwrap();
+    let sums = election.aggregate(nation, |contest| view.aggregate(contest, nation)).unwrap().unwrap();
+    // A catalog that only clamped its sum at zero would lose the form of the other constituency.
+    assert_eq!(sums.reported, 6 + 1);
 }

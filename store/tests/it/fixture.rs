@@ -7,8 +7,8 @@ use std::time::Duration;
 use proptest::prelude::*;
 use store::engine::{Disk, Engine};
 use store::{
-    FlushCallback, Identity, Log, LogEntry, LogId, Machine, MemoryDisk, Options, Payload, RocksDisk,
-    StateMemory, codec, create_on,
+    FlushCallback, Identity, IncomingSnapshot, Log, LogEntry, LogId, Machine, MemoryDisk, Options, Payload,
+    RocksDisk, SnapshotHandle, StateMemory, StoreError, codec, create_on,
 };
 use tally::account::{Role, Scope};
 use tally::command::{
@@ -32,6 +32,13 @@ pub(crate) fn memory() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     let disk = MemoryDisk::new();
     let opened = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     (disk, opened)
+}
+
+/// An in-memory store that has applied the [`founding`].
+pub(crate) fn founded() -> (MemoryDisk, OpenStore<MemoryDisk>) {
+    let (disk, (log, machine)) = memory();
+    apply(&machine, 1, &founding());
+    (disk, (log, machine))
 }
 
 /// An in-memory machine with the given limits for its caches and write buffer.
@@ -76,6 +83,29 @@ pub(crate) fn flushed() -> (FlushCallback, mpsc::Receiver<io::Result<()>>) {
 /// Waits for a callback's `Ok`.
 pub(crate) fn wait(receiver: &mpsc::Receiver<io::Result<()>>) {
     receiver.recv_timeout(Duration::from_secs(20)).unwrap().unwrap();
+}
+
+/// Appends entries and waits for their flush.
+pub(crate) fn append<E: Engine>(log: &Log<E>, entries: &[LogEntry]) {
+    let (callback, result) = flushed();
+    log.append(entries.to_vec(), callback).unwrap();
+    wait(&result);
+}
+
+/// Sends the missing bytes of every file in small chunks.
+pub(crate) fn transfer<A: Engine, B: Engine>(
+    from: &SnapshotHandle<A>,
+    to: &mut IncomingSnapshot<B>,
+) -> Result<(), StoreError> {
+    for file in &from.manifest().files {
+        let mut offset = to.offset(&file.name)?;
+        while offset < file.size {
+            let chunk = from.read(&file.name, offset, 1_000)?;
+            to.write(&file.name, offset, &chunk)?;
+            offset += u64::try_from(chunk.len()).unwrap();
+        }
+    }
+    Ok(())
 }
 
 pub(crate) fn station(number: u64) -> StationCode {

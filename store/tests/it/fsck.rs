@@ -14,7 +14,7 @@ use tally::row::{Row, RowKey};
 use tally::station::Tally;
 
 use crate::fixture::{
-    OpenStore, STATIONS, apply, entries, flushed, founding, mark, memory, ppwp, reports, rocks, wait,
+    OpenStore, STATIONS, append, apply, entries, founding, mark, memory, ppwp, reports, rocks,
 };
 
 /// Entries of a small count, in the log and in the state, and a snapshot of it.
@@ -26,9 +26,7 @@ fn fill<E: Engine>(log: &Log<E>, machine: &Machine<E>) {
         let identity = RequestIdentity { key: RequestKey([number; 16]), fingerprint: Fingerprint([9; 16]) };
         proposal.items[0].request = Some(identity);
     }
-    let (done, receiver) = flushed();
-    log.append(entries(1, &all), done).unwrap();
-    wait(&receiver);
+    append(log, &entries(1, &all));
     apply(machine, 1, &all);
     machine.flush().unwrap();
     machine.build_snapshot().unwrap();

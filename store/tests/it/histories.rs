@@ -9,8 +9,8 @@ use tally::command::{Command, Proposal};
 use tally::fuzzing::history;
 use tally::outcome::Outcome;
 
-use crate::codec::golden;
 use crate::fixture::{entries, machine_with};
+use crate::golden::golden;
 
 const SEEDS: u32 = 48;
 /// About 150 entries.

@@ -1,9 +1,7 @@
 //! A release that does not know the active feature level changes nothing. Each level's bytes stay as released.
 
-use bytes::Bytes;
-use store::codec::{decode_proposal, decode_row, encode_proposal, encode_row};
 use store::engine::Disk as _;
-use store::{MemoryDisk, NextStep, Options, StoreError, create_on, open_on};
+use store::{MemoryDisk, Options, StoreError, create_on, open_on};
 use tally::audit::{Actor, AuditEvent, AuditRecord};
 use tally::command::{Command, Item};
 use tally::earlier::{Contestant, EarlierResult};
@@ -17,10 +15,10 @@ use tally::region::RegionCode;
 use tally::row::{NodeRelease, Row, RowKey};
 use tally::seats::{ConstituencySeats, SeatPlan};
 
-use crate::codec::golden;
 use crate::fixture::{
     IDENTITY, LEVEL_NEXT, LEVELS_NEXT, OpenStore, entries, founding, proposal, raise_level,
 };
+use crate::golden::golden_values;
 
 fn newer() -> Options {
     Options { levels: LEVELS_NEXT, ..Options::default() }
@@ -28,8 +26,10 @@ fn newer() -> Options {
 
 fn refused<T>(result: Result<T, StoreError>) {
     let error = result.map(drop).unwrap_err();
-    let newer = matches!(error, StoreError::LevelNewer { found: LEVEL_NEXT, known: tally::LEVEL_NEWEST, .. });
-    assert!(newer && error.next_step() == NextStep::Operator, "{error}");
+    assert!(
+        matches!(error, StoreError::LevelNewer { found: LEVEL_NEXT, known: tally::LEVEL_NEWEST, .. }),
+        "{error}"
+    );
 }
 
 /// A founded store whose feature level was raised to `LEVEL_NEXT`.
@@ -86,7 +86,7 @@ fn data_below_the_oldest_level_is_not_opened() {
     let levels = tally::Levels { oldest: LEVEL_NEXT, newest: LEVEL_NEXT };
     let error = open_on(&disk, None, Options { levels, ..Options::default() }).map(drop).unwrap_err();
     assert!(matches!(error, StoreError::LevelOlder { known: LEVEL_NEXT, .. }), "{error}");
-    assert!(error.next_step() == NextStep::Operator && error.to_string().contains("rakit level raise"));
+    assert!(error.to_string().contains("rakit level raise"));
     // Every release opens data of a cluster that is not founded yet.
     let empty = MemoryDisk::new();
     drop(create_on(&empty, &IDENTITY, Options { levels, ..Options::default() }).unwrap());
@@ -118,13 +118,7 @@ fn level_2_frames_match_golden_bytes() {
         (RowKey::Audit(90, 1, 0), Row::Audit(record)),
         (RowKey::Node(node), Row::Node(NodeRelease { release, since: LogTime(5) })),
     ];
-    let mut frames: Vec<Vec<u8>> = vec![encode_proposal(&proposed).to_vec()];
-    frames.extend(rows.iter().map(|(_, row)| encode_row(row)));
-    golden("level-2-v1", &frames);
-    assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
-    for ((key, row), frame) in rows.iter().zip(&frames[1..]) {
-        assert_eq!(&decode_row(key, frame).unwrap(), row);
-    }
+    golden_values("level-2-v1", &[proposed], &[], &rows);
 }
 
 #[test]
@@ -138,12 +132,8 @@ fn level_3_frames_match_golden_bytes() {
     let proposed = proposal(1, vec![Item { request: None, command: Command::DefineSeats(plan.clone()) }]);
     let event = AuditEvent::SeatsDefined { election, seats: 6, threshold_basis_points: 400 };
     let audit = Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::System, event });
-    let row = Row::SeatPlan(plan);
-    let frames = [encode_proposal(&proposed).to_vec(), encode_row(&audit), encode_row(&row)];
-    golden("level-3-v1", &frames);
-    assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
-    assert_eq!(decode_row(&RowKey::Audit(90, 1, 0), &frames[1]).unwrap(), audit);
-    assert_eq!(decode_row(&RowKey::SeatPlan(election), &frames[2]).unwrap(), row);
+    let rows = [(RowKey::Audit(90, 1, 0), audit), (RowKey::SeatPlan(election), Row::SeatPlan(plan))];
+    golden_values("level-3-v1", &[proposed], &[], &rows);
 }
 
 #[test]
@@ -155,12 +145,11 @@ fn earlier_results_match_golden_bytes() {
     let proposed = proposal(1, vec![Item { request: None, command }]);
     let event = AuditEvent::EarlierDefined { contest, created: 1, changed: 2 };
     let audit = Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::System, event });
-    let row = Row::EarlierResult(result);
-    let frames = [encode_proposal(&proposed).to_vec(), encode_row(&audit), encode_row(&row)];
-    golden("earlier-results-v1", &frames);
-    assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
-    assert_eq!(decode_row(&RowKey::Audit(90, 1, 0), &frames[1]).unwrap(), audit);
-    assert_eq!(decode_row(&RowKey::EarlierResult(contest, region), &frames[2]).unwrap(), row);
+    let rows = [
+        (RowKey::Audit(90, 1, 0), audit),
+        (RowKey::EarlierResult(contest, region), Row::EarlierResult(result)),
+    ];
+    golden_values("earlier-results-v1", &[proposed], &[], &rows);
 }
 
 #[test]
@@ -170,9 +159,7 @@ fn sms_principal_and_gateway_role_match_golden_bytes() {
         proposal(1, vec![Item { request: None, command: Command::DefineAccounts(vec![gateway]) }]);
     proposed.header.principal =
         tally::command::Principal::Sms { account: tally::ids::AccountId(42), sessions_after: LogTime(5) };
-    let frame = encode_proposal(&proposed);
-    golden("level-8-v1", &[frame.to_vec()]);
-    assert_eq!(decode_proposal(&frame).unwrap(), proposed);
+    golden_values("level-8-v1", &[proposed], &[], &[]);
 }
 
 #[test]
@@ -190,10 +177,7 @@ fn sms_keys_match_golden_bytes() {
         sessions_after: LogTime(5),
         sms_key: Some(tally::account::SmsKey { bytes: [7; 32], sessions_after: LogTime(4) }),
     });
-    let frames = [encode_proposal(&proposed).to_vec(), encode_row(&row)];
-    golden("sms-key-v1", &frames);
-    assert_eq!(decode_proposal(&Bytes::from(frames[0].clone())).unwrap(), proposed);
-    assert_eq!(decode_row(&RowKey::Account(tally::ids::AccountId(42)), &frames[1]).unwrap(), row);
+    golden_values("sms-key-v1", &[proposed], &[], &[(RowKey::Account(tally::ids::AccountId(42)), row)]);
 }
 
 #[test]
@@ -209,21 +193,14 @@ fn storage_choice_matches_golden_bytes() {
         (RowKey::Storage, Row::Storage(StorageChoice { storage: Storage::Bucket, url: url(), index: 9 })),
         (RowKey::Audit(9, 0, 0), Row::Audit(record)),
     ];
-    let frame = encode_proposal(&proposed);
-    golden("storage-v1", &[frame.to_vec(), encode_row(&rows[0].1), encode_row(&rows[1].1)]);
-    assert_eq!(decode_proposal(&frame).unwrap(), proposed);
-    for (key, row) in rows {
-        assert_eq!(decode_row(&key, &encode_row(&row)).unwrap(), row);
-    }
+    golden_values("storage-v1", &[proposed], &[], &rows);
 }
 
 #[test]
 fn ledger_after_rehearsal_matches_golden_bytes() {
     let mut ledger = tally::row::Ledger { level: 9, ..Default::default() };
     ledger.master_data.rehearsal_ended_at = Some(LogTime(300));
-    let row = Row::Ledger(ledger);
-    golden("rehearsal-end-v1", &[encode_row(&row)]);
-    assert_eq!(decode_row(&RowKey::Ledger, &encode_row(&row)).unwrap(), row);
+    golden_values("rehearsal-end-v1", &[], &[], &[(RowKey::Ledger, Row::Ledger(ledger))]);
 }
 
 #[test]
@@ -269,13 +246,7 @@ fn transparency_log_frames_match_golden_bytes() {
         (RowKey::LogNode(1, 0), Row::LogNode(LogNode { hash: [11; 32], last })),
         (RowKey::Signatures, Row::Signatures(signatures.into())),
     ];
-    let mut frames = vec![encode_proposal(&proposed).to_vec()];
-    frames.extend(rows.iter().map(|(_, row)| encode_row(row)));
-    golden("level-7-v1", &frames);
-    assert_eq!(decode_proposal(&frames[0]).unwrap(), proposed);
-    for ((key, row), frame) in rows.iter().zip(&frames[1..]) {
-        assert_eq!(&decode_row(key, frame).unwrap(), row);
-    }
+    golden_values("level-7-v1", &[proposed], &[], &rows);
 }
 
 #[test]
@@ -285,8 +256,8 @@ fn witness_and_key_audit_events_match_golden_bytes() {
         AuditEvent::WitnessChanged { name: "A".to_owned(), key: None },
         AuditEvent::LogKeyChanged { node: NodeId(3), key: [8; 32] },
     ]
-    .map(|event| Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::Operator, event }));
-    let frames = rows.each_ref().map(encode_row);
-    golden("audited-keys-v1", &frames);
-    assert_eq!(frames.map(|frame| decode_row(&RowKey::Audit(90, 1, 0), &frame).unwrap()), rows);
+    .map(|event| {
+        (RowKey::Audit(90, 1, 0), Row::Audit(AuditRecord { at: LogTime(5), actor: Actor::Operator, event }))
+    });
+    golden_values("audited-keys-v1", &[], &[], &rows);
 }

@@ -12,8 +12,8 @@ use store::{
     open_on,
 };
 
-use crate::fixture::{IDENTITY, flushed, memory, wait};
-use crate::steps::{CrashMode, StepDisk, Steps};
+use crate::fixture::{IDENTITY, append, flushed, memory, wait};
+use crate::steps::StepDisk;
 
 pub(crate) fn entry(index: u64, term: u64, size: usize) -> LogEntry {
     let payload = match size {
@@ -22,12 +22,6 @@ pub(crate) fn entry(index: u64, term: u64, size: usize) -> LogEntry {
         size => Payload::Membership(vec![2; size].into()),
     };
     LogEntry { id: LogId { term, index }, payload }
-}
-
-fn append<E: Engine>(log: &Log<E>, entries: Vec<LogEntry>) {
-    let (callback, result) = flushed();
-    log.append(entries, callback).unwrap();
-    wait(&result);
 }
 
 /// One call of a random history.
@@ -98,7 +92,7 @@ impl Model {
             Step::Append(sizes) => {
                 let entries: Vec<LogEntry> =
                     (self.next()..).zip(sizes).map(|(index, size)| entry(index, self.term, *size)).collect();
-                append(log, entries.clone());
+                append(log, &entries);
                 self.last = entries.last().map(|entry| entry.id);
                 self.entries.extend(entries.into_iter().map(|entry| (entry.id.index, entry)));
             }
@@ -248,7 +242,7 @@ fn log_reopens_after_vote_changes_within_one_term() {
 #[test]
 fn log_that_lost_acknowledged_entries_is_refused() {
     let (disk, (log, machine)) = memory();
-    append(&log, (0..5).map(|index| entry(index, 1, 10)).collect());
+    append(&log, &[0, 1, 2, 3, 4].map(|index| entry(index, 1, 10)));
     drop((log, machine));
     let mark = disk.read("SYNCED").unwrap().unwrap();
     let disk = MemoryDisk::new();
@@ -307,7 +301,7 @@ fn restart_makes_group_durable_after_failed_flush() {
 #[test]
 fn log_refuses_gap_and_damaged_entry() {
     let (disk, (log, machine)) = memory();
-    append(&log, vec![entry(0, 1, 10), entry(1, 1, 10)]);
+    append(&log, &[entry(0, 1, 10), entry(1, 1, 10)]);
     let (callback, _result) = flushed();
     let error = log.append(vec![entry(3, 1, 10)], callback).unwrap_err();
     assert!(matches!(error, StoreError::LogBroken { index: 3, .. }), "{error}");
@@ -351,8 +345,7 @@ fn read_during_appends_misses_no_entry() {
 
 #[test]
 fn entries_purged_during_a_read_are_left_out() {
-    let steps = Steps::new(u64::MAX, CrashMode::Errors);
-    let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
+    let disk = StepDisk::new(MemoryDisk::new());
     // Nearly everything is read from the database.
     let options = Options { tail_bytes_max: 1, ..driven() };
     let (log, _machine) = create_on(&disk, &IDENTITY, options).unwrap();
@@ -360,7 +353,7 @@ fn entries_purged_during_a_read_are_left_out() {
     log.purge(LogId { term: 1, index: 1 }).unwrap();
     log.drive();
     let purging = log.clone();
-    steps.before_scan(move || {
+    disk.steps.before_scan(move || {
         purging.purge(LogId { term: 1, index: 4 }).unwrap();
         purging.drive();
     });

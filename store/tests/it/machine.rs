@@ -18,10 +18,10 @@ use tally::region::RegionCode;
 use tally::row::{Row, RowKey};
 
 use crate::fixture::{
-    IDENTITY, STATIONS, apply, entries, founding, machine_with, mark, memory, ppwp, proposals, reports,
-    rocks, state_memory, station,
+    IDENTITY, STATIONS, apply, entries, founded, founding, machine_with, mark, memory, ppwp, proposals,
+    reports, rocks, state_memory, station,
 };
-use crate::steps::{CrashMode, StepDisk, Steps};
+use crate::steps::StepDisk;
 
 fn model_of(proposals: &[Proposal]) -> (Model, Vec<Vec<Answer>>) {
     let mut model = Model::default();
@@ -127,12 +127,11 @@ proptest! {
 
 #[test]
 fn failed_write_stops_machine_without_scrub_finding() {
-    let steps = Steps::new(u64::MAX, CrashMode::Errors);
-    let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
+    let disk = StepDisk::new(MemoryDisk::new());
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
     let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
     machine.apply(entries(1, &founding())).unwrap();
-    steps.arm(0);
+    disk.steps.arm(0);
     let error = machine.flush().unwrap_err();
     assert_eq!(machine.persisted_applied(), None);
     assert!(matches!(machine.scrub(&mut || ControlFlow::Continue(())), ScrubResult::Sound { index: 0, .. }));
@@ -164,8 +163,7 @@ fn restart_resumes_from_last_flush() {
 
 #[test]
 fn crash_in_memory_reverts_to_last_flush() {
-    let (disk, (log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (disk, (log, machine)) = founded();
     machine.flush().unwrap();
     let flushed = machine.state_hash();
     apply(&machine, 5, &reports(3));
@@ -178,8 +176,7 @@ fn crash_in_memory_reverts_to_last_flush() {
 
 #[test]
 fn view_ignores_later_entries() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let before = machine.view();
     apply(&machine, 5, &reports(2));
     let after = machine.view();
@@ -191,8 +188,7 @@ fn view_ignores_later_entries() {
 
 #[test]
 fn view_lists_are_complete_and_sorted() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     apply(&machine, 5, &reports(STATIONS));
     let view = machine.view();
     let codes: Vec<String> = view
@@ -216,8 +212,7 @@ fn view_lists_are_complete_and_sorted() {
 
 #[test]
 fn change_feed_page_never_splits_an_index() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let items = reports(5).into_iter().flat_map(|proposal| proposal.items).collect();
     apply(&machine, 5, &[crate::fixture::proposal(60, items)]);
     apply(&machine, 6, &reports(7)[5..]);
@@ -248,8 +243,7 @@ fn changed_regions_are_reported_dirty_once() {
 
 #[test]
 fn undecodable_entry_stops_machine_without_changes() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let before = machine.state_hash();
     let mut broken = entries(5, &reports(2));
     broken[1].payload = Payload::Proposal(vec![0xfe, 1, 2, 3, 4, 5].into());
@@ -294,8 +288,7 @@ fn membership_and_hash_points_survive_restart() {
 
 #[test]
 fn retry_in_later_round_replays_answer() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let mut asked = reports(1);
     asked[0].items[0].request = Some(tally::command::RequestIdentity {
         key: tally::ids::RequestKey([1; 16]),

@@ -13,6 +13,7 @@ mod database;
 mod elections;
 mod fixture;
 mod fsck;
+mod golden;
 mod histories;
 mod levels;
 mod log;

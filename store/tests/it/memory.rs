@@ -12,9 +12,9 @@ use tally::sample::item;
 use tally::station::StationKind;
 
 use crate::fixture::{
-    IDENTITY, STATIONS, apply, entries, founding, machine_with, memory, proposal, reports, rocks, station,
+    IDENTITY, STATIONS, apply, entries, founded, founding, machine_with, proposal, reports, rocks, station,
 };
-use crate::steps::{CrashMode, StepDisk, Steps};
+use crate::steps::StepDisk;
 
 /// A report without a photo for each station, each under a key of its own.
 fn keyed_reports() -> Vec<Proposal> {
@@ -34,22 +34,20 @@ fn keyed_reports() -> Vec<Proposal> {
 
 #[test]
 fn first_form_reads_nothing_from_the_database() {
-    let steps = Steps::new(u64::MAX, CrashMode::Errors);
-    let disk = StepDisk { inner: MemoryDisk::new(), steps: steps.clone() };
+    let disk = StepDisk::new(MemoryDisk::new());
     let (_log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     apply(&machine, 1, &founding());
     machine.preload().unwrap();
-    let before = steps.gets();
+    let before = disk.steps.gets();
     for entry in entries(5, &keyed_reports()) {
         assert!(matches!(machine.apply(vec![entry]).unwrap()[0][0].outcome, Outcome::Tallied { .. }));
     }
-    assert_eq!(steps.gets(), before);
+    assert_eq!(disk.steps.gets(), before);
 }
 
 #[test]
 fn stored_forms_and_keys_are_found_at_every_step_of_preloading() {
-    let (disk, (log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (disk, (log, machine)) = founded();
     apply(&machine, 5, &keyed_reports());
     machine.flush().unwrap();
     drop((log, machine));
@@ -72,8 +70,7 @@ fn stored_forms_and_keys_are_found_at_every_step_of_preloading() {
 
 #[test]
 fn each_view_keeps_its_version_of_a_station() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let versions = [(None, Some(7)), (Some("Balai".to_owned()), Some(8)), (None, None), (None, Some(0))];
     let mut views = vec![(machine.view(), (None, Some(250)))];
     for ((name, registered), index) in versions.into_iter().zip(5..) {
@@ -103,8 +100,7 @@ fn full_write_buffer_is_flushed_before_the_next_round() {
 
 #[test]
 fn failed_flush_stops_applying_and_is_not_retried() {
-    let (disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (disk, (_log, machine)) = founded();
     disk.database("state-000001").unwrap().fail_next_sync();
     assert!(machine.flush().is_err() && machine.flush().is_err());
     assert_eq!(machine.persisted_applied(), None);

@@ -9,7 +9,7 @@ use store::{
 
 use crate::fixture::IDENTITY;
 use crate::log::entry;
-use crate::steps::{CrashMode, StepDisk, Steps};
+use crate::steps::StepDisk;
 
 const SEGMENT_BYTES: u32 = 4_096;
 /// Fills three segments and a part of the fourth.
@@ -144,10 +144,10 @@ fn full_disk_limits_spare_segments() {
 fn read_survives_truncation_that_frees_its_segment() {
     let (disk, log) = filled(0);
     drop(log);
-    let steps = Steps::new(u64::MAX, CrashMode::Errors);
-    let (log, _machine) = open_on(&StepDisk { inner: disk, steps: steps.clone() }, None, options()).unwrap();
+    let disk = StepDisk::new(disk);
+    let (log, _machine) = open_on(&disk, None, options()).unwrap();
     let truncating = log.clone();
-    steps.before_scan(move || {
+    disk.steps.before_scan(move || {
         truncating.truncate_after(None, Box::new(drop)).unwrap();
         truncating.drive();
     });

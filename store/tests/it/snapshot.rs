@@ -1,28 +1,13 @@
 //! A snapshot built on one node becomes the state of another, or is refused.
 
-use store::engine::{Disk, Engine};
-use store::{
-    Identity, IncomingSnapshot, Machine, Manifest, MemoryDisk, Options, RocksDisk, SnapshotHandle,
-    StoreError, create_on, open_on,
-};
+use store::engine::Disk;
+use store::{Identity, Machine, Manifest, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
 
 use tally::query::StateQueries as _;
 
-use crate::fixture::{IDENTITY, apply, founding, memory, ppwp, reports, rocks, station};
+use crate::fixture::{IDENTITY, apply, founded, founding, memory, ppwp, reports, rocks, station, transfer};
 
 const OTHER: Identity = Identity { cluster: [7; 16], epoch: 1, node: 3, incarnation: [8; 16], edge: false };
-
-/// Sends every file in small chunks.
-fn transfer<A: Engine, B: Engine>(from: &SnapshotHandle<A>, to: &mut IncomingSnapshot<B>) {
-    for file in &from.manifest().files {
-        let mut offset = to.offset(&file.name).unwrap();
-        while offset < file.size {
-            let chunk = from.read(&file.name, offset, 1_000).unwrap();
-            to.write(&file.name, offset, &chunk).unwrap();
-            offset += u64::try_from(chunk.len()).unwrap();
-        }
-    }
-}
 
 fn wire(manifest: &Manifest) -> Manifest {
     Manifest::decode(&manifest.encode()).unwrap()
@@ -46,7 +31,7 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
     let (log, machine) = create_on(disk, &OTHER, Options::default()).unwrap();
     let old_view = machine.view();
     let mut receiving = machine.receive_snapshot(wire(built.manifest())).unwrap();
-    transfer(&built, &mut receiving);
+    transfer(&built, &mut receiving).unwrap();
     let received = receiving.finish().unwrap();
     assert_eq!(machine.applied().id, None, "nothing is installed yet");
     let concurrent = machine.receive_snapshot(wire(built.manifest())).map(|_| ());
@@ -93,8 +78,7 @@ fn snapshot_installs_on_another_node_on_disk() {
 
 #[test]
 fn interrupted_snapshot_transfer_resumes_at_its_offset() {
-    let (_disk, (_log, source)) = memory();
-    apply(&source, 1, &founding());
+    let (_disk, (_log, source)) = founded();
     let built = source.build_snapshot().unwrap();
     let target = MemoryDisk::new();
     let (_target_log, machine) = create_on(&target, &OTHER, Options::default()).unwrap();
@@ -107,7 +91,7 @@ fn interrupted_snapshot_transfer_resumes_at_its_offset() {
     drop(receiving);
     let mut receiving = machine.receive_snapshot(wire(built.manifest())).unwrap();
     assert_eq!(receiving.offset(&file.name).unwrap(), 100);
-    transfer(&built, &mut receiving);
+    transfer(&built, &mut receiving).unwrap();
     machine.install_snapshot(receiving.finish().unwrap()).unwrap();
     assert_eq!(machine.state_hash(), source.state_hash());
 }
@@ -115,8 +99,7 @@ fn interrupted_snapshot_transfer_resumes_at_its_offset() {
 #[test]
 fn received_bytes_are_flushed_in_steps_and_fetched_again_after_a_failed_flush() {
     const MIB: u64 = 1024 * 1024;
-    let (_disk, (_log, source)) = memory();
-    apply(&source, 1, &founding());
+    let (_disk, (_log, source)) = founded();
     let mut manifest = source.build_snapshot().unwrap().manifest().clone();
     manifest.files[0].size = 10 * MIB;
     let (name, chunk) = (manifest.files[0].name.clone(), vec![7; 1024 * 1024]);
@@ -145,7 +128,7 @@ fn snapshot_file_with_flipped_byte_is_fetched_again() {
     let disk = RocksDisk::new(directory.path());
     let (_target_log, machine) = create_on(&disk, &OTHER, Options::default()).unwrap();
     let mut receiving = machine.receive_snapshot(wire(built.manifest())).unwrap();
-    transfer(&built, &mut receiving);
+    transfer(&built, &mut receiving).unwrap();
     let largest = built.manifest().files.iter().max_by_key(|file| file.size).unwrap();
     let byte = built.read(&largest.name, 10, 1).unwrap()[0] ^ 1;
     receiving.write(&largest.name, 10, &[byte]).unwrap();
@@ -153,15 +136,14 @@ fn snapshot_file_with_flipped_byte_is_fetched_again() {
     assert!(matches!(refused, StoreError::SnapshotRefused(_)), "{refused}");
     let mut receiving = machine.receive_snapshot(wire(built.manifest())).unwrap();
     assert_eq!(receiving.offset(&largest.name).unwrap(), 0, "the broken file is gone");
-    transfer(&built, &mut receiving);
+    transfer(&built, &mut receiving).unwrap();
     machine.install_snapshot(receiving.finish().unwrap()).unwrap();
     assert_eq!(machine.state_hash(), source.state_hash());
 }
 
 #[test]
 fn foreign_or_forged_snapshot_is_refused() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let good = machine.build_snapshot().unwrap().manifest().clone();
     let refused = |change: fn(&mut Manifest)| {
         let mut manifest = good.clone();
@@ -180,14 +162,13 @@ fn foreign_or_forged_snapshot_is_refused() {
     manifest.id.push_str("-forged");
     let handle = machine.current_snapshot().unwrap();
     let mut receiving = machine.receive_snapshot(manifest).unwrap();
-    transfer(&handle, &mut receiving);
+    transfer(&handle, &mut receiving).unwrap();
     assert!(matches!(receiving.finish().map(|_| ()), Err(StoreError::SnapshotRefused(_))));
 }
 
 #[test]
 fn retention_keeps_two_newest_and_held_snapshots() {
-    let (disk, (log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (disk, (log, machine)) = founded();
     let first = machine.build_snapshot().unwrap();
     for number in 0..3 {
         apply(&machine, 5 + number, &reports(4)[usize::try_from(number).unwrap()..][..1]);
@@ -213,8 +194,7 @@ fn retention_keeps_two_newest_and_held_snapshots() {
 
 #[test]
 fn snapshot_through_builds_only_if_newest_lacks_entry() {
-    let (_disk, (_log, machine)) = memory();
-    apply(&machine, 1, &founding());
+    let (_disk, (_log, machine)) = founded();
     let first = machine.build_snapshot().unwrap();
     apply(&machine, 5, &reports(4));
     let held = machine.snapshot_through(first.manifest().meta.applied.unwrap()).unwrap();

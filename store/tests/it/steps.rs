@@ -33,6 +33,8 @@ pub(crate) struct Steps {
     taken: Arc<AtomicU64>,
     limit: Arc<AtomicU64>,
     gets: Arc<AtomicU64>,
+    /// Listings, and reads and writes inside a file.
+    accesses: Arc<AtomicU64>,
     mode: CrashMode,
     before_scan: Arc<Mutex<Option<Hook>>>,
 }
@@ -43,6 +45,7 @@ impl Steps {
             taken: Arc::default(),
             limit: Arc::default(),
             gets: Arc::default(),
+            accesses: Arc::default(),
             mode,
             before_scan: Arc::default(),
         };
@@ -64,6 +67,11 @@ impl Steps {
     /// Lookups of a key in the newest state of a database, so far.
     pub(crate) fn gets(&self) -> u64 {
         self.gets.load(Ordering::SeqCst)
+    }
+
+    /// Durable steps, listings, and reads and writes inside a file, so far.
+    pub(crate) fn operations(&self) -> u64 {
+        self.taken.load(Ordering::SeqCst) + self.accesses.load(Ordering::SeqCst)
     }
 
     /// Whether the fatal step was reached.
@@ -103,6 +111,13 @@ fn database(error: io::Error) -> EngineError {
 pub(crate) struct StepDisk<D: Disk> {
     pub(crate) inner: D,
     pub(crate) steps: Steps,
+}
+
+impl<D: Disk> StepDisk<D> {
+    /// A disk that does not fail until [`Steps::arm`] is called.
+    pub(crate) fn new(inner: D) -> Self {
+        Self { inner, steps: Steps::new(u64::MAX, CrashMode::Errors) }
+    }
 }
 
 #[derive(Clone)]
@@ -179,6 +194,7 @@ impl<D: Disk> Disk for StepDisk<D> {
     }
 
     fn list(&self, directory: &str) -> io::Result<Vec<String>> {
+        self.steps.accesses.fetch_add(1, Ordering::SeqCst);
         self.inner.list(directory)
     }
 
@@ -196,6 +212,7 @@ impl<D: Disk> Disk for StepDisk<D> {
 
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes> {
         self.steps.run_hook();
+        self.steps.accesses.fetch_add(1, Ordering::SeqCst);
         self.inner.read_at(path, offset, length)
     }
 
@@ -211,6 +228,7 @@ impl<D: Disk> Disk for StepDisk<D> {
 
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
         self.steps.alive()?;
+        self.steps.accesses.fetch_add(1, Ordering::SeqCst);
         self.inner.write_at(path, offset, bytes)
     }
 

@@ -80,7 +80,7 @@ impl Appender {
             std::mem::replace(&mut self.group, OpenGroup::new()).seal(salt, self.sequence, &positions);
         self.place = place.after(bytes.len()).or_next_segment(self.segment_bytes);
         let frees_database = positions.purged.is_some_and(|purged| match first {
-            Some(first) => first <= purged.index.saturating_add(1),
+            Some(first) => first <= purged.next_index(),
             None => positions.last == Some(purged),
         });
         SealedGroup { place, bytes, sequence: self.sequence, positions, frees_database }
@@ -89,7 +89,7 @@ impl Appender {
     /// The paths of the segments that are on disk and still needed.
     pub(super) fn needed_files(&self) -> Vec<String> {
         let Place { segment, offset } = self.flushed;
-        let last = if offset == 0 { segment.saturating_sub(1) } else { segment };
+        let last = if offset == 0 { segment - 1 } else { segment };
         let first = self.index.first().and_then(|first| self.index.place_of(first));
         (first.map_or(last, |place| place.segment.min(last)).max(1)..=last).map(path).collect()
     }

@@ -12,6 +12,7 @@ use crate::codec::group::{Group, Salt, decode_group, has_later_group};
 use crate::codec::{CodecError, LogPositions};
 use crate::directory::damaged_file;
 use crate::engine::Disk;
+use crate::entry::LogId;
 use crate::error::StoreError;
 
 /// The log after its last intact group.
@@ -49,7 +50,7 @@ impl RecoveredSegments {
         for (entry, value) in entries {
             index.push(entry, place, value);
         }
-        index.cut_from(positions.last.map_or(0, |last| last.index.saturating_add(1)));
+        index.cut_from(positions.last.map_or(0, LogId::next_index));
         if let Some(purged) = positions.purged {
             index.cut_through(purged.index);
         }
