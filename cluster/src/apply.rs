@@ -26,9 +26,11 @@ pub(crate) struct Round {
 }
 
 enum Work<E: Engine> {
-    Apply(Round, oneshot::Sender<Result<(), StoreError>>),
-    Install(Box<VerifiedSnapshot<E>>, oneshot::Sender<Result<(), StoreError>>),
+    Apply(Round),
+    Install(Box<VerifiedSnapshot<E>>),
 }
+
+type Reply = oneshot::Sender<Result<(), StoreError>>;
 
 /// The async handle of the apply thread.
 pub(crate) struct ApplyWorker<E: Engine> {
@@ -43,7 +45,7 @@ enum ApplyMode<E: Engine> {
     /// On the caller's thread: the simulator has only one.
     Inline(Applier<E>),
     /// On a dedicated thread, which exits when the sender is dropped.
-    Thread(mpsc::SyncSender<Work<E>>),
+    Thread(mpsc::SyncSender<(Work<E>, Reply)>),
 }
 
 /// Applies batches. Dropping it closes the applied-index channel, which signals that nothing more will be applied.
@@ -53,8 +55,19 @@ struct Applier<E: Engine> {
 }
 
 impl<E: Engine> Applier<E> {
+    /// Does the work, then publishes the applied index.
+    fn run(&self, work: Work<E>) -> Result<(), StoreError> {
+        let done = match work {
+            Work::Apply(round) => self.apply(round),
+            Work::Install(received) => self.machine.install_snapshot(*received).map(drop),
+        };
+        done.inspect_err(log_failure)?;
+        self.applied.send_replace(index_of(&self.machine));
+        Ok(())
+    }
+
     fn apply(&self, round: Round) -> Result<(), StoreError> {
-        let answered = self.machine.apply(round.entries).map(|answers| {
+        self.machine.apply(round.entries).map(|answers| {
             // Update the applied index before any answer is sent. Its watchers are notified only after the callers.
             self.applied.send_if_modified(|applied| {
                 *applied = index_of(&self.machine);
@@ -65,18 +78,7 @@ impl<E: Engine> Applier<E> {
                     responder.send(Answers(answers));
                 }
             }
-        });
-        self.publish(answered)
-    }
-
-    fn install(&self, received: VerifiedSnapshot<E>) -> Result<(), StoreError> {
-        self.publish(self.machine.install_snapshot(received).map(|_| ()))
-    }
-
-    fn publish(&self, result: Result<(), StoreError>) -> Result<(), StoreError> {
-        result.inspect_err(log_failure)?;
-        self.applied.send_replace(index_of(&self.machine));
-        Ok(())
+        })
     }
 }
 
@@ -89,15 +91,12 @@ impl<E: Engine> ApplyWorker<E> {
         Ok(Self { machine, applied, applied_bytes: Arc::default(), mode })
     }
 
-    fn spawn(applier: Applier<E>) -> io::Result<mpsc::SyncSender<Work<E>>> {
-        let (sender, queue) = mpsc::sync_channel(QUEUE_ROUNDS);
+    fn spawn(applier: Applier<E>) -> io::Result<mpsc::SyncSender<(Work<E>, Reply)>> {
+        let (sender, queue) = mpsc::sync_channel::<(Work<E>, Reply)>(QUEUE_ROUNDS);
         std::thread::Builder::new().name("rakit-apply".into()).spawn(move || {
-            while let Ok(work) = queue.recv() {
-                match work {
-                    // The caller may be gone during shutdown. The entries stay applied.
-                    Work::Apply(round, reply) => drop(reply.send(applier.apply(round))),
-                    Work::Install(received, reply) => drop(reply.send(applier.install(*received))),
-                }
+            while let Ok((work, reply)) = queue.recv() {
+                // The caller may be gone during shutdown. The entries stay applied.
+                drop(reply.send(applier.run(work)));
             }
         })?;
         Ok(sender)
@@ -123,23 +122,19 @@ impl<E: Engine> ApplyWorker<E> {
             return Ok(());
         }
         self.applied_bytes.fetch_add(units::to_u64(round.bytes), Ordering::Relaxed);
-        let result = match &self.mode {
-            ApplyMode::Inline(applier) => applier.apply(round),
-            ApplyMode::Thread(queue) => {
-                let (reply, wait) = oneshot::channel();
-                queue.try_send(Work::Apply(round, reply)).map_err(|_| stopped())?;
-                wait.await.map_err(|_| stopped())?
-            }
-        };
-        result.map_err(io::Error::other)
+        self.run(Work::Apply(round)).await
     }
 
     pub(crate) async fn install(&self, received: VerifiedSnapshot<E>) -> io::Result<()> {
+        self.run(Work::Install(Box::new(received))).await
+    }
+
+    async fn run(&self, work: Work<E>) -> io::Result<()> {
         let result = match &self.mode {
-            ApplyMode::Inline(applier) => applier.install(received),
+            ApplyMode::Inline(applier) => applier.run(work),
             ApplyMode::Thread(queue) => {
                 let (reply, wait) = oneshot::channel();
-                queue.try_send(Work::Install(Box::new(received), reply)).map_err(|_| stopped())?;
+                queue.try_send((work, reply)).map_err(|_| stopped())?;
                 wait.await.map_err(|_| stopped())?
             }
         };

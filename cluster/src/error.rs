@@ -36,18 +36,6 @@ pub enum ProposeError {
     TooLarge,
 }
 
-impl ProposeError {
-    /// Whether sending the same item with the same key again can help.
-    pub const fn retryable(self) -> bool {
-        match self {
-            Self::NoLeader | Self::Overloaded | Self::DiskFull | Self::Unknown | Self::AttachmentNotHeld => {
-                true
-            }
-            Self::TooLarge | Self::AttachmentUnknown => false,
-        }
-    }
-}
-
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum ReadError {
     #[error("index {wanted} was not reached in time; applied is {applied}")]
@@ -77,4 +65,10 @@ pub enum OperateError {
     Unavailable(texts::Message),
     #[error("{0}")]
     Failed(String),
+}
+
+impl OperateError {
+    pub(crate) fn failed(error: impl std::fmt::Display) -> Self {
+        Self::Failed(error.to_string())
+    }
 }

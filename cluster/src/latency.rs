@@ -17,7 +17,7 @@ use crate::rpc::peers::Peers;
 use crate::runtime;
 use crate::settings::Settings;
 use crate::timers::Timers;
-use crate::types::members;
+use crate::types::named_members;
 
 /// Time limit for the measurement at startup.
 const MEASURE_MAX: Duration = Duration::from_millis(300);
@@ -52,9 +52,8 @@ pub(crate) async fn fit<E: Engine>(settings: &Settings, machine: &Machine<E>, pe
 fn others<E: Engine>(settings: &Settings, machine: &Machine<E>) -> Vec<Member> {
     let applied = machine.applied();
     let known = stored_membership(applied.membership_id, applied.membership.as_ref());
-    let known = known.map(|stored| members(stored.membership())).unwrap_or_default();
-    let named = known.into_iter().map(|(id, member)| Member { id: tally::ids::NodeId(id), ..member });
-    named.filter(|member| member.id != settings.node).collect()
+    let known = known.map(|stored| named_members(stored.membership())).unwrap_or_default();
+    known.into_iter().filter(|member| member.id != settings.node).collect()
 }
 
 /// The round trip time of the slowest responding peer. `None` if no peer responds.

@@ -46,7 +46,7 @@ pub(crate) async fn raise<E: Engine>(
             texts::verbatim(error)
         })
     })?;
-    if view.ledger().map_err(|error| OperateError::Failed(error.to_string()))?.level == level {
+    if view.ledger().map_err(OperateError::failed)?.level == level {
         return Ok(level);
     }
     let outcome = proposals.system(Command::RaiseLevel { level }).await?;

@@ -57,8 +57,7 @@ mod types;
 mod watchdog;
 
 pub use attachments::{
-    AttachmentFailure, AttachmentStatus, AttachmentUpload, LostAttachmentPage, MissingAttachments,
-    StoredAttachment,
+    AttachmentFailure, AttachmentStatus, AttachmentUpload, LostAttachmentPage, StoredAttachment,
 };
 pub use clock::{Clock, SharedClock, SystemClock};
 pub use dial::{BoxedIo, Dial, PeerIdentity, PeerIo, Purpose};

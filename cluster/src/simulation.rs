@@ -83,10 +83,6 @@ impl Process {
         self.0.state.load(Ordering::Relaxed) != KILLED
     }
 
-    pub fn is_paused(&self) -> bool {
-        self.0.state.load(Ordering::Relaxed) == PAUSED
-    }
-
     /// Runs `future`, and every task that it spawns, inside this process.
     pub fn within<F: Future>(&self, future: F) -> Within<F> {
         Within { process: self.clone(), future: Some(Box::pin(future)) }

@@ -6,6 +6,7 @@ use std::fmt;
 use bytes::Bytes;
 use openraft::vote::RaftLeaderId as _;
 use openraft::vote::leader_id_std;
+use tally::ids::NodeId;
 use tally::outcome::Answer;
 
 use crate::member::Member;
@@ -80,6 +81,11 @@ pub(crate) fn next_voters(membership: &RaftMembership) -> BTreeSet<u64> {
 
 pub(crate) fn members(membership: &RaftMembership) -> BTreeMap<u64, Member> {
     membership.nodes().map(|(id, member)| (*id, member.clone())).collect()
+}
+
+/// All members, ordered by id. Each has the id under which the membership lists it.
+pub(crate) fn named_members(membership: &RaftMembership) -> Vec<Member> {
+    membership.nodes().map(|(id, member)| Member { id: NodeId(*id), ..member.clone() }).collect()
 }
 
 /// Last index known to be on a peer.

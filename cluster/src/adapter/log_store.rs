@@ -8,7 +8,7 @@ use std::ops::{Bound, RangeBounds};
 
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
-use store::{Engine, FlushCallback, Log};
+use store::{Engine, FlushCallback, Log, LogId};
 use tokio::sync::oneshot;
 
 use super::entry::{raft_entry, store_entry};
@@ -49,7 +49,7 @@ impl<E: Engine> RaftLogReader<TypeConfig> for LogStore<E> {
         let first = match range.start_bound() {
             Bound::Included(first) => *first,
             Bound::Excluded(before) => before.saturating_add(1),
-            Bound::Unbounded => self.0.state().purged.map_or(0, |purged| purged.index.saturating_add(1)),
+            Bound::Unbounded => self.0.state().purged.map_or(0, LogId::next_index),
         };
         let end = match range.end_bound() {
             Bound::Included(last) => last.saturating_add(1),

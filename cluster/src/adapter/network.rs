@@ -120,8 +120,7 @@ impl<E: Engine> Client<E> {
         response: &Codec<T>,
     ) -> Rpc<T> {
         let answer = self.control.link.call(route, frame, self.control.deadline).await;
-        let answer = answer
-            .and_then(|frame| response.decode(frame).map_err(|error| PeerError::Broken(error.to_string())));
+        let answer = answer.and_then(|frame| response.decode(frame).map_err(PeerError::broken));
         answer.map_err(|error| rpc_error(&error, action, &self.control))
     }
 
@@ -175,8 +174,7 @@ async fn heartbeat(
 ) -> Result<AppendResult<TypeConfig>, PeerError> {
     let (sent_at, deadline) = (runtime::now(), session.deadline * HEARTBEAT_DEADLINES);
     let answer = session.link.call(Route::Heartbeat, frame, deadline).await?;
-    let decoded = wire::append::decode_response(answer);
-    let (answer, stamp) = decoded.map_err(|error| PeerError::Broken(error.to_string()))?;
+    let (answer, stamp) = wire::append::decode_response(answer).map_err(PeerError::broken)?;
     session.echo.record(stamp);
     session.check_response(sent, &answer)?;
     if !matches!(answer, Err(AppendError::HigherVote(_))) {

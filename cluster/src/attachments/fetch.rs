@@ -7,13 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver as _;
-use openraft::type_config::TypeConfigExt as _;
 use store::Engine;
 use tally::ids::{AttachmentId, NodeId, hex};
 use tally::units;
 use tokio::sync::watch;
 
-use super::{AttachmentFailure, Attachments, increment, transfer_time};
+use super::{AttachmentFailure, Attachments, blocking, increment, transfer_time, unavailable};
 use crate::dial::Purpose;
 use crate::member::{Member, MemberRole};
 use crate::rpc::route::Route;
@@ -22,7 +21,7 @@ use crate::rpc::wire::attachments::{Part, PartResponse};
 use crate::runtime::{self, Instant};
 use crate::settings::{ATTACHMENT_BYTES_MAX, ATTACHMENT_PART_BYTES};
 use crate::space::DiskLevel;
-use crate::types::{TypeConfig, members};
+use crate::types::named_members;
 
 /// Timeout for reading one part from a peer.
 const PART_DEADLINE: Duration = Duration::from_secs(5);
@@ -70,14 +69,9 @@ impl<E: Engine> Attachments<E> {
         let mut pending_fetch = self.join_or_start(id, first, priority)?;
         let result =
             async { pending_fetch.wait_for(Option::is_some).await.map(|result| result.clone()).ok() };
-        let result = match runtime::timeout(runtime::remaining(deadline), result).await {
-            Ok(result) => result.flatten(),
-            Err(_) => {
-                Some(Err(AttachmentFailure::Unavailable("the attachment did not arrive in time".into())))
-            }
-        };
-        result
-            .unwrap_or_else(|| Err(AttachmentFailure::Unavailable("the fetch ended without a result".into())))
+        let result = runtime::timeout(runtime::remaining(deadline), result).await;
+        let result = result.map_err(|_| unavailable("the attachment did not arrive in time"))?;
+        result.flatten().unwrap_or_else(|| Err(unavailable("the fetch ended without a result")))
     }
 
     /// Joins the running fetch of an attachment, or starts one.
@@ -95,12 +89,10 @@ impl<E: Engine> Attachments<E> {
         // disk.
         let limit = if self.node.settings().edge { DiskLevel::Plenty } else { DiskLevel::Scarce };
         if self.disk.pressure() > limit {
-            return Err(AttachmentFailure::Unavailable(
-                "this node has too little disk space for the attachment".into(),
-            ));
+            return Err(unavailable("this node has too little disk space for the attachment"));
         }
         if pending.len() >= PENDING_FETCHES_MAX {
-            return Err(AttachmentFailure::Unavailable("too many attachments are being fetched".into()));
+            return Err(unavailable("too many attachments are being fetched"));
         }
         let (sender, pending_fetch) = watch::channel(None);
         pending.insert(id, pending_fetch.clone());
@@ -108,8 +100,7 @@ impl<E: Engine> Attachments<E> {
         runtime::spawn(async move {
             let fetched =
                 runtime::timeout(FETCH_DEADLINE, attachments.fetch_from_peers(id, first, priority)).await;
-            let fetched = fetched
-                .unwrap_or_else(|_| Err(AttachmentFailure::Unavailable("no peer sent it in time".into())));
+            let fetched = fetched.unwrap_or_else(|_| Err(unavailable("no peer sent it in time")));
             if fetched.is_ok() {
                 increment(&attachments.fetched);
                 attachments.missing.lock().remove(&id);
@@ -130,12 +121,11 @@ impl<E: Engine> Attachments<E> {
             Priority::Foreground => &self.fetches,
             Priority::Background => &self.pulls,
         };
-        let _slot =
-            slots.acquire().await.map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
+        let _slot = slots.acquire().await.map_err(unavailable)?;
         let mut outcome = AttachmentFailure::Unknown;
         for peer in self.sources(first) {
             if self.node.should_stop() {
-                return Err(AttachmentFailure::Unavailable("this node is stopping".into()));
+                return Err(unavailable("this node is stopping"));
             }
             match self.fetch_from(&peer, id, priority).await {
                 Ok(()) => return Ok(()),
@@ -145,7 +135,7 @@ impl<E: Engine> Attachments<E> {
                     if self.node.reminders().due((peer.id, "fetch")) {
                         tracing::warn!(%error, peer = peer.id.0, attachment = hex(&id.0), "an attachment was not fetched");
                     }
-                    outcome = AttachmentFailure::Unavailable(error.to_string());
+                    outcome = unavailable(error);
                 }
             }
         }
@@ -156,14 +146,8 @@ impl<E: Engine> Attachments<E> {
     pub(super) fn sources(&self, first: Option<NodeId>) -> Vec<Member> {
         let metrics = self.node.watch_server_metrics();
         let metrics = metrics.borrow_watched();
-        let known = members(metrics.membership_config.membership());
-        let myself = self.node.id().0;
-        let is_source = |(id, member): &(u64, Member)| *id != myself && member.role != MemberRole::Edge;
-        let mut sources: Vec<Member> = known
-            .into_iter()
-            .filter(is_source)
-            .map(|(id, member)| Member { id: NodeId(id), ..member })
-            .collect();
+        let mut sources = named_members(metrics.membership_config.membership());
+        sources.retain(|member| member.id != self.node.id() && member.role != MemberRole::Edge);
         // `first` comes first, then connected peers, then the rest.
         sources.sort_by_key(|member| (Some(member.id) != first, !self.node.peers().is_connected(member.id)));
         sources
@@ -177,36 +161,34 @@ impl<E: Engine> Attachments<E> {
     ) -> Result<(), AttachmentFailure> {
         let link = self.node.peers().link(peer, Purpose::Bulk);
         let mut writer = self.on_disk(|files| files.begin(ATTACHMENT_BYTES_MAX)).await?;
-        let broken = |error: &dyn std::fmt::Display| AttachmentFailure::Unavailable(error.to_string());
         let mut offset = 0_u64;
         loop {
             let length = u32::try_from(ATTACHMENT_PART_BYTES).unwrap_or(u32::MAX);
             let request = wire::attachments::READ_REQUEST.encode(&Part { id, offset, length });
             let answer = link.call(Route::AttachmentRead, request, PART_DEADLINE).await;
-            let answer = answer.map_err(|error| broken(&error))?;
-            let found = wire::attachments::READ_RESPONSE.decode(answer).map_err(|error| broken(&error))?;
+            let answer = answer.map_err(unavailable)?;
+            let found = wire::attachments::READ_RESPONSE.decode(answer).map_err(unavailable)?;
             let PartResponse { size, about, bytes } = found.ok_or(AttachmentFailure::Unknown)?;
             let length = units::to_u64(bytes.len());
             offset += length;
             if length == 0 && offset < size {
-                return Err(AttachmentFailure::Unavailable("the peer's attachment ends early".into()));
+                return Err(unavailable("the peer's attachment ends early"));
             }
             let last = offset >= size;
             let at = self.storing_time();
-            let step = TypeConfig::spawn_blocking(move || {
+            let step = blocking(move || {
                 writer.write(&bytes)?;
                 if last {
                     return writer.finish_as(Some(id), &about, at).map(|_| None);
                 }
-                Ok::<_, store::StoreError>(Some(writer))
+                Ok(Some(writer))
             });
-            let step = step.await.map_err(|error| AttachmentFailure::Storage(error.to_string()))??;
-            match step {
+            match step.await? {
                 None => return Ok(()),
                 Some(unfinished) => writer = unfinished,
             }
             if self.node.should_stop() {
-                return Err(AttachmentFailure::Unavailable("this node is stopping".into()));
+                return Err(unavailable("this node is stopping"));
             }
             if priority == Priority::Background {
                 runtime::sleep(transfer_time(length, self.node.settings().attachment_rates.pull_bytes_per_s))

@@ -176,7 +176,7 @@ impl<E: Engine> Attachments<E> {
 }
 
 /// Whether the attachment is stored. Renews its timestamp if that is old.
-fn renew_if_stored<F: store::attachments::AttachmentDisk>(
+fn renew_if_stored<F: store::engine::Disk>(
     files: &store::AttachmentFiles<F>,
     id: AttachmentId,
     at: LogTime,

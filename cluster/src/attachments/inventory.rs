@@ -12,7 +12,7 @@ use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
 use tally::units;
 
-use super::{AttachmentFailure, Attachments};
+use super::{AttachmentFailure, Attachments, unavailable};
 use crate::dial::Purpose;
 use crate::error::OperateError;
 use crate::rpc::route::Route;
@@ -24,17 +24,17 @@ const CHECK_DEADLINE: Duration = Duration::from_secs(5);
 
 /// The attachments that a set of voters lacks and could fetch.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
-pub struct MissingAttachments {
+pub(crate) struct MissingAttachments {
     /// Number of attachments that accepted forms reference.
-    pub named: u64,
+    pub(crate) named: u64,
     /// How many referenced attachments each voter lacks. Voters that lack none are omitted.
-    pub lacking: BTreeMap<NodeId, u64>,
+    pub(crate) lacking: BTreeMap<NodeId, u64>,
     /// How many referenced attachments are not on a majority of the voters.
-    pub without_majority: u64,
+    pub(crate) without_majority: u64,
     /// How many referenced attachments are on none of the voters.
-    pub without_voter: u64,
+    pub(crate) without_voter: u64,
     /// Members that did not report their attachments.
-    pub silent: BTreeSet<NodeId>,
+    pub(crate) silent: BTreeSet<NodeId>,
 }
 
 /// The lost attachments among one page of the referenced ones.
@@ -59,7 +59,7 @@ impl<E: Engine> Attachments<E> {
         loop {
             // Take a new view for each page: a view pins old row versions.
             let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX);
-            let names = names.map_err(|error| OperateError::Failed(error.to_string()))?;
+            let names = names.map_err(OperateError::failed)?;
             let Some(last) = names.last() else { return Ok(missing) };
             after = Some(*last);
             missing.named += units::to_u64(names.len());
@@ -140,16 +140,8 @@ impl<E: Engine> Attachments<E> {
     ) -> Result<Vec<bool>, AttachmentFailure> {
         let member = self.node.member(member).ok_or(AttachmentFailure::Unknown)?;
         let link = self.node.peers().link(&member, Purpose::Bulk);
-        let answer = link
-            .call(
-                Route::AttachmentCheck,
-                wire::attachments::CHECK_REQUEST.encode(&names.to_vec()),
-                CHECK_DEADLINE,
-            )
-            .await;
-        let answer = answer.map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
-        wire::attachments::CHECK_RESPONSE
-            .decode(answer)
-            .map_err(|error| AttachmentFailure::Unavailable(error.to_string()))
+        let request = wire::attachments::CHECK_REQUEST.encode(&names.to_vec());
+        let answer = link.call(Route::AttachmentCheck, request, CHECK_DEADLINE).await.map_err(unavailable)?;
+        wire::attachments::CHECK_RESPONSE.decode(answer).map_err(unavailable)
     }
 }

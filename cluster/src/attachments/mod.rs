@@ -38,7 +38,8 @@ use crate::settings::{
 use crate::types::TypeConfig;
 
 pub(crate) use hold::Holders;
-pub use inventory::{LostAttachmentPage, MissingAttachments};
+pub use inventory::LostAttachmentPage;
+pub(crate) use inventory::MissingAttachments;
 pub use rule::{BucketChecks, referenced_by};
 pub use upload::{AttachmentUpload, StoredAttachment};
 
@@ -219,9 +220,7 @@ impl<E: Engine> Attachments<E> {
         work: impl FnOnce(&AttachmentFiles<E::Disk>) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, AttachmentFailure> {
         let machine = self.node.machine().clone();
-        let done = TypeConfig::spawn_blocking(move || work(machine.attachment_files())).await;
-        let done = done.map_err(|error| AttachmentFailure::Storage(error.to_string()))?;
-        done.map_err(AttachmentFailure::from)
+        blocking(move || work(machine.attachment_files())).await
     }
 
     /// The timestamp for a new attachment: log time, or the clock if this node lags behind the log.
@@ -252,6 +251,18 @@ impl<E: Engine> Attachments<E> {
         }
         false
     }
+}
+
+fn unavailable(why: impl std::fmt::Display) -> AttachmentFailure {
+    AttachmentFailure::Unavailable(why.to_string())
+}
+
+/// Runs `work` on the blocking pool.
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, AttachmentFailure> {
+    let done = TypeConfig::spawn_blocking(work).await;
+    Ok(done.map_err(|error| AttachmentFailure::Storage(error.to_string()))??)
 }
 
 /// The time that `bytes` take at the given rate.

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use store::attachments::{AttachmentDisk, Condition};
+use store::attachments::Condition;
+use store::engine::Disk;
 use store::{AttachmentFiles, Engine, StoreError};
 use tally::ids::{AttachmentId, LogTime};
 use tally::query::StateQueries as _;
@@ -104,7 +105,7 @@ impl<E: Engine> Attachments<E> {
 }
 
 /// Counts a few directories and returns whether more remain. Saves the totals after the last one.
-fn recount_next_shard<F: AttachmentDisk>(files: &AttachmentFiles<F>) -> Result<bool, StoreError> {
+fn recount_next_shard<F: Disk>(files: &AttachmentFiles<F>) -> Result<bool, StoreError> {
     for _ in 0..COUNTED_AT_ONCE {
         if !files.recount_next_shard()? {
             files.save_totals()?;

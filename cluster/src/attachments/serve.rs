@@ -7,7 +7,7 @@ use std::time::Duration;
 use store::{Engine, StoreError};
 use tally::ids::AttachmentId;
 
-use super::{AttachmentFailure, Attachments};
+use super::{AttachmentFailure, Attachments, unavailable};
 use crate::rpc::wire;
 use crate::rpc::wire::attachments::PartResponse;
 use crate::runtime;
@@ -23,9 +23,8 @@ impl<E: Engine> Attachments<E> {
         part: wire::attachments::Part,
     ) -> Result<Option<PartResponse>, AttachmentFailure> {
         let slot = runtime::timeout(SLOT_DEADLINE, self.answers.acquire()).await;
-        let _slot = slot
-            .map_err(|_| AttachmentFailure::Unavailable("too many concurrent attachment requests".into()))?
-            .map_err(|error| AttachmentFailure::Unavailable(error.to_string()))?;
+        let _slot =
+            slot.map_err(|_| unavailable("too many concurrent attachment requests"))?.map_err(unavailable)?;
         // Verify the whole file when the first part is read. Otherwise a damaged last copy would count as available
         // until the scrubber finds it.
         if part.offset == 0 && self.open_here(part.id).await?.is_none() {

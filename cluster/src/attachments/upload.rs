@@ -7,16 +7,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use openraft::type_config::TypeConfigExt as _;
 use store::attachments::{AttachmentRecord, AttachmentWriter};
-use store::{AttachmentMetadata, Engine, StoreError};
+use store::{AttachmentMetadata, Engine};
 use tally::ids::NodeId;
 
-use super::{AttachmentFailure, Attachments};
+use super::{AttachmentFailure, Attachments, blocking};
 use crate::quorum::is_majority;
 use crate::runtime;
 use crate::settings::ATTACHMENT_BYTES_MAX;
-use crate::types::TypeConfig;
 
 /// Bytes buffered before a disk write.
 const BUFFER_BYTES: usize = 256 * 1024;
@@ -60,13 +58,7 @@ impl<E: Engine> AttachmentUpload<E> {
             return Ok(());
         }
         let (mut writer, buffer) = self.parts()?;
-        self.writer = Some(
-            blocking(move || {
-                writer.write(&buffer)?;
-                Ok(writer)
-            })
-            .await?,
-        );
+        self.writer = Some(blocking(move || writer.write(&buffer).map(|()| writer)).await?);
         Ok(())
     }
 
@@ -100,13 +92,6 @@ impl<E: Engine> AttachmentUpload<E> {
         let spent = || AttachmentFailure::Refused("the upload failed before".into());
         Ok((self.writer.take().ok_or_else(spent)?, self.buffer.split()))
     }
-}
-
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
-) -> Result<T, AttachmentFailure> {
-    let done = TypeConfig::spawn_blocking(work).await;
-    Ok(done.map_err(|error| AttachmentFailure::Storage(error.to_string()))??)
 }
 
 impl<E: Engine> std::fmt::Debug for AttachmentUpload<E> {

@@ -23,7 +23,7 @@ use crate::local::LocalNode;
 use crate::member::Member;
 use crate::rpc::route::Route;
 use crate::rpc::wire::points::{self, Points};
-use crate::types::{TypeConfig, members, voters};
+use crate::types::{TypeConfig, named_members, voters};
 use comparison::{Comparison, HashHistory, compare};
 
 const ASK_DEADLINE: Duration = Duration::from_secs(1);
@@ -112,12 +112,8 @@ impl<E: Engine> Equality<E> {
 
     /// The sums of each part of the state at a hash point, if this node still has them.
     pub(crate) fn own_sums(&self, index: u64) -> Option<StateSums> {
-        self.node
-            .machine()
-            .hash_points()
-            .iter()
-            .find(|point| point.index == index)
-            .map(|point| point.sums.clone())
+        let points = self.node.machine().hash_points();
+        points.iter().find(|point| point.index == index).map(|point| point.sums.clone())
     }
 
     /// Collects the hash points of all peers, compares them, and quarantines this node's state if it differs.
@@ -125,12 +121,8 @@ impl<E: Engine> Equality<E> {
         let myself = self.node.id();
         let metrics = self.node.metrics();
         let membership = metrics.membership_config.membership();
-        let mut peers = members(membership);
-        peers.remove(&myself.0);
-        let asked = peers.into_iter().map(|(id, mut member)| async move {
-            member.id = NodeId(id);
-            (member.id, self.ask_points(&member).await)
-        });
+        let peers = named_members(membership).into_iter().filter(|member| member.id != myself);
+        let asked = peers.map(|member| async move { (member.id, self.ask_points(&member).await) });
         let answers = join_all(asked).await;
         let mut tables: BTreeMap<u64, HashHistory> = BTreeMap::new();
         {

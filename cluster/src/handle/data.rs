@@ -1,6 +1,5 @@
 //! The facade's writes, reads and attachments.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use store::attachments::AttachmentRecord;
@@ -12,9 +11,8 @@ use tally::outcome::Answer;
 use super::Cluster;
 use crate::attachments::{
     AttachmentFailure, AttachmentStatus, AttachmentUpload, BucketChecks, LostAttachmentPage,
-    MissingAttachments,
 };
-use crate::error::{OperateError, ProposeError, ReadError};
+use crate::error::{ProposeError, ReadError};
 use crate::read::ReadMode;
 
 impl<E: Engine> Cluster<E> {
@@ -75,12 +73,6 @@ impl<E: Engine> Cluster<E> {
         after: Option<AttachmentId>,
     ) -> Result<LostAttachmentPage, AttachmentFailure> {
         self.features().attachments.lost(after).await
-    }
-
-    /// Counts the attachments that `voters` lack and could fetch. Uses this node's applied state, so call it on the
-    /// leader.
-    pub async fn missing_for(&self, voters: &BTreeSet<u64>) -> Result<MissingAttachments, OperateError> {
-        self.features().attachments.missing_for(voters).await
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.

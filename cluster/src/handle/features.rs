@@ -77,7 +77,7 @@ pub(crate) struct Features<E: Engine> {
     pub(crate) transfer: Arc<LeaderTransfer<E>>,
     pub(super) drain: Arc<Drain<E>>,
     pub(crate) reads: Arc<Reads<E>>,
-    pub(super) attachments: Arc<Attachments<E>>,
+    pub(crate) attachments: Arc<Attachments<E>>,
     pub(crate) proposals: Arc<Proposals<E>>,
     pub(crate) membership: Arc<Membership<E>>,
     pub(super) housekeeping: Arc<Housekeeping<E>>,

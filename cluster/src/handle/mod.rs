@@ -106,11 +106,6 @@ impl<E: Engine> Cluster<E> {
         self.features().node.stopped().await
     }
 
-    /// Waits until a leader is known.
-    pub async fn wait_leader(&self, deadline: Duration) -> Result<NodeId, OperateError> {
-        self.features().node.wait_leader(deadline).await
-    }
-
     /// Serves an accepted peer connection until it closes. `identity` comes from the peer's certificate, and requests
     /// that contradict it are refused.
     pub fn serve_peer(

@@ -162,8 +162,8 @@ async fn await_flush(
         tracing::warn!("the state was not flushed in time");
         return Ok(());
     };
-    let result = result.map_err(|error| OperateError::Failed(error.to_string()))?;
-    result.map_err(|error| OperateError::Failed(error.to_string()))
+    let result = result.map_err(OperateError::failed)?;
+    result.map_err(OperateError::failed)
 }
 
 fn myself(settings: &Settings) -> LocalIdentity {

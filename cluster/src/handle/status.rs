@@ -10,6 +10,7 @@ use store::Engine;
 use tally::ids::NodeId;
 
 use super::Cluster;
+use super::features::Features;
 use crate::equality::EqualityStatus;
 use crate::fitness::Obstacle;
 use crate::leadership::tracker::Leadership;
@@ -18,7 +19,7 @@ use crate::rpc::transfers::SnapshotBytes;
 use crate::runtime;
 use crate::space::DiskLevel;
 use crate::status::{MemberStatus, Role, Status};
-use crate::types::{matched, members, voters};
+use crate::types::{matched, named_members, voters};
 
 impl<E: Engine> Cluster<E> {
     /// This node's clock minus the median of the voters' clocks, in milliseconds, reduced by the measurement error.
@@ -104,16 +105,17 @@ impl<E: Engine> Cluster<E> {
 
     /// The cluster as this node sees it now.
     pub fn status(&self) -> Status {
-        let metrics = self.features().node.metrics();
-        let alive = self.features().node.alive();
+        let Features { node, greetings, disk, replication, admission, .. } = self.features();
+        let metrics = node.metrics();
+        let alive = node.alive();
         let membership = metrics.membership_config.membership();
         let voters = voters(membership);
-        let reports = self.features().greetings.reports();
-        let myself = self.features().node.id();
-        let applied = self.features().node.applied_index();
+        let reports = greetings.reports();
+        let myself = node.id();
+        let applied = node.applied_index();
         let last_index = metrics.last_log_index.unwrap_or_default();
-        let describe = |(id, mut member): (u64, Member)| {
-            member.id = NodeId(id);
+        let describe = |member: Member| {
+            let id = member.id.0;
             let own = member.id == myself;
             let report = reports.get(&member.id);
             let role = match member.role {
@@ -123,40 +125,36 @@ impl<E: Engine> Cluster<E> {
             };
             MemberStatus {
                 role,
-                reachable: own || alive.contains(&id) || self.features().node.peers().is_connected(member.id),
+                reachable: own || alive.contains(&id) || node.peers().is_connected(member.id),
                 index: if own {
                     Some(last_index)
                 } else {
                     matched(&metrics, id).or(report.map(|report| report.applied))
                 },
                 release: if own {
-                    Some(self.features().node.settings().release.clone())
+                    Some(node.settings().release.clone())
                 } else {
                     report.map(|report| report.release.clone())
                 },
-                levels: if own {
-                    Some(self.features().node.machine().levels())
-                } else {
-                    report.map(|report| report.levels)
-                },
+                levels: if own { Some(node.machine().levels()) } else { report.map(|report| report.levels) },
                 draining: if own {
                     self.is_draining()
                 } else {
                     report.is_some_and(|report| Obstacle::Draining.is_in(report.obstacles))
                 },
-                disk_pressure: self.features().disk.pressure_of(member.id),
-                lost_index: self.features().replication.fence.lost(&member),
+                disk_pressure: disk.pressure_of(member.id),
+                lost_index: replication.fence.lost(&member),
                 clock_offset_ms: if own { Some(0) } else { report.map(|report| report.clock_offset_ms) },
                 member,
             }
         };
-        let (items_in_flight, bytes_in_flight) = self.features().admission.in_flight();
+        let (items_in_flight, bytes_in_flight) = admission.in_flight();
         Status {
             node: myself,
             term: metrics.current_term,
             leader: metrics.current_leader.map(NodeId),
             state: state_name(metrics.state),
-            members: members(membership).into_iter().map(describe).collect(),
+            members: named_members(membership).into_iter().map(describe).collect(),
             last_index,
             committed: metrics.local_committed.map_or(0, |id| id.index),
             applied,

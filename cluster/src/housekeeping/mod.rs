@@ -181,17 +181,16 @@ impl<E: Engine> Housekeeping<E> {
 
     /// Builds a snapshot of the current state and returns its index.
     pub(crate) async fn snapshot(&self) -> Result<u64, OperateError> {
-        let failed = |text: String| OperateError::Failed(text);
         let target = self.node.applied_index();
         let bytes = self.applied_bytes.load(Ordering::Relaxed);
         let reached = |id: Option<RaftLogId>| id.is_some_and(|id| id.index >= target);
         let metrics = loop {
             let before = self.node.metrics().snapshot;
-            self.raft.trigger().snapshot().await.map_err(|error| failed(error.to_string()))?;
+            self.raft.trigger().snapshot().await.map_err(OperateError::failed)?;
             let ended = |metrics: &RaftMetrics| metrics.snapshot != before || reached(metrics.snapshot);
             let metrics = self.raft.wait(Some(SNAPSHOT_DEADLINE)).metrics(ended, "snapshot built").await;
-            let metrics =
-                metrics.map_err(|_| failed("the snapshot was not built; see the node's log".into()))?;
+            let metrics = metrics
+                .map_err(|_| OperateError::failed("the snapshot was not built; see the node's log"))?;
             // Raft builds one snapshot at a time, and a build that was already running covers an older state.
             if reached(metrics.snapshot) {
                 break metrics;

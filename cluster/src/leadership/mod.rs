@@ -104,11 +104,11 @@ impl<E: Engine> LeaderTransfer<E> {
         // A small lag is fine: the successor waits for the remaining entries before it stands for election.
         drop(self.raft.wait(Some(HOLD)).metrics(caught_up, "successor caught up").await);
         let led = self.raft.with_raft_state(|state| store_vote(state.vote_ref())).await;
-        let led = led.map_err(|error| OperateError::Failed(error.to_string()))?;
+        let led = led.map_err(OperateError::failed)?;
         let begun = self.raft.trigger().transfer_leader(to.0).await;
         // From here on openraft itself refuses proposals, which then wait for the new leader.
         drop(hold);
-        begun.map_err(|error| OperateError::Failed(error.to_string()))?;
+        begun.map_err(OperateError::failed)?;
         if led.committed && led.node == self.node.id().0 {
             runtime::spawn(step_down_after_transfer(Arc::downgrade(self), led, to));
         }

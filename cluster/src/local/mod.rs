@@ -23,7 +23,7 @@ use crate::reminders::Reminders;
 use crate::rpc::peers::Peers;
 use crate::runtime;
 use crate::settings::Settings;
-use crate::types::{RaftMetrics, TypeConfig, members};
+use crate::types::{RaftMetrics, TypeConfig, named_members};
 
 /// The parts of this node that all features share.
 pub(crate) struct LocalNode<E: Engine> {
@@ -175,8 +175,7 @@ impl<E: Engine> LocalNode<E> {
 
     /// All members of the effective membership, ordered by id.
     pub(crate) fn members(&self) -> Vec<Member> {
-        let members = members(self.metrics().membership_config.membership());
-        members.into_iter().map(|(id, member)| Member { id: NodeId(id), ..member }).collect()
+        named_members(self.metrics().membership_config.membership())
     }
 
     /// Watches all of Raft's metrics. They change many times a second.

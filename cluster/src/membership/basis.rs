@@ -66,7 +66,7 @@ impl<E: Engine> Membership<E> {
         let node = self.node.id().0;
         loop {
             let ready = self.raft.with_raft_state(move |state| ChangeReadiness::of(state, node)).await;
-            match ready.map_err(|error| OperateError::Failed(error.to_string()))? {
+            match ready.map_err(OperateError::failed)? {
                 ChangeReadiness::Now(basis) => return Ok(basis),
                 ChangeReadiness::Later => runtime::sleep(COMMIT_PAUSE).await,
                 ChangeReadiness::Never => return Err(leadership_changed()),

@@ -29,13 +29,7 @@ impl<E: Engine> Membership<E> {
             Some(member) => self.greetings.levels_now(&member).await,
             None => None,
         };
-        let level = self
-            .node
-            .machine()
-            .view()
-            .ledger()
-            .map_err(|error| OperateError::Failed(error.to_string()))?
-            .level;
+        let level = self.node.view().ledger().map_err(OperateError::failed)?.level;
         match reported {
             Some(levels) if !levels.has(level) => Err(OperateError::Precondition(
                 texts::release_unsupported(id.0, levels.oldest, levels.newest, level),
@@ -46,7 +40,7 @@ impl<E: Engine> Membership<E> {
     }
 
     pub(super) fn refuse_unallocated_id(&self, id: NodeId) -> Result<(), OperateError> {
-        let ledger = self.node.view().ledger().map_err(|error| OperateError::Failed(error.to_string()))?;
+        let ledger = self.node.view().ledger().map_err(OperateError::failed)?;
         if id < ledger.next_node {
             return Ok(());
         }

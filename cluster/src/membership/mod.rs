@@ -65,7 +65,7 @@ impl<E: Engine> Membership<E> {
         let answer = link.call(Route::Change, wire::change::encode_request(&change), CHANGE_DEADLINE).await;
         let answer =
             answer.map_err(|error| OperateError::Unavailable(texts::leader_unreachable(leader.0, error)))?;
-        wire::change::decode_response(answer).map_err(|error| OperateError::Failed(error.to_string()))?
+        wire::change::decode_response(answer).map_err(OperateError::failed)?
     }
 
     /// A leader does not remove itself. It transfers leadership first, which avoids an election timeout, and its

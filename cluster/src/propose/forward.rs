@@ -103,24 +103,17 @@ fn attempt_outcome(results: wire::forward::Results) -> Attempt {
     let Some(first) = errors.next().copied() else {
         return Attempt::Answered(results.into_iter().flatten().collect());
     };
-    let none_written = results.iter().all(|result| *result == Err(first));
+    // With mixed results, some items may have been written.
+    if results.iter().any(|result| *result != Err(first)) {
+        return Attempt::Unknown;
+    }
     match first {
-        ProposeError::NoLeader if none_written => Attempt::NotWritten,
+        ProposeError::NoLeader => Attempt::NotWritten,
+        ProposeError::Unknown => Attempt::Unknown,
         ProposeError::Overloaded
         | ProposeError::TooLarge
         | ProposeError::DiskFull
         | ProposeError::AttachmentUnknown
-        | ProposeError::AttachmentNotHeld
-            if none_written =>
-        {
-            Attempt::Refused(first)
-        }
-        ProposeError::NoLeader
-        | ProposeError::Overloaded
-        | ProposeError::TooLarge
-        | ProposeError::DiskFull
-        | ProposeError::AttachmentUnknown
-        | ProposeError::AttachmentNotHeld
-        | ProposeError::Unknown => Attempt::Unknown,
+        | ProposeError::AttachmentNotHeld => Attempt::Refused(first),
     }
 }

@@ -78,10 +78,8 @@ impl<E: Engine> Proposals<E> {
         checked: &BucketChecks,
     ) -> Results {
         let deadline = runtime::now() + Duration::from_millis(PROPOSE_DEADLINE_MS);
-        let count = items.len();
-        let bytes = items.iter().map(weight).sum();
-        let Some(_reservation) = self.reserve(principal, count, bytes) else {
-            return vec![Err(ProposeError::Overloaded); count];
+        let Some(_reservation) = self.reserve(principal, &items) else {
+            return vec![Err(ProposeError::Overloaded); items.len()];
         };
         if !self.node.settings().edge && items.iter().any(|item| rule::attachment_refs(item).is_some()) {
             return self.propose_with_attachments(principal, items, checked, deadline).await;
@@ -99,22 +97,20 @@ impl<E: Engine> Proposals<E> {
     /// Proposes items that a peer forwarded to this node as the leader. Never forwards them again.
     pub(crate) async fn propose_forwarded(&self, principal: Principal, items: Vec<Item>) -> Results {
         let deadline = runtime::now() + Duration::from_millis(PROPOSE_DEADLINE_MS);
-        let count = items.len();
-        let bytes = items.iter().map(weight).sum();
-        let Some(_reservation) = self.reserve(principal, count, bytes) else {
-            return vec![Err(ProposeError::Overloaded); count];
+        let Some(_reservation) = self.reserve(principal, &items) else {
+            return vec![Err(ProposeError::Overloaded); items.len()];
         };
         self.propose_chunks(principal, items, deadline, false).await
     }
 
     /// Reserves capacity for a write. Public writes are shed first: they are admitted only while the node is almost
     /// idle.
-    fn reserve(&self, principal: Principal, items: usize, bytes: usize) -> Option<Reservation> {
-        let admission = &self.admission;
+    fn reserve(&self, principal: Principal, items: &[Item]) -> Option<Reservation> {
+        let (count, bytes) = (items.len(), items.iter().map(weight).sum());
         match principal {
-            Principal::Public => admission.enter_idle(items, bytes),
+            Principal::Public => self.admission.enter_idle(count, bytes),
             Principal::System | Principal::Operator | Principal::Session { .. } | Principal::Sms { .. } => {
-                admission.enter(items, bytes)
+                self.admission.enter(count, bytes)
             }
         }
     }

@@ -224,10 +224,9 @@ impl Pipeline {
             }
             Either::Right(answer) => answer,
         };
-        let frame = answer.map_err(|error| PeerError::Broken(error.to_string()))?;
+        let frame = answer.map_err(PeerError::broken)?;
         let frame = frame.ok_or_else(|| PeerError::Broken("the peer ended the stream".into()))?;
-        let answer = wire::append::decode_response(frame);
-        let (answer, stamp) = answer.map_err(|error| PeerError::Broken(error.to_string()))?;
+        let (answer, stamp) = wire::append::decode_response(frame).map_err(PeerError::broken)?;
         self.session.echo.record(stamp);
         if let Some(sent) = self.in_flight.pop_front() {
             self.session.check_response(sent, &answer)?;

@@ -52,6 +52,10 @@ pub(crate) enum PeerError {
 }
 
 impl PeerError {
+    pub(crate) fn broken(error: impl std::fmt::Display) -> Self {
+        Self::Broken(error.to_string())
+    }
+
     /// Whether the peer certainly did nothing.
     pub(crate) const fn not_sent(&self) -> bool {
         matches!(self, Self::Unreachable(_) | Self::Refused(_))
@@ -163,7 +167,7 @@ impl Link {
 
     async fn exchange(&self, route: Route, frame: Bytes) -> Result<Bytes, PeerError> {
         let body = self.request(route, PeerBody::whole(frame)).await?;
-        collect(body).await.map_err(|error| PeerError::Broken(error.to_string()))
+        collect(body).await.map_err(PeerError::broken)
     }
 
     async fn request(&self, route: Route, body: PeerBody) -> Result<hyper::body::Incoming, PeerError> {

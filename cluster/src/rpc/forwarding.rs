@@ -133,7 +133,7 @@ impl Stream {
 
     /// Sends the first calls as one group. Leaves out those whose callers have given up.
     fn send(&mut self, unsent: &mut VecDeque<Call>) -> Result<(), PeerError> {
-        let slot = self.sender.try_reserve().map_err(|error| PeerError::Broken(error.to_string()))?;
+        let slot = self.sender.try_reserve().map_err(PeerError::broken)?;
         let (mut frames, mut replies, mut bytes) = (Vec::new(), Vec::new(), 0_usize);
         while let Some(Call { frame, reply }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
             if !reply.is_closed() {
@@ -151,7 +151,6 @@ impl Stream {
 
     /// Delivers the next group's responses. With nothing in flight it only notices the end of the stream. Cancel safe.
     async fn receive(&mut self) -> Result<(), PeerError> {
-        let broken = |text: &dyn std::fmt::Display| PeerError::Broken(text.to_string());
         let frame = match self.in_flight.front() {
             None => self.responses.next().await,
             Some((_, sent_at)) => {
@@ -159,12 +158,13 @@ impl Stream {
                 runtime::timeout(timeout, self.responses.next()).await.map_err(|_| PeerError::Timeout)?
             }
         };
-        let frame =
-            frame.map_err(|error| broken(&error))?.ok_or_else(|| broken(&"the peer ended the stream"))?;
-        let frames =
-            wire::forward::decode_group(Kind::ForwardResponses, frame).map_err(|error| broken(&error))?;
+        let frame = frame
+            .map_err(PeerError::broken)?
+            .ok_or_else(|| PeerError::broken("the peer ended the stream"))?;
+        let frames = wire::forward::decode_group(Kind::ForwardResponses, frame).map_err(PeerError::broken)?;
         let group = self.in_flight.pop_front().filter(|(replies, _)| replies.len() == frames.len());
-        let (replies, _) = group.ok_or_else(|| broken(&"the responses do not match the requests"))?;
+        let (replies, _) =
+            group.ok_or_else(|| PeerError::broken("the responses do not match the requests"))?;
         for (reply, frame) in replies.into_iter().zip(frames) {
             drop(reply.send(Ok(frame)));
         }

@@ -11,5 +11,5 @@ const DEADLINE: Duration = Duration::from_secs(1);
 /// Sends a greeting over `link` and returns the response.
 pub(crate) async fn request(link: &Link) -> Result<Hello, PeerError> {
     let frame = link.call(Route::Hello, query::HELLO_REQUEST.encode(&()), DEADLINE).await?;
-    query::HELLO_RESPONSE.decode(frame).map_err(|error| PeerError::Broken(error.to_string()))
+    query::HELLO_RESPONSE.decode(frame).map_err(PeerError::broken)
 }

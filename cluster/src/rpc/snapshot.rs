@@ -124,7 +124,7 @@ async fn send_files<E: Engine>(
     let (round_trip, mut chunk_bytes) = (runtime::since(asked_at), CHUNK_BYTES_MIN);
     let offer = wire::snapshot::OFFER.encode(&manifest.encode());
     let state = link.call(Route::SnapshotOffer, offer, CHUNK_DEADLINE).await?;
-    let offsets = wire::snapshot::STATE.decode(state).map_err(broken)?;
+    let offsets = wire::snapshot::STATE.decode(state).map_err(PeerError::broken)?;
     if offsets.len() != manifest.files.len() {
         return Err(PeerError::Broken("the receiver reports a different number of files".into()));
     }
@@ -151,7 +151,7 @@ async fn send_files<E: Engine>(
     check()?;
     let finish = wire::snapshot::FINISH.encode(&(manifest.id.clone(), vote));
     let response = link.call(Route::SnapshotFinish, finish, FINISH_DEADLINE).await?;
-    wire::snapshot::RESPONSE.decode(response).map_err(broken)
+    wire::snapshot::RESPONSE.decode(response).map_err(PeerError::broken)
 }
 
 /// Adapts the chunk size to the link. The short last chunk of a file is no evidence of a fast link.
@@ -173,11 +173,7 @@ async fn read<E: Engine>(
 ) -> Result<Bytes, PeerError> {
     let (handle, file) = (handle.clone(), file.to_owned());
     let read = TypeConfig::spawn_blocking(move || handle.read(&file, offset, bytes)).await;
-    read.map_err(broken)?.map_err(broken)
-}
-
-fn broken(error: impl std::fmt::Display) -> PeerError {
-    PeerError::Broken(error.to_string())
+    read.map_err(PeerError::broken)?.map_err(PeerError::broken)
 }
 
 #[cfg(test)]

@@ -90,8 +90,7 @@ impl<E: Engine> SnapshotReceiver<E> {
             offsets.map(|offsets| (receiving, offsets)).map_err(|error| error.to_string())
         });
         let (receiving, offsets) = received.await.map_err(|error| error.to_string())??;
-        let (resumed_bytes, total_bytes) =
-            (offsets.iter().fold(0, |sum: u64, here| sum.saturating_add(*here)), receiving.manifest().size());
+        let (resumed_bytes, total_bytes): (u64, u64) = (offsets.iter().sum(), receiving.manifest().size());
         self.transfers.resumed(resumed_bytes);
         let id = &receiving.manifest().id;
         tracing::info!(

@@ -4,28 +4,26 @@ use std::time::Duration;
 
 use store::engine::Disk as _;
 use store::engine::disk::Space;
-use store::{AttachmentMetadata, Engine, MediaType, MemoryDisk, MemoryEngine};
-use tally::account::{Role, Scope};
-use tally::command::{
-    AccountDefinition, Command, FormStep, Item, NewCredential, Principal, Proof, RegionDefinition,
-    RequestIdentity, StationDefinition,
-};
-use tally::contest::{Contest, ContestOption};
+use store::{AttachmentMetadata, Engine, MediaType, MemoryEngine};
+use tally::account::Role;
+use tally::command::{Command, FormStep, Item, Principal, RequestIdentity};
+use tally::contest::Contest;
 use tally::form::Form;
-use tally::ids::{
-    AccountId, AttachmentId, ContestId, Fingerprint, LogTime, NodeId, RequestKey, SessionId, hex,
-};
+use tally::ids::{AttachmentId, Fingerprint, LogTime, NodeId, RequestKey, hex};
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
-use tally::region::{RegionCode, StationCode};
+use tally::region::StationCode;
 use tally::rules::RuleSet;
-use tally::station::{StationKind, Submission};
+use tally::sample::{
+    self, account_definition, item, open_session, ppwp, region_definition, station_definition,
+};
+use tally::station::Submission;
 
 use super::harness::{TIMEOUT, World, member, settings, until};
 use crate::settings::{ATTACHMENT_UNNAMED_MS, Settings};
 use crate::{AttachmentFailure, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredAttachment};
 
-const OFFICER: Principal = Principal::Session { account: AccountId(1), session: SessionId([1; 16]) };
+const OFFICER: Principal = sample::signed_in(1);
 
 fn content(number: u8, length: usize) -> Vec<u8> {
     (0..length).map(|place| number.wrapping_add(u8::try_from(place % 253).unwrap())).collect()
@@ -55,12 +53,12 @@ async fn read<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> Result<Vec<u8>,
     }
 }
 
-fn holds<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> bool {
-    node.machine().attachment_files().contains(id).unwrap()
+fn path(id: AttachmentId) -> String {
+    format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0))
 }
 
-fn contest() -> ContestId {
-    ContestId::parse("ppwp").unwrap()
+fn holds<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> bool {
+    node.machine().attachment_files().contains(id).unwrap()
 }
 
 fn station(number: u64) -> StationCode {
@@ -69,54 +67,19 @@ fn station(number: u64) -> StationCode {
 
 /// Defines a village with stations, a contest and an officer.
 async fn define_election(node: &Cluster<MemoryEngine>) {
-    let region =
-        |code: &str| RegionDefinition { code: RegionCode::parse(code).unwrap(), name: code.to_owned() };
-    let defined = |number| StationDefinition {
-        code: station(number),
-        kind: StationKind::Home,
-        name: None,
-        registered: None,
-    };
-    let option = ContestOption { id: "1".into(), name: "Satu".into(), order: 1, color: None, party: None };
-    let contest = Contest {
-        id: contest(),
-        name: "Uji".into(),
-        kind: "ppwp".into(),
-        regions: vec![RegionCode::NATION],
-        partial_forms: true,
-        photo_required: false,
-        reason_required: false,
-        poll_day: None,
-        options: [option].into(),
-        exemptions: Vec::new(),
-        index: 0,
-        status: tally::amendment::ContestStatus::default(),
-    };
-    let account = AccountDefinition {
-        username: "admin".into(),
-        role: Role::SuperAdmin,
-        scope: Scope::Region(RegionCode::NATION),
-        credential: NewCredential::Password("x".into()),
-        active: true,
-    };
-    let session = Command::OpenSession {
-        session: SessionId([1; 16]),
-        account: AccountId(1),
-        proof: Proof::Password("x".into()),
-        second_factor_step: None,
-        lifetime_ms: 36_000_000,
-        idle_ms: 36_000_000,
-        address: None,
-    };
-    let regions = ["11", "1101", "110101", "1101012001"].map(region).to_vec();
+    let defined = |number| station_definition(&station(number).to_string());
+    let mut contest = Contest { partial_forms: true, ..sample::contest() };
+    contest.options = [contest.options[0].clone()].into();
+    let account = account_definition("admin", Role::SuperAdmin, "0");
+    let regions = ["11", "1101", "110101", "1101012001"].map(region_definition).to_vec();
     for (principal, command) in [
         (Principal::Operator, Command::DefineRegions(regions)),
         (Principal::Operator, Command::DefineStations((1..9).map(defined).collect())),
         (Principal::Operator, Command::DefineContest(contest)),
         (Principal::System, Command::DefineAccounts(vec![account])),
-        (Principal::System, session),
+        (Principal::System, open_session(1, 1, "admin")),
     ] {
-        let results = node.propose(principal, vec![Item { request: None, command }]).await;
+        let results = node.propose(principal, vec![item(command)]).await;
         let outcome = &results[0].as_ref().unwrap().outcome;
         assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
     }
@@ -134,7 +97,7 @@ fn report(number: u64, attachments: &[AttachmentId], holders: &[u64]) -> Item {
     let key = [u8::try_from(number).unwrap(); 16];
     Item {
         request: Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) }),
-        command: FormStep::Report { submission }.on(contest(), station(number)),
+        command: FormStep::Report { submission }.on(ppwp(), station(number)),
     }
 }
 
@@ -180,15 +143,15 @@ async fn attachment_reaches_majority_before_form_references_it() {
         assert_eq!(node.view().attachments(None, 10).unwrap(), [id]);
         assert_eq!(node.view().attachment(id).unwrap().unwrap().station, station(3));
     }
-    let missing = leader.missing_for(&[1, 2, 3].into()).await.unwrap();
+    let missing = leader.features().attachments.missing_for(&[1, 2, 3].into()).await.unwrap();
     assert_eq!((missing.named, missing.lacking.len(), missing.without_majority), (1, 0, 0));
     // An absent node lacks every attachment.
-    let missing = leader.missing_for(&[leader.settings().node.0, 7].into()).await.unwrap();
+    let missing =
+        leader.features().attachments.missing_for(&[leader.settings().node.0, 7].into()).await.unwrap();
     assert_eq!((missing.lacking[&NodeId(7)], missing.without_majority), (1, 1));
     // An edge fetches an attachment on demand.
     let edge_id = leader.allocate_node().await.unwrap().0;
-    world.add_disk(edge_id, MemoryDisk::new());
-    let edge = world.start(Settings { edge: true, ..settings(edge_id) }).await;
+    let edge = world.start_empty(Settings { edge: true, ..settings(edge_id) }).await;
     leader.add_member(Member { role: MemberRole::Edge, ..member(edge_id) }).await.unwrap();
     until("it knows the others", || edge.status().members.len() == 4).await;
     let free = |percent: u64| {
@@ -238,7 +201,6 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     assert_eq!(back.attachment_status().fetched_total, 2);
     // Flip one bit on disk. The damage is never served, whether a reader or the scrubber finds it first.
     let disk = world.disk(away);
-    let path = |id: AttachmentId| format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0));
     let flip = |place: u64| {
         let byte = disk.read_at(&path(ids[0]), place, 1).unwrap()[0];
         disk.write_at(&path(ids[0]), place, &[byte ^ 1]).unwrap();
@@ -259,7 +221,7 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     // The next pass notices a deleted file.
     disk.remove_tree(&path(ids[1])).unwrap();
     until("it is back", || holds(&back, ids[1])).await;
-    let missing = leader.missing_for(&[1, 2, 3].into()).await.unwrap();
+    let missing = leader.features().attachments.missing_for(&[1, 2, 3].into()).await.unwrap();
     assert_eq!((missing.named, missing.lacking.len()), (2, 0));
 }
 
@@ -276,7 +238,6 @@ async fn lost_attachments_are_counted_without_blocking_membership_changes() {
     }
     until("all have them", || world.all().iter().all(|node| ids.iter().all(|id| holds(node, *id)))).await;
     // Delete the first attachment on every node, and damage every copy of the second.
-    let path = |id: AttachmentId| format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0));
     let dead = world.follower().await;
     world.kill(dead).await;
     for node in 1..=3 {
@@ -286,8 +247,7 @@ async fn lost_attachments_are_counted_without_blocking_membership_changes() {
     let mut added = Vec::new();
     for _ in 0..2 {
         let id = leader.allocate_node().await.unwrap();
-        world.add_disk(id.0, MemoryDisk::new());
-        added.push((id, world.start(settings(id.0)).await));
+        added.push((id, world.start_empty(settings(id.0)).await));
         leader.add_member(member(id.0)).await.unwrap();
     }
     leader.replace(NodeId(dead), added[0].0).await.unwrap();

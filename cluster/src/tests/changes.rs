@@ -9,7 +9,7 @@ use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 
 use super::harness::{TIMEOUT, World, member, settings, until, write};
-use super::steps::{CrashMode, StepDisk, StepEngine, Steps};
+use super::steps::{StepDisk, StepEngine};
 use crate::settings::Settings;
 use crate::timers::Timers;
 use crate::{Cluster, OperateError, Role, runtime};
@@ -44,10 +44,6 @@ enum Operation {
     Promote,
     Remove,
     Level(u32),
-}
-
-fn disk() -> Disk {
-    StepDisk { inner: MemoryDisk::new(), steps: Steps::new(u64::MAX, CrashMode::Errors) }
 }
 
 /// Settings with fast elections, because these tests hold many.
@@ -197,7 +193,7 @@ async fn unless_unavailable<T>(world: &World<Disk>, ask: impl AsyncFn(Node) -> R
 /// Adds and starts a learner.
 async fn newcomer(world: &mut World<Disk>) -> u64 {
     let id = unless_unavailable(world, async |leader| leader.allocate_node().await).await.0;
-    world.add_disk(id, disk());
+    world.add_disk(id, Disk::new(MemoryDisk::new()));
     let joined = world.start(quick(id)).await;
     unless_unavailable(world, async |leader| leader.add_member(member(id)).await).await;
     until("it follows", || joined.leader().is_some()).await;
@@ -205,7 +201,7 @@ async fn newcomer(world: &mut World<Disk>) -> u64 {
 }
 
 async fn at_every_step(victim: Victim) {
-    let mut world = World::with((1..=3).map(|id| (id, disk())).collect(), quick).await;
+    let mut world = World::with((1..=3).map(|id| (id, Disk::new(MemoryDisk::new()))).collect(), quick).await;
     let (mut losses, mut losses_after) = (0_u64, 0_u64);
     for step in 0..STEPS_MAX {
         let (id, before) = (newcomer(&mut world).await, losses);

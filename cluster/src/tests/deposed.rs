@@ -1,6 +1,5 @@
 //! A deposed leader's messages to a follower that does not know the successor yet.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::EntryPayload;
@@ -8,9 +7,8 @@ use openraft::raft::AppendEntriesRequest;
 use store::{MemoryDisk, MemoryEngine};
 use tally::ids::NodeId;
 
-use super::harness::{CLUSTER, Pipes, World, local_identity, member, settings};
+use super::harness::{CLUSTER, World, local_identity, member, settings};
 use crate::freshness::Pulse;
-use crate::rpc::peers::Peers;
 use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::types::{RaftEntry, raft_log_id, raft_vote, store_log_id};
@@ -32,12 +30,7 @@ async fn follower_ignores_commit_index_of_later_term() {
     let world = World::empty(disks);
     let follower = world.start(settings(1)).await;
     let from = PeerIdentity { cluster: CLUSTER, node: NodeId(2), edge: false };
-    let peers = Peers::new(
-        local_identity(2),
-        Arc::new(Pipes { hub: Arc::clone(&world.hub), from }),
-        crate::rpc::clones::Runs::default(),
-    );
-    let link = peers.link(&member(1), Purpose::Control);
+    let link = world.peers_of(local_identity(2), from).link(&member(1), Purpose::Control);
     let entry = |index| RaftEntry {
         log_id: raft_log_id(store::LogId { term: 1, index }),
         payload: EntryPayload::Blank,

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use store::MemoryDisk;
+use store::{MemoryDisk, MemoryEngine};
 use tally::command::Principal;
 use tally::ids::{LogTime, NodeId};
 use tally::query::StateQueries as _;
 
-use super::harness::{LEVEL_NEWEST, World, member, settings, until, write};
-use crate::{Clock, OperateError, Settings, SystemClock};
+use super::harness::{LEVEL_NEWEST, World, assert_refused, member, settings, until, write};
+use crate::{Clock, Cluster, Settings, SystemClock};
 
 /// A clock with an adjustable offset.
 #[derive(Default)]
@@ -21,15 +21,23 @@ impl Clock for SkewedClock {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leader_with_wrong_clock_stops_leading_until_corrected() {
-    let world = World::of(3).await;
+/// Restarts a follower with an adjustable clock, and makes it the leader.
+async fn leader_with_skewed_clock(
+    world: &World<MemoryDisk>,
+) -> (u64, Cluster<MemoryEngine>, Arc<SkewedClock>) {
     let id = world.follower().await;
     let clock = Arc::new(SkewedClock::default());
     world.kill(id).await;
     let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
     until("it follows", || node.leader().is_some()).await;
     assert_eq!(node.transfer(Some(NodeId(id))).await.unwrap(), NodeId(id));
+    (id, node, clock)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leader_with_wrong_clock_stops_leading_until_corrected() {
+    let world = World::of(3).await;
+    let (id, node, clock) = leader_with_skewed_clock(&world).await;
     until("clocks are known", || node.clock_deviation_ms().is_some()).await;
     write(&node, world.item()).await;
 
@@ -39,11 +47,7 @@ async fn leader_with_wrong_clock_stops_leading_until_corrected() {
     // Writes through this node still succeed, stamped by another node.
     write(&node, world.item()).await;
     until("all see it as wrong", || world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
-    let refused = world.node(other).transfer(Some(NodeId(id))).await.unwrap_err();
-    assert!(
-        matches!(&refused, OperateError::Precondition(text) if text.english().contains("clock")),
-        "{refused}"
-    );
+    assert_refused(world.node(other).transfer(Some(NodeId(id))).await, "clock");
 
     clock.0.store(0, Ordering::Relaxed);
     until("its clock is right again", || !world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
@@ -59,12 +63,7 @@ async fn leader_with_wrong_clock_stops_leading_until_corrected() {
 async fn log_time_ignores_leader_clock_jump() {
     const HOURS_7_MS: u64 = 7 * 60 * 60 * 1000;
     let world = World::of(3).await;
-    let id = world.follower().await;
-    let clock = Arc::new(SkewedClock::default());
-    world.kill(id).await;
-    let node = world.start(Settings { clock: clock.clone(), ..settings(id) }).await;
-    until("it follows", || node.leader().is_some()).await;
-    assert_eq!(node.transfer(Some(NodeId(id))).await.unwrap(), NodeId(id));
+    let (_, node, clock) = leader_with_skewed_clock(&world).await;
     until("clocks are known", || node.features().skew.knows_majority_time()).await;
     // With only two clocks, neither can be called wrong.
     world.kill(world.follower().await).await;
@@ -72,8 +71,8 @@ async fn log_time_ignores_leader_clock_jump() {
     for _ in 0..20 {
         write(&node, world.item()).await;
     }
-    let ahead_ms = node.view().ledger().unwrap().log_time.0.saturating_sub(SystemClock.now().0);
-    assert!(ahead_ms < 60_000, "{ahead_ms}");
+    let (log_ms, now_ms) = (node.view().ledger().unwrap().log_time.0, SystemClock.now().0);
+    assert!(log_ms < now_ms + 60_000, "log time {log_ms}, clock {now_ms}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -117,11 +116,7 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
 async fn unsupported_level_is_refused_in_raise_and_snapshot() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
-    let refused = node.raise_level(LEVEL_NEWEST + 1).await.unwrap_err();
-    assert!(
-        matches!(&refused, OperateError::Precondition(text) if text.english().contains("upgrade")),
-        "{refused}"
-    );
+    assert_refused(node.raise_level(LEVEL_NEWEST + 1).await, "upgrade");
     node.snapshot().await.unwrap();
     let mut manifest = node.machine().current_snapshot().unwrap().manifest().clone();
     manifest.meta.level = LEVEL_NEWEST + 1;

@@ -16,11 +16,13 @@ use tally::ids::{Fingerprint, NodeId, RequestKey};
 use tally::outcome::{Answer, Outcome};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, DuplexStream, ReadHalf, WriteHalf, split};
 
+use crate::rpc::clones::Runs;
 use crate::rpc::identity::LocalIdentity;
+use crate::rpc::peers::Peers;
 use crate::runtime;
 use crate::settings::{AttachmentRates, LogRetention, Settings};
 use crate::timers::Timers;
-use crate::{BoxedIo, Cluster, Dial, Member, PeerIdentity, ProposeError, Purpose};
+use crate::{BoxedIo, Cluster, Dial, Member, OperateError, PeerIdentity, ProposeError, Purpose};
 
 pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 pub(super) const TIMEOUT: Duration = Duration::from_mins(1);
@@ -52,9 +54,9 @@ impl<E: Engine> Hub<E> {
 }
 
 /// Dials in-memory pipes to the nodes registered in the hub.
-pub(super) struct Pipes<E: Engine> {
-    pub(super) hub: Arc<Hub<E>>,
-    pub(super) from: PeerIdentity,
+struct Pipes<E: Engine> {
+    hub: Arc<Hub<E>>,
+    from: PeerIdentity,
 }
 
 impl<E: Engine> Dial for Pipes<E> {
@@ -190,6 +192,12 @@ impl World<MemoryDisk> {
     pub(super) async fn of(count: u64) -> Self {
         Self::on((1..=count).map(|id| (id, MemoryDisk::new())).collect()).await
     }
+
+    /// Starts a node on an empty disk.
+    pub(super) async fn start_empty(&mut self, settings: Settings) -> Cluster<store::MemoryEngine> {
+        self.add_disk(settings.node.0, MemoryDisk::new());
+        self.start(settings).await
+    }
 }
 
 impl<D: Disk> World<D> {
@@ -245,6 +253,11 @@ impl<D: Disk> World<D> {
         let cluster = Cluster::start(settings, stores.0, stores.1, dial).await.unwrap();
         self.hub.running.lock().insert(id, cluster.clone());
         cluster
+    }
+
+    /// The outbound connections of a node that does not run, with the given header and certificate.
+    pub(super) fn peers_of(&self, myself: LocalIdentity, certificate: PeerIdentity) -> Peers {
+        Peers::new(myself, Arc::new(Pipes { hub: Arc::clone(&self.hub), from: certificate }), Runs::default())
     }
 
     /// Waits until a killed node has released its disk. Until then it may still apply committed entries.
@@ -339,6 +352,13 @@ pub(super) async fn write<E: Engine>(node: &Cluster<E>, item: Item) -> Answer {
     let mut results = node.propose(Principal::System, vec![item]).await;
     assert_eq!(results.len(), 1);
     results.pop().unwrap().unwrap()
+}
+
+/// Asserts that a precondition failed, and that its text contains `why`.
+#[track_caller]
+pub(super) fn assert_refused<T>(result: Result<T, OperateError>, why: &str) {
+    let error = result.map(drop).unwrap_err();
+    assert!(matches!(&error, OperateError::Precondition(text) if text.english().contains(why)), "{error}");
 }
 
 /// The node id that an answer allocated.

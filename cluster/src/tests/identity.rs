@@ -1,21 +1,17 @@
 //! Identity checks on peer requests.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
-use store::MemoryEngine;
 use tally::ids::NodeId;
 
-use super::harness::{CLUSTER, Pipes, World, local_identity, member, until};
+use super::harness::{CLUSTER, World, local_identity, member, until};
+use crate::Member;
 use crate::dial::{PeerIdentity, Purpose};
-use crate::rpc::clones::Runs;
 use crate::rpc::connection::PeerError;
 use crate::rpc::identity::LocalIdentity;
-use crate::rpc::peers::Peers;
 use crate::rpc::route::Route;
 use crate::rpc::wire;
-use crate::{Dial, Member};
 
 const DEADLINE: Duration = Duration::from_secs(5);
 
@@ -27,9 +23,7 @@ async fn call_as(
     to: Member,
     route: Route,
 ) -> Result<(), String> {
-    let pipes: Pipes<MemoryEngine> = Pipes { hub: Arc::clone(&world.hub), from: certificate };
-    let dial: Arc<dyn Dial> = Arc::new(pipes);
-    let link = Peers::new(myself, dial, Runs::default()).link(&to, Purpose::Control);
+    let link = world.peers_of(myself, certificate).link(&to, Purpose::Control);
     let frame = if route == Route::Hello {
         wire::query::HELLO_REQUEST.encode(&())
     } else {
@@ -83,9 +77,8 @@ async fn wiped_node_cannot_rejoin_with_same_id() {
     world.agree().await;
     let wiped = world.follower().await;
     world.kill(wiped).await;
-    world.add_disk(wiped, store::MemoryDisk::new());
     let settings = crate::Settings { incarnation: [0xee; 16], ..super::harness::settings(wiped) };
-    let node = world.start(settings).await;
+    let node = world.start_empty(settings).await;
     // The others continue, and the wiped node receives nothing.
     let leader = world.node(world.leader_of_others(wiped).await);
     for _ in 0..5 {
@@ -111,16 +104,14 @@ async fn newer_epoch_is_learned_from_voter_request_or_refusal() {
         assert!(why.contains("epoch 2"), "{why}");
     }
     assert_eq!(world.node(1).features().node.newer_epoch(), None);
-    let pipes: Pipes<MemoryEngine> = Pipes { hub: Arc::clone(&world.hub), from: certificate };
-    let link = Peers::new(later, Arc::new(pipes), Runs::default()).link(&member(1), Purpose::Control);
+    let link = world.peers_of(later, certificate).link(&member(1), Purpose::Control);
     let error = crate::rpc::hello::request(&link).await.unwrap_err().to_string();
     // The node stops at once, so its refusal may be lost with the connection.
     assert!(error.contains("epoch 2") || error.contains("connection was lost"), "{error}");
     let abandoned = world.node(1);
     until("it ends", || abandoned.failure().is_some_and(|why| why.contains("epoch 2"))).await;
 
-    let pipes: Pipes<MemoryEngine> = Pipes { hub: Arc::clone(&world.hub), from: certificate };
-    let earlier = Peers::new(LocalIdentity { epoch: 0, ..later }, Arc::new(pipes), Runs::default());
+    let earlier = world.peers_of(LocalIdentity { epoch: 0, ..later }, certificate);
     let asked = crate::rpc::hello::request(&earlier.link(&member(2), Purpose::Control)).await;
     assert!(matches!(asked, Err(PeerError::Refused(_))), "{asked:?}");
     assert_eq!(earlier.newest_epoch().after(0), Some(1));

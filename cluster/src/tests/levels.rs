@@ -6,8 +6,8 @@ use tally::ids::NodeId;
 use tally::outcome::{Outcome, Refusal};
 use tally::query::StateQueries as _;
 
-use super::harness::{World, settings, until};
-use crate::{Cluster, OperateError};
+use super::harness::{World, assert_refused, settings, until};
+use crate::Cluster;
 
 /// Larger than any log in these tests.
 const LOG_BYTES: usize = 16 * 1024 * 1024;
@@ -22,11 +22,7 @@ async fn level_raise_is_refused_while_member_is_offline() {
     world.kill(away).await;
     world.wait_disk_released(away).await;
     // The stopped node's earlier report does not count: it may be outdated when the node returns.
-    let refused = leader.raise_level(before + 1).await.unwrap_err();
-    assert!(
-        matches!(&refused, OperateError::Precondition(text) if text.english().contains(&format!("node {away}"))),
-        "{refused}"
-    );
+    assert_refused(leader.raise_level(before + 1).await, &format!("node {away}"));
     assert_eq!(leader.view().ledger().unwrap().level, before);
     world.start(settings(away)).await;
     assert_eq!(leader.raise_level(before + 1).await, Ok(before + 1));

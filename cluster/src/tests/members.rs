@@ -6,12 +6,11 @@ use std::sync::atomic::Ordering;
 use futures_util::poll;
 use openraft::raft::VoteRequest;
 use openraft::{ChangeMembers, EntryPayload};
-use store::MemoryDisk;
 use tally::command::Principal;
 use tally::ids::NodeId;
 use tally::query::StateQueries as _;
 
-use super::harness::{TIMEOUT, World, item_with_key, member, number, settings, until, write};
+use super::harness::{TIMEOUT, World, assert_refused, item_with_key, member, number, settings, until, write};
 use crate::adapter::entry::raft_entry;
 use crate::handle::start::REPLAYED_BYTES_MAX;
 use crate::timers::Timers;
@@ -76,8 +75,7 @@ async fn member_can_be_added_promoted_and_removed() {
     let follower = world.node(world.follower().await);
     let id = follower.allocate_node().await.unwrap().0;
     assert_eq!(id, 4);
-    world.add_disk(id, MemoryDisk::new());
-    let joined = world.start(settings(id)).await;
+    let joined = world.start_empty(settings(id)).await;
     follower.add_member(member(id)).await.unwrap();
     follower.add_member(member(id)).await.unwrap();
     let role = |node: &crate::Cluster<store::MemoryEngine>| {
@@ -106,18 +104,10 @@ async fn change_without_live_majority_is_refused() {
     let node = world.node(leader);
     until("the loss is noticed", || !node.features().node.alive().contains(&others[0])).await;
     // Removing the live node would leave the dead one as half of the voters.
-    let refused = node.remove(NodeId(others[1]), true).await.unwrap_err();
-    assert!(
-        matches!(&refused, OperateError::Precondition(text) if text.english().contains("majority")),
-        "{refused}"
-    );
+    assert_refused(node.remove(NodeId(others[1]), true).await, "majority");
     let refused = node.transfer(Some(NodeId(others[0]))).await.unwrap_err();
     assert!(matches!(refused, OperateError::Precondition(_)), "{refused}");
-    let refused = node.remove(NodeId(others[0]), false).await.unwrap_err();
-    assert!(
-        matches!(&refused, OperateError::Precondition(text) if text.english().contains("replace")),
-        "{refused}"
-    );
+    assert_refused(node.remove(NodeId(others[0]), false).await, "replace");
     node.remove(NodeId(others[0]), true).await.unwrap();
     write(&node, world.item()).await;
 }
@@ -127,8 +117,7 @@ async fn edge_serves_reads_but_cannot_vote_or_write() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let id = leader.allocate_node().await.unwrap().0;
-    world.add_disk(id, MemoryDisk::new());
-    let edge = world.start(Settings { edge: true, ..settings(id) }).await;
+    let edge = world.start_empty(Settings { edge: true, ..settings(id) }).await;
     leader.add_member(Member { role: MemberRole::Edge, ..member(id) }).await.unwrap();
     let given = number(&write(&leader, world.item()).await);
     until("it follows", || edge.view().ledger().unwrap().next_node.0 > given).await;
@@ -157,10 +146,7 @@ async fn change_with_invalid_node_id_is_refused() {
         (node.promote(NodeId(99)).await, "not a member"),
     ];
     for (refused, why) in refusals {
-        assert!(
-            matches!(&refused, Err(OperateError::Precondition(text)) if text.english().contains(why)),
-            "{refused:?}"
-        );
+        assert_refused(refused, why);
     }
     let voters = node.status().members.iter().filter(|member| member.role == Role::Voter).count();
     assert_eq!((before, voters), (3, 3));
@@ -184,8 +170,7 @@ async fn removed_or_replaced_leader_transfers_leadership_first() {
     let leader = world.leader().await;
     let other = world.node(world.follower().await);
     let id = other.allocate_node().await.unwrap().0;
-    world.add_disk(id, MemoryDisk::new());
-    world.start(settings(id)).await;
+    world.start_empty(settings(id)).await;
     other.add_member(member(id)).await.unwrap();
     other.replace(NodeId(leader), NodeId(id)).await.unwrap();
     // A retry changes nothing.
@@ -220,8 +205,7 @@ async fn change_planned_on_outdated_membership_is_refused() {
     let leader = world.node(world.leader().await);
     let old = world.follower().await;
     let id = leader.allocate_node().await.unwrap().0;
-    world.add_disk(id, MemoryDisk::new());
-    world.start(settings(id)).await;
+    world.start_empty(settings(id)).await;
     let outdated = leader.features().membership.basis().await.unwrap();
     leader.add_member(member(id)).await.unwrap();
     let voters: BTreeSet<u64> = (1..=3).filter(|voter| *voter != old).chain([id]).collect();

@@ -1,43 +1,32 @@
 //! Expired sessions are removed automatically.
 
-use tally::account::{Role, Scope};
-use tally::command::{AccountDefinition, Command, Item, NewCredential, Principal, Proof};
+use tally::account::Role;
+use tally::command::{Command, Item, Principal, Proof};
 use tally::ids::{AccountId, SessionId};
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
-use tally::region::RegionCode;
+use tally::sample::{account_definition, item, password_hash};
 
 use super::harness::{World, until};
 
 fn open(number: u8, lifetime_ms: u64) -> Item {
-    let command = Command::OpenSession {
+    item(Command::OpenSession {
         session: SessionId([number; 16]),
         account: AccountId(1),
-        proof: Proof::Password("x".into()),
+        proof: Proof::Password(password_hash("admin")),
         second_factor_step: None,
         lifetime_ms,
         idle_ms: lifetime_ms,
         address: None,
-    };
-    Item { request: None, command }
+    })
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sweeper_removes_only_expired_sessions() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
-    let account = AccountDefinition {
-        username: "admin".into(),
-        role: Role::SuperAdmin,
-        scope: Scope::Region(RegionCode::NATION),
-        credential: NewCredential::Password("x".into()),
-        active: true,
-    };
-    let items = vec![
-        Item { request: None, command: Command::DefineAccounts(vec![account]) },
-        open(1, 1),
-        open(2, 36_000_000),
-    ];
+    let account = account_definition("admin", Role::SuperAdmin, "0");
+    let items = vec![item(Command::DefineAccounts(vec![account])), open(1, 1), open(2, 36_000_000)];
     for result in leader.propose(Principal::System, items).await {
         assert!(!matches!(result.unwrap().outcome, Outcome::Refused(_)));
     }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use store::{MemoryDisk, RocksDisk};
-use tally::account::{Role, Scope};
+use tally::account::Role;
 use tally::command::{AccountDefinition, Command, Item, NewCredential, Principal};
 use tally::query::StateQueries as _;
+use tally::sample::account_definition;
 
 use super::harness::{TIMEOUT, World, item_with_key, member, number, numbers, settings, until, write};
 use crate::timers::Timers;
@@ -173,13 +174,8 @@ async fn batches_are_split_and_answered_in_order_through_a_follower() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oversized_item_fails_without_affecting_others() {
     let world = World::of(1).await;
-    let account = AccountDefinition {
-        username: "besar".into(),
-        role: Role::SuperAdmin,
-        scope: Scope::Region(tally::region::RegionCode::NATION),
-        credential: NewCredential::Password("x".repeat(300 * 1024)),
-        active: true,
-    };
+    let credential = NewCredential::Password("x".repeat(300 * 1024));
+    let account = AccountDefinition { credential, ..account_definition("besar", Role::SuperAdmin, "0") };
     let large = Item { request: None, command: Command::DefineAccounts(vec![account]) };
     let results = world.node(1).propose(Principal::System, vec![world.item(), large, world.item()]).await;
     assert!(results[0].is_ok());

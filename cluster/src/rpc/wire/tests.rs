@@ -57,22 +57,21 @@ fn a_part_response() -> attachments::PartResponse {
     attachments::PartResponse { size: 8, about, bytes: Bytes::from_static(b"xyz") }
 }
 
+#[track_caller]
+fn round_trip<T: Field + std::fmt::Debug + PartialEq>(codec: &Codec<T>, value: &T) {
+    assert_eq!(codec.decode(codec.encode(value)).as_ref(), Ok(value));
+}
+
 #[test]
 fn attachment_frames_round_trip() {
     let names = vec![AttachmentId([1; 32]), AttachmentId([2; 32])];
-    let hold = attachments::HOLD_REQUEST.encode(&(LogTime(9), names.clone()));
-    assert_eq!(attachments::HOLD_REQUEST.decode(hold), Ok((LogTime(9), names.clone())));
-    assert_eq!(
-        attachments::HOLD_RESPONSE.decode(attachments::HOLD_RESPONSE.encode(&vec![true])),
-        Ok(vec![true])
-    );
-    assert_eq!(attachments::READ_REQUEST.decode(attachments::READ_REQUEST.encode(&a_part())), Ok(a_part()));
-    for found in [None, Some(a_part_response())] {
-        let frame = attachments::READ_RESPONSE.encode(&found);
-        assert_eq!(attachments::READ_RESPONSE.decode(frame), Ok(found));
-    }
-    assert_eq!(attachments::CHECK_REQUEST.decode(attachments::CHECK_REQUEST.encode(&names)), Ok(names));
-    assert_eq!(attachments::CHECK_RESPONSE.decode(attachments::CHECK_RESPONSE.encode(&vec![])), Ok(vec![]));
+    round_trip(&attachments::HOLD_REQUEST, &(LogTime(9), names.clone()));
+    round_trip(&attachments::HOLD_RESPONSE, &vec![true]);
+    round_trip(&attachments::READ_REQUEST, &a_part());
+    round_trip(&attachments::READ_RESPONSE, &None);
+    round_trip(&attachments::READ_RESPONSE, &Some(a_part_response()));
+    round_trip(&attachments::CHECK_REQUEST, &names);
+    round_trip(&attachments::CHECK_RESPONSE, &vec![]);
     // An engine name that is too long for its field on disk.
     let mut long = a_part_response();
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
@@ -125,25 +124,24 @@ fn hello_and_fenced_frames_match_golden_bytes() {
     };
     assert_eq!(hex(&query::HELLO_RESPONSE.encode(&hello)), GOLDEN_HELLO);
     assert_eq!(hex(&query::FENCED.encode(&9)), GOLDEN_FENCED);
-    assert_eq!(query::FENCED.decode(query::FENCED.encode(&9)), Ok(9));
-    assert_eq!(query::HELLO_RESPONSE.decode(query::HELLO_RESPONSE.encode(&hello)), Ok(hello));
+    round_trip(&query::FENCED, &9);
+    round_trip(&query::HELLO_RESPONSE, &hello);
 }
 
 #[test]
 fn raft_and_membership_frames_round_trip() {
     let request = vote::VoteFrame { vote: a_vote(), last_log_id: None, transfer: false };
-    assert_eq!(vote::REQUEST.decode(vote::REQUEST.encode(&request)), Ok(request));
+    round_trip(&vote::REQUEST, &request);
     let response = VoteResponse { vote: a_vote(), vote_granted: true, last_log_id: Some(id(1, 2)) };
-    assert_eq!(vote::RESPONSE.decode(vote::RESPONSE.encode(&response)), Ok(response));
+    round_trip(&vote::RESPONSE, &response);
     let transfer = TransferLeaderRequest::new(a_vote(), 3, Some(id(2, 9)));
-    assert_eq!(vote::TRANSFER_REQUEST.decode(vote::TRANSFER_REQUEST.encode(&transfer)), Ok(transfer));
+    round_trip(&vote::TRANSFER_REQUEST, &transfer);
     for answer in [
         Ok(()),
         Err(TransferLeaderError::VoteChanged { expected: a_vote(), actual: a_vote() }),
         Err(TransferLeaderError::LogNotFlushed { expected: Some(id(1, 1)), actual: None }),
     ] {
-        let frame = vote::TRANSFER_RESPONSE.encode(&answer);
-        assert_eq!(vote::TRANSFER_RESPONSE.decode(frame), Ok(answer));
+        round_trip(&vote::TRANSFER_RESPONSE, &answer);
     }
     for answer in [
         Ok(None),
@@ -185,12 +183,11 @@ fn raft_and_membership_frames_round_trip() {
     }
     let chunk =
         snapshot::Chunk { snapshot: "s".into(), file: 1, offset: 2, bytes: Bytes::from_static(b"data") };
-    assert_eq!(snapshot::CHUNK.decode(snapshot::CHUNK.encode(&chunk)), Ok(chunk));
-    assert_eq!(snapshot::STATE.decode(snapshot::STATE.encode(&vec![1, 2])), Ok(vec![1, 2]));
-    let finish = snapshot::FINISH.decode(snapshot::FINISH.encode(&("s".into(), a_vote())));
-    assert_eq!(finish, Ok(("s".into(), a_vote())));
+    round_trip(&snapshot::CHUNK, &chunk);
+    round_trip(&snapshot::STATE, &vec![1, 2]);
+    round_trip(&snapshot::FINISH, &("s".into(), a_vote()));
     let response = SnapshotResponse::new(a_vote());
-    assert_eq!(snapshot::RESPONSE.decode(snapshot::RESPONSE.encode(&response)), Ok(response));
+    round_trip(&snapshot::RESPONSE, &response);
 }
 
 #[test]
@@ -244,9 +241,9 @@ fn points_and_sums_frames_round_trip() {
     let many = points::Points { points: vec![reported.points[0]; points::POINTS_MAX + 1], ..reported };
     let refused = points::POINTS_RESPONSE.decode(points::POINTS_RESPONSE.encode(&many));
     assert_eq!(refused, Err(WireError::TooLarge));
-    assert_eq!(points::POINTS_REQUEST.decode(points::POINTS_REQUEST.encode(&())), Ok(()));
+    round_trip(&points::POINTS_REQUEST, &());
     assert_eq!(hex(&points::SUMS_REQUEST.encode(&258)), GOLDEN_SUMS_REQUEST);
-    assert_eq!(points::SUMS_REQUEST.decode(points::SUMS_REQUEST.encode(&258)), Ok(258));
+    round_trip(&points::SUMS_REQUEST, &258);
     let mut sums = store::StateSums { hash: 3, ..store::StateSums::default() };
     sums.buckets[63] = 2;
     for sums in [None, Some(sums)] {
