@@ -88,11 +88,7 @@ fn rows(mut each: impl FnMut(&str, &Row<'_>)) {
 
 fn station(code: &str) -> Option<Station> {
     let code = StationCode::parse(code)?;
-    let kind = match (code.abroad(), code.station_number() >= 900) {
-        (true, _) => StationKind::Tpsln,
-        (false, true) => StationKind::Special,
-        (false, false) => StationKind::Home,
-    };
+    let kind = StationKind::usual_for(code);
     Some(Station { code, kind, name: None, registered: None, index: 0, withdrawal: None })
 }
 

@@ -225,7 +225,7 @@ pub struct SmsKey {
 impl Account {
     /// The value of [`Self::sessions_after`] that ends all sessions opened so far, including those of this millisecond.
     pub fn ending_sessions(&self, now: LogTime) -> LogTime {
-        LogTime(now.0.max(self.sessions_after.0.saturating_add(1)))
+        now.max(self.sessions_after.plus_ms(1))
     }
 
     /// The SMS key. `None` if there is none, or if the account's sessions were ended after it was set.
@@ -261,11 +261,11 @@ pub struct Session {
 impl Session {
     /// Whether it is unexpired at a log time. Does not check that the account is active.
     pub const fn alive_at(&self, now: LogTime) -> bool {
-        now.0 < self.expires_at.0 && now.0 < self.seen_at.0.saturating_add(self.idle_ms)
+        now.0 < self.expires_at.0 && now.0 < self.seen_at.plus_ms(self.idle_ms).0
     }
 
     /// Whether `seen_at` is due for an update.
     pub const fn needs_touch(&self, now: LogTime) -> bool {
-        now.0.saturating_sub(self.seen_at.0) >= self.idle_ms / 8
+        now.ms_since(self.seen_at) >= self.idle_ms / 8
     }
 }

@@ -117,12 +117,15 @@ pub enum Withdrawal {
 }
 
 impl Withdrawal {
-    /// The name on the wire.
+    /// All names on the wire.
+    pub const NAMES: [&str; 3] = ["not_held", "merged", "moved"];
+
     pub const fn name(self) -> &'static str {
+        let [not_held, merged, moved] = Self::NAMES;
         match self {
-            Self::NotHeld => "not_held",
-            Self::MergedInto(_) => "merged",
-            Self::MovedTo(_) => "moved",
+            Self::NotHeld => not_held,
+            Self::MergedInto(_) => merged,
+            Self::MovedTo(_) => moved,
         }
     }
 

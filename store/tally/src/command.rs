@@ -329,5 +329,5 @@ pub fn log_time(last: LogTime, proposed_at: LogTime) -> LogTime {
     if last == LogTime::default() {
         return proposed_at;
     }
-    LogTime(proposed_at.0.clamp(last.0, last.0.saturating_add(LOG_TIME_STEP_MS_MAX)))
+    proposed_at.clamp(last, last.plus_ms(LOG_TIME_STEP_MS_MAX))
 }

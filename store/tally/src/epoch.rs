@@ -17,6 +17,8 @@ pub enum EpochCause {
 }
 
 impl EpochCause {
+    pub const ALL: [Self; 2] = [Self::Restored, Self::Recovered];
+
     /// The stored number. Frozen.
     pub const fn number(self) -> u8 {
         match self {
@@ -26,7 +28,7 @@ impl EpochCause {
     }
 
     pub fn from_number(number: u8) -> Option<Self> {
-        [Self::Restored, Self::Recovered].into_iter().find(|cause| cause.number() == number)
+        Self::ALL.into_iter().find(|cause| cause.number() == number)
     }
 
     /// The name on the wire.

@@ -43,6 +43,18 @@ pub struct AttachmentId(pub [u8; 32]);
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct LogTime(pub u64);
 
+impl LogTime {
+    /// The time `ms` later. Saturates, because times and durations come from log entries.
+    pub(crate) const fn plus_ms(self, ms: u64) -> Self {
+        Self(self.0.saturating_add(ms))
+    }
+
+    /// The milliseconds that have passed since `earlier`; 0 if that time is still ahead.
+    pub(crate) const fn ms_since(self, earlier: Self) -> u64 {
+        self.0.saturating_sub(earlier.0)
+    }
+}
+
 /// An IP address: IPv6, or IPv4 mapped into IPv6.
 pub type Address = [u8; 16];
 

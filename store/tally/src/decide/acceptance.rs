@@ -81,8 +81,9 @@ pub(super) fn accept(
         author: by.id,
         readings: Readings::One,
         neighbour,
+        remarks,
     };
-    store(case, draft, found, by, (before, accepted, remarks))
+    store(case, draft, found, by, before, accepted)
 }
 
 /// A second reading confirmed by a third.
@@ -118,8 +119,9 @@ pub(super) fn accept_reading(
     let confirm = flags.iter().filter(|flag| flag.severity == Severity::Confirm).map(|flag| flag.rule);
     let remarks = Remarks { confirm: confirm.collect(), differences, ..Remarks::default() };
     let (form, digest, author) = (second.form.clone(), second.digest, second.account);
-    let accepted = AcceptedForm { form, digest, flags, author, readings: Readings::Agreed, neighbour };
-    store(case, draft, found, by, (Some(before), accepted, remarks))
+    let accepted =
+        AcceptedForm { form, digest, flags, author, readings: Readings::Agreed, neighbour, remarks };
+    store(case, draft, found, by, Some(before), accepted)
 }
 
 /// A form that passed all checks.
@@ -130,6 +132,7 @@ struct AcceptedForm {
     author: AccountId,
     readings: Readings,
     neighbour: NeighbourForm,
+    remarks: Remarks,
 }
 
 /// Gives an accepted form its revision and writes it.
@@ -138,13 +141,14 @@ fn store(
     draft: &mut Draft,
     found: &TargetRows<'_>,
     by: &Account,
-    (before, accepted, remarks): (Option<&Tally>, AcceptedForm, Remarks),
+    before: Option<&Tally>,
+    accepted: AcceptedForm,
 ) -> CommandResult {
     let &TargetRows { contest, station } = found;
     let revision = before.map_or(0, |tally| tally.revision).checked_add(1).ok_or(Contradiction::Overflow)?;
     let leaf_index = draft.ledger.leaves;
     draft.ledger.leaves = leaf_index.checked_add(1).ok_or(Contradiction::Overflow)?;
-    let AcceptedForm { form, digest, flags, author, readings, neighbour } = accepted;
+    let AcceptedForm { form, digest, flags, author, readings, neighbour, remarks } = accepted;
     // A change that two readers agreed on needs no further approval.
     let large_change = flags.iter().any(|flag| flag.rule == LARGE_CHANGE);
     let approval_pending = large_change && readings == Readings::One;

@@ -16,22 +16,17 @@ use super::tallying::{
     Remarks, StateChange, TargetRevision, check_reason_text, current, find, invalid_state, restate,
 };
 
-/// The command's arguments, apart from its target.
-pub(super) struct Declaration<'a> {
-    pub(super) level: Option<Level>,
-    pub(super) reason: &'a str,
-}
-
 pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,
     draft: &mut Draft,
     seen: TargetRevision,
-    declaration: &Declaration<'_>,
+    requested: Option<Level>,
+    reason: &str,
 ) -> CommandResult {
     let found = find(case, seen.target)?;
     let by = caller.station_step(Role::certifies, seen.target.station)?;
-    let level = level_of(by, declaration.level)?;
+    let level = level_of(by, requested)?;
     let before = current(case, seen)?;
     let higher = match before.state {
         TallyState::Reported | TallyState::Reviewed => true,
@@ -44,9 +39,9 @@ pub(super) fn decide(
     if !higher || before.approval_pending || photo_missing {
         return Err(invalid_state(before));
     }
-    check_reason_text(declaration.reason)?;
+    check_reason_text(reason)?;
     let after = Tally { certified: Some(level), ..before.clone() };
-    let remarks = Remarks { level: Some(level), ..Remarks::because(declaration.reason) };
+    let remarks = Remarks { level: Some(level), ..Remarks::because(reason) };
     let change = StateChange { kind: EventKind::Certification, before, after, remarks };
     Ok(restate(case, draft, seen.target, by, change)?)
 }

@@ -10,7 +10,7 @@ use crate::account::{Account, ActivationCode, Role, username_allowed};
 use crate::audit::{AccountChange, AuditEvent};
 use crate::command::{AccountDefinition, NewCredential};
 use crate::ids::{AccountId, LogTime};
-use crate::outcome::{DefinitionProblem, Refusal};
+use crate::outcome::DefinitionProblem;
 use crate::row::{Row, RowKey};
 
 use super::definitions::{Count, check_length, malformed, with_positions};
@@ -63,7 +63,7 @@ pub(super) fn decide(
         }
     }
     if super_admins > 0 && draft.ledger.super_admins == 0 {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::LastSuperAdmin).into());
+        return Err(DefinitionProblem::LastSuperAdmin.into());
     }
     for account in accounts.into_values() {
         draft.put(RowKey::Username(account.username.clone()), Row::Username(account.id));

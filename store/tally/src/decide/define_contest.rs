@@ -6,7 +6,7 @@ use crate::audit::AuditEvent;
 use crate::command::NAME_BYTES_MAX;
 use crate::contest::{CONTEST_REGIONS_MAX, Contest, ContestOption, ContestStatus, OPTIONS_MAX};
 use crate::contest_changes::contest_changes;
-use crate::outcome::{DefinitionProblem, Refusal};
+use crate::outcome::DefinitionProblem;
 use crate::row::{Row, RowKey};
 
 use super::definitions::{Count, with_positions};
@@ -23,11 +23,11 @@ const EXEMPTIONS_MAX: usize = 1_000;
 pub(super) fn check(case: &Case<'_>, caller: &Caller<'_>, contest: &Contest) -> Result<(), Stop> {
     caller.master_data(|scope| contest.regions.iter().all(|region| scope.covers_region(*region)))?;
     if let Some(problem) = contest_problem(contest) {
-        return Err(Refusal::DefinitionConflict(problem).into());
+        return Err(problem.into());
     }
     for region in &contest.regions {
         if case.rows.region(*region)?.is_none() {
-            return Err(Refusal::DefinitionConflict(DefinitionProblem::RegionUnknown).into());
+            return Err(DefinitionProblem::RegionUnknown.into());
         }
     }
     Ok(())
@@ -53,7 +53,7 @@ pub(super) fn decide(
         Some(before) if before.status.index > 0 && contest_changes(before, contest).is_empty() => {
             count.unchanged();
         }
-        Some(_) => return Err(Refusal::DefinitionConflict(DefinitionProblem::ContestDiffers).into()),
+        Some(_) => return Err(DefinitionProblem::ContestDiffers.into()),
     }
     Ok(count.outcome())
 }

@@ -3,7 +3,7 @@
 use crate::audit::AuditEvent;
 use crate::earlier::{CONTESTANTS_MAX, EarlierResult, REGIONS_MAX, is_name};
 use crate::ids::ContestId;
-use crate::outcome::{DefinitionProblem, Refusal};
+use crate::outcome::DefinitionProblem;
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 
@@ -21,7 +21,7 @@ pub(super) fn decide(
 ) -> CommandResult {
     caller.master_data(|scope| scope.covers_region(RegionCode::NATION))?;
     if !(1..=REGIONS_MAX).contains(&results.len()) {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+        return Err(DefinitionProblem::Length.into());
     }
     let mut count = Count::default();
     for (position, result) in with_positions(results) {

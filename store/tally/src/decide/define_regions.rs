@@ -9,7 +9,7 @@ use alloc::string::String;
 use crate::amendment::{Obstacle, Subject, ValueChange};
 use crate::audit::AuditEvent;
 use crate::command::{NAME_BYTES_MAX, RegionDefinition};
-use crate::outcome::{DefinitionProblem, Refusal};
+use crate::outcome::DefinitionProblem;
 use crate::region::{Level, Region, RegionCode};
 use crate::row::{Row, RowKey};
 use crate::state::RowError;
@@ -94,7 +94,7 @@ impl Regions<'_, '_> {
             return Ok(());
         }
         if parent.level() != Level::Nation {
-            return Err(Refusal::DefinitionConflict(DefinitionProblem::ParentUnknown { position }).into());
+            return Err(DefinitionProblem::ParentUnknown { position }.into());
         }
         self.create(parent, NATION_NAME.to_owned());
         Ok(())

@@ -2,7 +2,7 @@
 
 use crate::audit::AuditEvent;
 use crate::command::DEFINITIONS_MAX;
-use crate::outcome::{DefinitionProblem, Refusal};
+use crate::outcome::DefinitionProblem;
 use crate::region::RegionCode;
 use crate::row::{Row, RowKey};
 use crate::seats::{SEATS_MAX, SeatPlan, WHOLE_BASIS_POINTS};
@@ -20,7 +20,7 @@ pub(super) fn decide(
 ) -> CommandResult {
     caller.master_data(|scope| scope.covers_region(RegionCode::NATION))?;
     if plan.constituencies.len() > DEFINITIONS_MAX {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+        return Err(DefinitionProblem::Length.into());
     }
     let SeatPlan { election, threshold_basis_points, .. } = *plan;
     let ordered = plan.constituencies.is_sorted_by(|left, right| left.contest < right.contest);

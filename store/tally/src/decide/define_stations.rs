@@ -8,7 +8,7 @@ use alloc::string::ToString as _;
 use crate::amendment::{AMENDMENTS_LEVEL, Obstacle, Subject, ValueChange};
 use crate::audit::AuditEvent;
 use crate::command::{NAME_BYTES_MAX, StationDefinition};
-use crate::outcome::{DefinitionProblem, Refusal};
+use crate::outcome::DefinitionProblem;
 use crate::region::StationCode;
 use crate::row::{Row, RowKey};
 use crate::station::Station;
@@ -33,7 +33,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[StationDe
         }
         let village = definition.code.village();
         if case.rows.region(village)?.is_none() {
-            return Err(Refusal::DefinitionConflict(DefinitionProblem::ParentUnknown { position }).into());
+            return Err(DefinitionProblem::ParentUnknown { position }.into());
         }
         let before = match stations.get(&definition.code) {
             Some(station) => Some(station),

@@ -1,7 +1,7 @@
 //! The two ways in which a decision ends early: a refusal, which is replicated, and an error, which stops the node.
 
 use crate::amendment::Obstacle;
-use crate::outcome::{Outcome, Refusal};
+use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use crate::state::RowError;
 
 /// A decision failed because of a bug or damaged rows, never because of the input. The caller must stop applying.
@@ -62,6 +62,12 @@ impl From<Refusal> for Stop {
 impl From<Obstacle> for Stop {
     fn from(obstacle: Obstacle) -> Self {
         Self::Refused(Refusal::Obstructed(obstacle))
+    }
+}
+
+impl From<DefinitionProblem> for Stop {
+    fn from(problem: DefinitionProblem) -> Self {
+        Self::Refused(Refusal::DefinitionConflict(problem))
     }
 }
 

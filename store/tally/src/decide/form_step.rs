@@ -81,8 +81,7 @@ pub(super) fn decide(
             review::decide(case, caller, draft, target.at(*revision), form)
         }
         FormStep::Certify { revision, level, reason } => {
-            let declaration = certify::Declaration { level: *level, reason };
-            certify::decide(case, caller, draft, target.at(*revision), &declaration)
+            certify::decide(case, caller, draft, target.at(*revision), *level, reason)
         }
         FormStep::Complain { revision, complaint } => {
             complain::decide(case, caller, draft, target.at(*revision), complaint)

@@ -174,13 +174,7 @@ fn dispatch(case: &Case<'_>, draft: &mut Draft, command: &Command) -> CommandRes
     match command {
         Command::Mark => mark::decide(&caller),
         Command::Found { cluster, name, epoch, next_node } => {
-            let founding = found_cluster::FoundArguments {
-                cluster: *cluster,
-                name,
-                epoch: *epoch,
-                next_node: *next_node,
-            };
-            found_cluster::decide(&caller, draft, &founding)
+            found_cluster::decide(&caller, draft, *cluster, name, *epoch, *next_node)
         }
         Command::RaiseLevel { level } => raise_level::decide(&caller, draft, *level),
         Command::AllocateNode => allocate_node::decide(&caller, draft),

@@ -7,13 +7,12 @@ use alloc::string::String;
 use crate::audit::AuditEvent;
 use crate::command::RELEASE_BYTES_MAX;
 use crate::ids::NodeId;
-use crate::outcome::{DefinitionProblem, Outcome, Refusal};
+use crate::outcome::{DefinitionProblem, Outcome};
 use crate::row::{NodeRelease, Row, RowKey};
 
 use super::draft::{Case, Draft};
-use super::rights::Caller;
-
 use super::error::CommandResult;
+use super::rights::Caller;
 
 pub(super) fn decide(
     case: &Case<'_>,
@@ -24,7 +23,7 @@ pub(super) fn decide(
 ) -> CommandResult {
     caller.housekeeping()?;
     if release.len() > RELEASE_BYTES_MAX {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+        return Err(DefinitionProblem::Length.into());
     }
     let before = case.rows.node(node)?;
     if before.is_none_or(|before| before.release != release) {

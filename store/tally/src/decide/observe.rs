@@ -3,7 +3,7 @@
 use crate::account::USERNAME_BYTES_MAX;
 use crate::audit::{AuditEvent, Observation};
 use crate::command::OBSERVATIONS_MAX;
-use crate::outcome::{DefinitionProblem, Outcome, Refusal};
+use crate::outcome::{DefinitionProblem, Outcome};
 
 use super::draft::Draft;
 use super::error::CommandResult;
@@ -13,7 +13,7 @@ pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft, seen: &[Observation
     caller.housekeeping()?;
     let bounded = seen.iter().all(|observation| observation.username.len() <= USERNAME_BYTES_MAX);
     if seen.len() > OBSERVATIONS_MAX || !bounded {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+        return Err(DefinitionProblem::Length.into());
     }
     for observation in seen {
         draft.note(AuditEvent::Observed(observation.clone()));

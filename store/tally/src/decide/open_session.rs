@@ -50,8 +50,8 @@ pub(super) fn decide(
     let mut after = account.clone();
     after.second_factor = use_second_factor(account.second_factor.as_ref(), opening.second_factor_step)?;
     // A session opened in the same millisecond as a password change, but after it, must stay valid.
-    let opened_at = LogTime(case.now.0.max(account.sessions_after.0.saturating_add(1)));
-    let expires_at = LogTime(opened_at.0.saturating_add(opening.lifetime_ms));
+    let opened_at = case.now.max(account.sessions_after.plus_ms(1));
+    let expires_at = opened_at.plus_ms(opening.lifetime_ms);
     if let (Proof::Code { attempt, .. }, Some(code)) = (opening.proof, &mut after.code) {
         if let Some(used) = code.used {
             draft.delete(RowKey::Session(used.session));
@@ -84,8 +84,7 @@ fn proof_is_valid(account: &Account, proof: &Proof, now: LogTime) -> bool {
     match proof {
         Proof::Password(hash) => account.password_hash.as_ref() == Some(hash),
         Proof::Code { digest, attempt } => account.code.as_ref().is_some_and(|code| {
-            let again =
-                |used: CodeUse| used.attempt == *attempt && now.0.saturating_sub(used.at.0) <= CODE_RETRY_MS;
+            let again = |used: CodeUse| used.attempt == *attempt && now.ms_since(used.at) <= CODE_RETRY_MS;
             code.digest == *digest && code.used.is_none_or(again)
         }),
     }

@@ -7,7 +7,6 @@ use core::ops::Range;
 
 use crate::amendment::Obstacle;
 use crate::command::{Item, RequestIdentity};
-use crate::ids::LogTime;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::row::{Ledger, QueuedRequest, RememberedAnswer, RequestRecord, Row, RowKey};
 use crate::station::{Event, EventKind};
@@ -99,7 +98,7 @@ pub(super) fn remember(
 pub(super) fn expire(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
     for sequence in expirable(case.ledger) {
         let queued = case.rows.queued_request(sequence)?.ok_or(Contradiction::RequestQueueGap)?;
-        if !expired(queued.at, case.now) {
+        if case.now.ms_since(queued.at) <= REQUEST_AGE_MS_MIN {
             break;
         }
         draft.delete(RowKey::Request(queued.account, queued.key));
@@ -107,8 +106,4 @@ pub(super) fn expire(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideErr
         draft.ledger.requests_first = sequence.checked_add(1).ok_or(Contradiction::Overflow)?;
     }
     Ok(())
-}
-
-const fn expired(at: LogTime, now: LogTime) -> bool {
-    now.0.saturating_sub(at.0) > REQUEST_AGE_MS_MIN
 }

@@ -17,7 +17,7 @@ use crate::station::{EventKind, Reading, Readings, Tally, TallyState};
 
 use super::acceptance::{Acceptance, accept_reading, check_reading};
 use super::draft::{Case, Draft};
-use super::error::{CommandResult, DecideError};
+use super::error::CommandResult;
 use super::rights::Caller;
 use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, find, invalid_state, restate};
 
@@ -63,10 +63,7 @@ pub(super) fn decide(
         return Err(invalid_state(before));
     }
     let second_reader = before.readings.differing().map(|reading| reading.account);
-    if before.author == by.id
-        || second_reader == Some(by.id)
-        || has_read(case, seen.target, before, by.id).map_err(DecideError::from)?
-    {
+    if before.author == by.id || second_reader == Some(by.id) || has_read(case, seen.target, before, by.id)? {
         return Err(Refusal::SamePerson.into());
     }
     check_reading(&found, by, form)?;

@@ -3,14 +3,13 @@
 //! Invariant: a repeated command changes nothing.
 
 use crate::audit::AuditEvent;
-use crate::outcome::{DefinitionProblem, Outcome, Refusal};
+use crate::outcome::{DefinitionProblem, Outcome};
 use crate::row::{Row, RowKey};
 use crate::storage::{Storage, StorageChoice};
 
 use super::draft::{Case, Draft};
-use super::rights::Caller;
-
 use super::error::CommandResult;
+use super::rights::Caller;
 
 pub(super) fn decide(
     case: &Case<'_>,
@@ -22,7 +21,7 @@ pub(super) fn decide(
     caller.housekeeping()?;
     let before = case.rows.storage()?.cloned().unwrap_or_default();
     if !before.allows(storage, url) {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Malformed { position: 0 }).into());
+        return Err(DefinitionProblem::Malformed { position: 0 }.into());
     }
     if before.storage != storage || before.url != url {
         let choice = StorageChoice { storage, url: url.into(), index: case.place.index };

@@ -4,9 +4,8 @@
 
 use alloc::vec::Vec;
 use core::fmt;
-use core::ops::ControlFlow;
 
-use super::StateQueries;
+use super::{StateQueries, collect};
 use crate::audit::AuditRecord;
 use crate::row::{Row, RowKey};
 
@@ -25,12 +24,12 @@ impl AuditPosition {
     /// Reads what `Display` writes.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.split('.');
-        let place = Self {
+        let position = Self {
             index: parts.next()?.parse().ok()?,
             item: parts.next()?.parse().ok()?,
             number: parts.next()?.parse().ok()?,
         };
-        parts.next().is_none().then_some(place)
+        parts.next().is_none().then_some(position)
     }
 }
 
@@ -45,20 +44,11 @@ pub(super) fn records<Q: StateQueries + ?Sized>(
     after: Option<AuditPosition>,
     limit: usize,
 ) -> Result<Vec<(AuditPosition, AuditRecord)>, Q::Error> {
-    let mut found = Vec::new();
     let AuditPosition { index, item, number } = after.unwrap_or_default();
     let last = RowKey::Audit(u64::MAX, u16::MAX, u32::MAX);
-    state.rows(&RowKey::Audit(index, item, number), &last, &mut |key, row| {
-        if found.len() >= limit {
-            return ControlFlow::Break(());
-        }
-        if let (RowKey::Audit(index, item, number), Row::Audit(record)) = (key, row) {
-            let position = AuditPosition { index, item, number };
-            if after != Some(position) {
-                found.push((position, record));
-            }
-        }
-        ControlFlow::Continue(())
-    })?;
-    Ok(found)
+    collect(state, &RowKey::Audit(index, item, number), &last, limit, |key, row| {
+        let (RowKey::Audit(index, item, number), Row::Audit(record)) = (key, row) else { return None };
+        let position = AuditPosition { index, item, number };
+        (after != Some(position)).then_some((position, record))
+    })
 }

@@ -32,6 +32,8 @@ use crate::station::{Event, Station, Tally};
 /// Receives rows in key order until it returns `Break`.
 pub type RowVisitor<'a> = dyn FnMut(RowKey, Row) -> ControlFlow<()> + 'a;
 
+const NO_LIMIT: usize = usize::MAX;
+
 /// Unwraps a row's variant. A key always holds the same kind of row.
 macro_rules! of_kind {
     ($row:expr, $kind:ident) => {
@@ -40,6 +42,25 @@ macro_rules! of_kind {
             _ => None,
         }
     };
+}
+
+/// Collects what `pick` returns for the rows from one key to another, both included. Stops at `limit` values.
+fn collect<Q: StateQueries + ?Sized, T>(
+    state: &Q,
+    first: &RowKey,
+    last: &RowKey,
+    limit: usize,
+    mut pick: impl FnMut(RowKey, Row) -> Option<T>,
+) -> Result<Vec<T>, Q::Error> {
+    let mut found = Vec::new();
+    state.rows(first, last, &mut |key, row| {
+        if found.len() >= limit {
+            return ControlFlow::Break(());
+        }
+        found.extend(pick(key, row));
+        ControlFlow::Continue(())
+    })?;
+    Ok(found)
 }
 
 /// The state at one log index. A store implements the first seven methods and gets all others.
@@ -85,12 +106,9 @@ pub trait StateQueries {
     /// The regions right below that are not dissolved, by code.
     fn regions_below(&self, region: RegionCode) -> Result<Vec<Region>, Self::Error> {
         let Some((first, last)) = region.children() else { return Ok(Vec::new()) };
-        let mut found = Vec::new();
-        self.rows(&RowKey::Region(first), &RowKey::Region(last), &mut |_, row| {
-            found.extend(of_kind!(Some(row), Region).filter(|region| region.successor.is_none()));
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        collect(self, &RowKey::Region(first), &RowKey::Region(last), NO_LIMIT, |_, row| {
+            of_kind!(Some(row), Region).filter(|region| region.successor.is_none())
+        })
     }
 
     fn station(&self, station: StationCode) -> Result<Option<Station>, Self::Error> {
@@ -100,25 +118,14 @@ pub trait StateQueries {
     /// The stations of a village that are not withdrawn, by code.
     fn stations_of(&self, village: RegionCode) -> Result<Vec<Station>, Self::Error> {
         let Some((first, last)) = village.stations() else { return Ok(Vec::new()) };
-        let mut found = Vec::new();
-        self.rows(&RowKey::Station(first), &RowKey::Station(last), &mut |_, row| {
-            found.extend(of_kind!(Some(row), Station).filter(|station| station.withdrawal.is_none()));
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        collect(self, &RowKey::Station(first), &RowKey::Station(last), NO_LIMIT, |_, row| {
+            of_kind!(Some(row), Station).filter(|station| station.withdrawal.is_none())
+        })
     }
 
     /// The rows from one key to another, both included; at most `limit`.
     fn range(&self, first: &RowKey, last: &RowKey, limit: usize) -> Result<Vec<(RowKey, Row)>, Self::Error> {
-        let mut found = Vec::new();
-        self.rows(first, last, &mut |key, row| {
-            if found.len() >= limit {
-                return ControlFlow::Break(());
-            }
-            found.push((key, row));
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        collect(self, first, last, limit, |key, row| Some((key, row)))
     }
 
     /// The ledger, or the default for a new history.
@@ -144,14 +151,10 @@ pub trait StateQueries {
 
     /// The origin of each epoch after the first, by epoch.
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, Self::Error> {
-        let mut found = Vec::new();
-        self.rows(&RowKey::Epoch(0), &RowKey::Epoch(u64::MAX), &mut |key, row| {
-            if let (RowKey::Epoch(epoch), Row::Epoch(record)) = (key, row) {
-                found.push((epoch, record));
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        collect(self, &RowKey::Epoch(0), &RowKey::Epoch(u64::MAX), NO_LIMIT, |key, row| match (key, row) {
+            (RowKey::Epoch(epoch), Row::Epoch(record)) => Some((epoch, record)),
+            _ => None,
+        })
     }
 
     /// The current form of a station.
@@ -166,25 +169,17 @@ pub trait StateQueries {
         village: RegionCode,
     ) -> Result<Vec<(StationCode, Tally)>, Self::Error> {
         let Some((first, last)) = village.stations() else { return Ok(Vec::new()) };
-        let mut found = Vec::new();
-        self.rows(&RowKey::Tally(*contest, first), &RowKey::Tally(*contest, last), &mut |key, row| {
-            if let (RowKey::Tally(_, station), Row::Tally(tally)) = (key, row) {
-                found.push((station, tally));
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        let (first, last) = (RowKey::Tally(*contest, first), RowKey::Tally(*contest, last));
+        collect(self, &first, &last, NO_LIMIT, |key, row| match (key, row) {
+            (RowKey::Tally(_, station), Row::Tally(tally)) => Some((station, tally)),
+            _ => None,
+        })
     }
 
     /// The history of a form, oldest first.
     fn events(&self, contest: &ContestId, station: StationCode) -> Result<Vec<Event>, Self::Error> {
-        let mut found = Vec::new();
-        let first = RowKey::Event(*contest, station, 0);
-        self.rows(&first, &RowKey::Event(*contest, station, u32::MAX), &mut |_, row| {
-            found.extend(of_kind!(Some(row), Event));
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        let key = |event| RowKey::Event(*contest, station, event);
+        collect(self, &key(0), &key(u32::MAX), NO_LIMIT, |_, row| of_kind!(Some(row), Event))
     }
 
     /// One event of a form, from 1.
@@ -209,18 +204,11 @@ pub trait StateQueries {
         region: RegionCode,
     ) -> Result<Vec<(RegionCode, Aggregate)>, Self::Error> {
         let Some((first, last)) = region.children() else { return Ok(Vec::new()) };
-        let mut found = Vec::new();
-        self.rows(
-            &RowKey::Aggregate(*contest, first),
-            &RowKey::Aggregate(*contest, last),
-            &mut |key, row| {
-                if let (RowKey::Aggregate(_, below), Row::Aggregate(aggregate)) = (key, row) {
-                    found.push((below, aggregate));
-                }
-                ControlFlow::Continue(())
-            },
-        )?;
-        Ok(found)
+        let (first, last) = (RowKey::Aggregate(*contest, first), RowKey::Aggregate(*contest, last));
+        collect(self, &first, &last, NO_LIMIT, |key, row| match (key, row) {
+            (RowKey::Aggregate(_, below), Row::Aggregate(aggregate)) => Some((below, aggregate)),
+            _ => None,
+        })
     }
 
     /// Where attachments are stored.
@@ -239,24 +227,11 @@ pub trait StateQueries {
         after: Option<AttachmentId>,
         limit: usize,
     ) -> Result<Vec<AttachmentId>, Self::Error> {
-        let mut found = Vec::new();
-        let first = after.unwrap_or_default();
-        self.rows(
-            &RowKey::Attachment(first),
-            &RowKey::Attachment(AttachmentId([0xff; 32])),
-            &mut |key, _| {
-                if found.len() >= limit {
-                    return ControlFlow::Break(());
-                }
-                if let RowKey::Attachment(id) = key
-                    && after != Some(id)
-                {
-                    found.push(id);
-                }
-                ControlFlow::Continue(())
-            },
-        )?;
-        Ok(found)
+        let first = RowKey::Attachment(after.unwrap_or_default());
+        collect(self, &first, &RowKey::Attachment(AttachmentId([0xff; 32])), limit, |key, _| {
+            let RowKey::Attachment(id) = key else { return None };
+            (after != Some(id)).then_some(id)
+        })
     }
 
     fn account(&self, account: AccountId) -> Result<Option<Account>, Self::Error> {
@@ -272,41 +247,22 @@ pub trait StateQueries {
 
     /// At most `limit` accounts whose name begins with `prefix`, sorted by name, starting after the name `after`.
     fn accounts_named(&self, prefix: &str, after: &str, limit: usize) -> Result<Vec<Account>, Self::Error> {
-        let mut names = Vec::new();
         let first = RowKey::Username(prefix.max(after).to_owned());
         // `~` sorts after every character that a user name can contain.
         let last = RowKey::Username(format!("{prefix}~"));
-        self.rows(&first, &last, &mut |key, row| {
-            if names.len() >= limit {
-                return ControlFlow::Break(());
-            }
-            if let (RowKey::Username(name), Row::Username(id)) = (key, row)
-                && name != after
-            {
-                names.push(id);
-            }
-            ControlFlow::Continue(())
+        let ids = collect(self, &first, &last, limit, |key, row| match (key, row) {
+            (RowKey::Username(name), Row::Username(id)) if name != after => Some(id),
+            _ => None,
         })?;
-        let accounts = names.into_iter().map(|id| self.account(id));
-        accounts.filter_map(Result::transpose).collect()
+        ids.into_iter().filter_map(|id| self.account(id).transpose()).collect()
     }
 
     /// At most `limit` sessions, sorted by identifier, starting after `after`.
     fn sessions(&self, after: Option<SessionId>, limit: usize) -> Result<Vec<Session>, Self::Error> {
-        let mut found = Vec::new();
         let first = RowKey::Session(after.unwrap_or_default());
-        self.rows(&first, &RowKey::Session(SessionId([0xff; 16])), &mut |_, row| {
-            if found.len() >= limit {
-                return ControlFlow::Break(());
-            }
-            if let Row::Session(session) = row
-                && after != Some(session.id)
-            {
-                found.push(session);
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        collect(self, &first, &RowKey::Session(SessionId([0xff; 16])), limit, |_, row| {
+            of_kind!(Some(row), Session).filter(|session| after != Some(session.id))
+        })
     }
 
     fn session(&self, session: SessionId) -> Result<Option<Session>, Self::Error> {
@@ -324,23 +280,16 @@ pub trait StateQueries {
         contest: &ContestId,
         station: StationCode,
     ) -> Result<Vec<(u32, Complaint)>, Self::Error> {
-        let mut found = Vec::new();
-        let first = RowKey::Complaint(*contest, station, 0);
-        self.rows(&first, &RowKey::Complaint(*contest, station, u32::MAX), &mut |key, row| {
-            if let (RowKey::Complaint(_, _, number), Row::Complaint(complaint)) = (key, row) {
-                found.push((number, complaint));
-            }
-            ControlFlow::Continue(())
-        })?;
-        Ok(found)
+        let key = |number| RowKey::Complaint(*contest, station, number);
+        collect(self, &key(0), &key(u32::MAX), NO_LIMIT, |key, row| match (key, row) {
+            (RowKey::Complaint(_, _, number), Row::Complaint(complaint)) => Some((number, complaint)),
+            _ => None,
+        })
     }
 
     /// The numbers of all and of open complaints about a form.
     fn complaint_counts(&self, contest: &ContestId, station: StationCode) -> Result<Complaints, Self::Error> {
-        Ok(match self.row(&RowKey::Complaints(station, *contest))? {
-            Some(Row::Complaints(counts)) => counts,
-            _ => Complaints::default(),
-        })
+        Ok(of_kind!(self.row(&RowKey::Complaints(station, *contest))?, Complaints).unwrap_or_default())
     }
 
     /// The events after a log index. A page holds as many whole log indexes as fit into `limit` events, and at least

@@ -13,7 +13,7 @@ use crate::contest::{Contest, ContestOption, ContestStatus};
 use crate::ids::{AccountId, ContestId, LogTime, NodeId, SessionId};
 use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
-use crate::station::{SPECIAL_NUMBER_MIN, StationKind};
+use crate::station::StationKind;
 
 /// Log time of the founding: 14 February 2024, 13.00 WIB.
 pub const FOUNDED_AT: u64 = 1_707_890_400_000;
@@ -87,12 +87,7 @@ pub fn region_definition(code: &str) -> RegionDefinition {
 /// A station of the kind that its code implies, with an unknown register.
 pub fn station_definition(code: &str) -> StationDefinition {
     let code = station(code);
-    let kind = match (code.abroad(), code.station_number() >= SPECIAL_NUMBER_MIN) {
-        (true, _) => StationKind::Tpsln,
-        (false, true) => StationKind::Special,
-        (false, false) => StationKind::Home,
-    };
-    StationDefinition { code, kind, name: None, registered: None }
+    StationDefinition { code, kind: StationKind::usual_for(code), name: None, registered: None }
 }
 
 /// The stand-in for an account's password hash.

@@ -67,6 +67,17 @@ impl StationKind {
         }
     }
 
+    /// The kind of a station whose register entry names none.
+    pub const fn usual_for(code: StationCode) -> Self {
+        if code.abroad() {
+            Self::Tpsln
+        } else if code.station_number() >= SPECIAL_NUMBER_MIN {
+            Self::Special
+        } else {
+            Self::Home
+        }
+    }
+
     /// Whether a station of this kind can have that code.
     pub const fn fits(self, code: StationCode) -> bool {
         let special = code.station_number() >= SPECIAL_NUMBER_MIN;

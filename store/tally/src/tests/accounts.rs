@@ -12,14 +12,17 @@ use crate::principal::Principal;
 use crate::row::{Row, RowKey};
 
 use super::world::{
-    ADMIN, ADMIN_OF_PROVINCE, CERTIFIER, OFFICER, World, account_definition, open_session, refused,
+    ADMIN, ADMIN_OF_PROVINCE, CERTIFIER, HERE, OFFICER, World, account_definition, open_session, refused,
     report_of, whole,
 };
 
-const HERE: &str = "1101012001003";
 const CODE: [u8; 32] = [4; 32];
 /// The number that the first account of a test gets.
 const NEW: AccountId = AccountId(10);
+
+fn define(account: AccountDefinition) -> Command {
+    Command::DefineAccounts([account].into())
+}
 
 fn with_code(username: &str, scope: &str) -> AccountDefinition {
     AccountDefinition {
@@ -66,7 +69,7 @@ fn last_event(world: &World) -> AuditEvent {
 #[test]
 fn activation_code_opens_one_session_and_allows_retry() {
     let mut world = World::new();
-    world.accept(ADMIN, Command::DefineAccounts([with_code("kpps-1", HERE)].into()));
+    world.accept(ADMIN, define(with_code("kpps-1", HERE)));
     world.accept(Principal::System, activate(50, 1));
     assert!(matches!(last_event(&world), AuditEvent::SignedIn { by_code: true, account: NEW, .. }));
     // Another attempt with the same code may come from another person.
@@ -82,14 +85,14 @@ fn activation_code_opens_one_session_and_allows_retry() {
     assert_eq!(world.refusal(Principal::System, activate(53, 1)), Refusal::Unauthenticated);
     // A new code makes the account usable again and ends its sessions.
     let reset = AccountDefinition { credential: NewCredential::Code([5; 32]), ..with_code("kpps-1", HERE) };
-    world.accept(ADMIN, Command::DefineAccounts([reset].into()));
+    world.accept(ADMIN, define(reset));
     assert_eq!(world.refusal(in_session(52), Command::TouchSession), Refusal::Unauthenticated);
 }
 
 #[test]
 fn idle_session_expires() {
     let mut world = World::new();
-    world.accept(ADMIN, Command::DefineAccounts([with_code("kpps-1", HERE)].into()));
+    world.accept(ADMIN, define(with_code("kpps-1", HERE)));
     world.accept(Principal::System, activate(50, 1));
     // Regular use keeps the session valid for 20 minutes, although its idle timeout is 800 s.
     for _ in 0..40 {
@@ -115,19 +118,12 @@ fn second_factor_accepts_each_step_once() {
     let short = SecondFactor { secret: [9; 8].into(), last_step: 100 };
     assert_eq!(world.refusal(ADMIN, Command::SetSecondFactor(Some(short))), Refusal::Forbidden);
     world.accept(ADMIN, Command::SetSecondFactor(Some(factor)));
-    let open = |session, step| match open_session(session, 1, "admin") {
-        Command::OpenSession { session, account, proof, lifetime_ms, idle_ms, address, .. } => {
-            Command::OpenSession {
-                session,
-                account,
-                proof,
-                second_factor_step: step,
-                lifetime_ms,
-                idle_ms,
-                address,
-            }
+    let open = |session, step| {
+        let mut command = open_session(session, 1, "admin");
+        if let Command::OpenSession { second_factor_step, .. } = &mut command {
+            *second_factor_step = step;
         }
-        command => command,
+        command
     };
     for step in [None, Some(99), Some(100)] {
         assert_eq!(world.refusal(Principal::System, open(60, step)), Refusal::Unauthenticated);
@@ -157,11 +153,11 @@ fn password_change_replaces_hash_and_ends_sessions() {
 fn admin_manages_only_form_roles_in_scope() {
     let mut world = World::new();
     let admin = account_definition("admin-wilayah", Role::Admin, "11");
-    world.accept(ADMIN, Command::DefineAccounts([admin].into()));
+    world.accept(ADMIN, define(admin));
     world.accept(Principal::System, open_session(80, NEW.0, "admin-wilayah"));
     let admin = in_session(80);
     for role in [Role::Officer, Role::Reviewer, Role::Certifier] {
-        world.accept(admin, Command::DefineAccounts([account_definition("bawahan", role, "1101")].into()));
+        world.accept(admin, define(account_definition("bawahan", role, "1101")));
     }
     for (username, role, scope) in [
         ("lain", Role::Officer, "12"),
@@ -175,15 +171,14 @@ fn admin_manages_only_form_roles_in_scope() {
         ("pembaca-kedua", Role::Reviewer, "11"),
     ] {
         let definition = account_definition(username, role, scope);
-        let refusal = world.refusal(admin, Command::DefineAccounts([definition].into()));
+        let refusal = world.refusal(admin, define(definition));
         assert_eq!(refusal, Refusal::Forbidden, "{username} {role:?} {scope}");
     }
     assert_eq!(world.refusal(admin, Command::EndSessions(AccountId(1))), Refusal::Forbidden);
     world.accept(admin, Command::EndSessions(AccountId(2)));
     assert_eq!(world.refusal(OFFICER, Command::TouchSession), Refusal::Unauthenticated);
     for other in [OFFICER, CERTIFIER] {
-        let refusal = world
-            .refusal(other, Command::DefineAccounts([account_definition("x", Role::Officer, "11")].into()));
+        let refusal = world.refusal(other, define(account_definition("x", Role::Officer, "11")));
         assert!(matches!(refusal, Refusal::Forbidden | Refusal::Unauthenticated));
     }
 }
@@ -191,11 +186,8 @@ fn admin_manages_only_form_roles_in_scope() {
 #[test]
 fn province_super_admin_cannot_take_over_foreign_account() {
     let mut world = World::new();
-    world.accept(
-        ADMIN,
-        Command::DefineAccounts([account_definition("petugas-12", Role::Officer, "12")].into()),
-    );
-    let stolen = Command::DefineAccounts([account_definition("petugas-12", Role::Officer, "11")].into());
+    world.accept(ADMIN, define(account_definition("petugas-12", Role::Officer, "12")));
+    let stolen = define(account_definition("petugas-12", Role::Officer, "11"));
     assert_eq!(world.refusal(ADMIN_OF_PROVINCE, stolen), Refusal::Forbidden);
     assert_eq!(account(&world, NEW).scope.to_string(), "12");
 }
@@ -207,18 +199,18 @@ fn only_existing_account_can_keep_its_credential() {
         credential: NewCredential::Kept,
         ..account_definition("petugas", Role::Officer, scope)
     };
-    world.accept(ADMIN, Command::DefineAccounts([kept("11")].into()));
+    world.accept(ADMIN, define(kept("11")));
     world.accept(OFFICER, Command::TouchSession);
     let unknown = AccountDefinition { username: "tidak-ada".into(), ..kept("11") };
-    assert!(refused(&world.ask(ADMIN, Command::DefineAccounts([unknown].into()))));
+    assert!(refused(&world.ask(ADMIN, define(unknown))));
 }
 
 #[test]
 fn audit_log_records_actor_and_change() {
     let mut world = World::new();
     let before = audit(&world).len();
-    world.accept(ADMIN, Command::DefineAccounts([account_definition("baru", Role::Officer, "12")].into()));
-    world.accept(ADMIN, Command::DefineAccounts([account_definition("baru", Role::Officer, "12")].into()));
+    world.accept(ADMIN, define(account_definition("baru", Role::Officer, "12")));
+    world.accept(ADMIN, define(account_definition("baru", Role::Officer, "12")));
     assert!(refused(&world.ask(OFFICER, Command::EndSessions(AccountId(1)))));
     world.accept(OFFICER, report_of(HERE, whole()));
     world.accept(OFFICER, Command::CloseSession);

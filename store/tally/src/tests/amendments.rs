@@ -15,21 +15,13 @@ use crate::station::{CountKind, EventKind, Submission, TallyState};
 
 use super::fixtures;
 use super::world::{
-    ADMIN, ADMIN_OF_PROVINCE, CERTIFIER, OFFICER, STATIONS, World, answer_of, certification_of, complaint_of,
-    correction_of, hold_of, ppwp, region, release_of, report_of, request, station, station_definition, whole,
+    ADMIN, ADMIN_OF_PROVINCE, CERTIFIER, FIRST, OFFICER, STATIONS, World, answer_of, at_level,
+    certification_of, complaint_of, correction_of, hold_of, ppwp, region, release_of, report_of, request,
+    station, station_definition, whole,
 };
 
-const FIRST: &str = STATIONS[0];
 /// A free code in the next village.
 const FREE: &str = "1101012002007";
-
-fn at_level_4() -> World {
-    let mut world = World::new();
-    for level in 2..=4 {
-        world.accept(Principal::Operator, Command::RaiseLevel { level });
-    }
-    world
-}
 
 fn amend(amendment: Amendment) -> Command {
     Command::Amend { amendment, reason: "SK 1".into() }
@@ -49,7 +41,7 @@ fn register(world: &mut World, voters: u32) -> TallyState {
 fn amendments_require_level_reason_and_scope() {
     let withdraw = |code| Amendment::WithdrawStation { station: station(code), merged_into: None };
     assert_eq!(World::new().refusal(ADMIN, amend(withdraw(FIRST))), Refusal::LevelTooLow { level: 1 });
-    let mut world = at_level_4();
+    let mut world = at_level(4);
     let silent = Command::Amend { amendment: withdraw(FIRST), reason: " ".into() };
     assert_eq!(world.refusal(ADMIN, silent).code(), "confirmation-required");
     assert_eq!(world.refusal(CERTIFIER, amend(withdraw(FIRST))), Refusal::Forbidden);
@@ -67,7 +59,7 @@ fn amendments_require_level_reason_and_scope() {
 
 #[test]
 fn contest_correction_keeps_votes_with_their_options() {
-    let mut world = at_level_4();
+    let mut world = at_level(4);
     let mut shorter = fixtures::contest();
     shorter.options.pop();
     world.accept(ADMIN, amend(Amendment::CorrectContest(shorter.clone())));
@@ -105,7 +97,7 @@ fn contest_correction_keeps_votes_with_their_options() {
 
 #[test]
 fn withdrawn_station_gets_form_back_when_restored() {
-    let mut world = at_level_4();
+    let mut world = at_level(4);
     world.accept(OFFICER, report_of(FIRST, whole()));
     world.accept(Principal::Public, complaint_of(FIRST, 1));
     world.accept(CERTIFIER, certification_of(FIRST, 1, None));
@@ -128,7 +120,7 @@ fn withdrawn_station_gets_form_back_when_restored() {
 
 #[test]
 fn moved_station_counts_once_and_keeps_history() {
-    let mut world = at_level_4();
+    let mut world = at_level(4);
     let photographed = Submission { attachments: [AttachmentId([1; 32])].into(), ..whole() };
     world.accept(OFFICER, report_of(FIRST, photographed.clone()));
     let (votes, report) = (world.votes("0"), world.event(FIRST, 1).clone());
@@ -185,7 +177,7 @@ fn r16_reevaluation_respects_manual_decisions() {
 
 #[test]
 fn rehearsal_forms_never_enter_real_count() {
-    let mut world = at_level_4();
+    let mut world = at_level(4);
     let marked = || report_of(FIRST, Submission { count_kind: CountKind::Rehearsal, ..whole() });
     obstructed(&mut world, marked(), Obstacle::RehearsalOver);
     world.accept(ADMIN, amend(Amendment::BeginRehearsal));

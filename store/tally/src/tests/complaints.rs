@@ -20,11 +20,10 @@ use crate::principal::Principal;
 use crate::row::{Row, RowKey};
 
 use super::world::{
-    ADMIN, AUDITOR, CERTIFIER, OFFICER, READERS, World, answer_of, complaint_of, correction_of, ppwp,
+    ADMIN, AUDITOR, CERTIFIER, HERE, OFFICER, READERS, World, answer_of, complaint_of, correction_of, ppwp,
     report_of, request, station, whole,
 };
 
-const HERE: &str = "1101012001003";
 const ELSEWHERE: &str = "1201012001001";
 const PUBLIC: Principal = Principal::Public;
 

@@ -7,8 +7,7 @@ use crate::earlier::{Contestant, EarlierResult};
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
 use crate::region::RegionCode;
 
-use super::late_attachments::at_level;
-use super::world::{ADMIN, OFFICER, ppwp};
+use super::world::{ADMIN, OFFICER, at_level, ppwp};
 
 fn nation(names: &[&str]) -> Command {
     let contestant = |name: &&str| Contestant { name: (*name).to_owned(), votes: 7, number_now: None };

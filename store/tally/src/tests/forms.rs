@@ -9,10 +9,9 @@ use crate::row::{Change, Row, RowKey};
 use crate::station::{CountKind, EventKind, Submission, TallyState};
 
 use super::world::{
-    ADMIN, CERTIFIER, OFFICER, World, correction_of, hold_of, ppwp, release_of, report_of, station, whole,
+    ADMIN, CERTIFIER, HERE, OFFICER, World, correction_of, hold_of, item, ppwp, release_of, report_of,
+    station, whole,
 };
-
-const HERE: &str = "1101012001003";
 
 /// A consistent form with `votes` for the first option.
 fn form(votes: u32) -> Submission {
@@ -147,7 +146,6 @@ fn item_sees_effects_of_earlier_items_in_entry() {
         correction_of(HERE, 1, form(152)),
         report_of("1101012001001", form(153)),
     ];
-    let item = |command: Command| crate::command::Item { request: None, command };
     let answers = world.entry(ADMIN, commands.map(item).into());
     let kept = answers.iter().map(|answer| matches!(answer.outcome, Outcome::Tallied { .. }));
     assert!(kept.eq([true, false, true, true]));
@@ -170,7 +168,7 @@ fn damaged_sums_stop_the_decision_instead_of_wrapping() {
         node: NodeId(1),
         proposed_at: crate::ids::LogTime(world.now),
     };
-    let items = [crate::command::Item { request: None, command: hold_of(HERE, 1) }].into();
+    let items = [item(hold_of(HERE, 1))].into();
     let error = world.model.apply(&crate::command::Proposal { header, items }, world.index + 1, 3);
     assert_eq!(error, Err(crate::decide::Contradiction::Underflow.into()));
 }

@@ -8,25 +8,15 @@ use crate::contest::Contest;
 use crate::flag::{PHOTOS_FOLLOW, RuleId, RuleSet};
 use crate::ids::AttachmentId;
 use crate::outcome::Refusal;
-use crate::principal::Principal;
 use crate::station::{EventKind, Submission, TallyState};
 
 use super::fixtures;
 use super::world::{
-    ADMIN, CERTIFIER, OFFICER, READERS, STATIONS, World, certification_of, correction_of, ppwp, report_of,
-    review_of, station, whole,
+    ADMIN, CERTIFIER, FIRST, OFFICER, READERS, STATIONS, at_level, certification_of, correction_of, ppwp,
+    report_of, review_of, station, whole,
 };
 
-const FIRST: &str = STATIONS[0];
 const OTHER: &str = STATIONS[2];
-
-pub(super) fn at_level(newest: u32) -> World {
-    let mut world = World::new();
-    for level in 2..=newest {
-        world.accept(Principal::Operator, Command::RaiseLevel { level });
-    }
-    world
-}
 
 fn ahead() -> Submission {
     Submission { confirm: RuleSet::default().with(PHOTOS_FOLLOW), ..whole() }

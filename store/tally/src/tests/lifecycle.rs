@@ -15,11 +15,9 @@ use crate::station::{EventKind, Submission, TallyState};
 
 use super::fixtures;
 use super::world::{
-    ADMIN, AUDITOR, CERTIFIER, OFFICER, READERS, World, approval_of, certification_of, correction_of,
+    ADMIN, AUDITOR, CERTIFIER, HERE, OFFICER, READERS, World, approval_of, certification_of, correction_of,
     hold_of, ppwp, release_of, report_of, review_of,
 };
-
-const HERE: &str = "1101012001003";
 
 /// The sample form with `votes` for the first option. Its sums hold only for 202.
 fn read(votes: u32) -> Form {

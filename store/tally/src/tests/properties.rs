@@ -13,14 +13,14 @@ use crate::decide::request::{REQUEST_AGE_MS_MIN, REQUESTS_KEPT_MIN};
 use crate::digest::{canonical_json, form_digest};
 use crate::form::Form;
 use crate::ids::{AccountId, Fingerprint, LogTime, RequestKey};
-use crate::model::Model;
 use crate::outcome::{Answer, Outcome, Refusal};
 use crate::principal::Principal;
-use crate::row::{Ledger, Row, RowKey};
+use crate::row::{Row, RowKey};
 use crate::rules;
 use crate::station::{Station, StationKind};
 
 use super::fixtures;
+use super::requests::{aged, mark, without_log_time};
 use super::strategies::{Step, confirmed, form, step, wild_form};
 use super::world::{
     ADMIN, STATIONS, World, correction_of, hold_of, ppwp, refused, release_of, report_of, request,
@@ -43,13 +43,6 @@ fn unflagged(mut sums: BTreeMap<RowKey, Aggregate>) -> BTreeMap<RowKey, Aggregat
         aggregate.flagged = 0;
     }
     sums
-}
-
-fn without_log_time(model: &Model) -> Model {
-    let mut model = model.clone();
-    let ledger = Ledger { log_time: LogTime(0), ..model.ledger() };
-    model.put(RowKey::Ledger, Row::Ledger(ledger));
-    model
 }
 
 /// A request and its answer.
@@ -213,19 +206,11 @@ proptest! {
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
         marks in 0_usize..6,
     ) {
-        let mut world = World::new();
-        for key in 1..=10 {
-            world.submit(Principal::Operator, Some(request(key, key)), Command::AllocateNode);
-        }
+        let mut world = aged(since, age);
         let ats: Vec<u64> = (1..=10_u8).map(|key| queued_at(&world, key)).collect();
-        let mut ledger = world.model.ledger();
-        ledger.requests_next += since;
-        ledger.log_time.0 += age;
-        world.now += age;
-        let next = ledger.requests_next;
-        world.model.put(RowKey::Ledger, Row::Ledger(ledger));
+        let next = world.model.ledger().requests_next;
         for _ in 0..marks {
-            world.entry(Principal::System, [Item { request: None, command: Command::Mark }].into());
+            mark(&mut world);
         }
         let now = world.model.ledger().log_time.0;
         for (place, at) in (0_u8..).zip(ats) {

@@ -15,11 +15,9 @@ use crate::station::{Submission, Tally, TallyState};
 
 use super::fixtures;
 use super::world::{
-    ADMIN, AUDITOR, CERTIFIER, OFFICER, STATION_OFFICER, World, correction_of, found, hold_of, ppwp,
-    region_definition, release_of, report_of, station, station_definition, whole,
+    ADMIN, AUDITOR, CERTIFIER, HERE, OFFICER, STATION_OFFICER, World, correction_of, found, hold_of, item,
+    ppwp, region_definition, release_of, report_of, station, station_definition, whole,
 };
-
-const HERE: &str = "1101012001003";
 
 fn rules(numbers: &[u8]) -> RuleSet {
     numbers.iter().filter_map(|number| RuleId::new(*number)).collect()
@@ -165,7 +163,7 @@ fn certified_form_rejects_correction() {
     // The certified row is written directly, so the sums do not count it as certified.
     let certified = Tally { state: TallyState::Certified, ..world.tally(HERE).clone() };
     world.model.put(RowKey::Tally(ppwp(), station(HERE)), Row::Tally(certified));
-    let items = [crate::command::Item { request: None, command: correction_of(HERE, 1, missing(60)) }];
+    let items = [item(correction_of(HERE, 1, missing(60)))];
     let answers = world.entry(OFFICER, items.into());
     let refusal = Refusal::InvalidState { state: TallyState::Certified, current_revision: 1 };
     assert_eq!(answers[0].outcome, Outcome::Refused(refusal));

@@ -2,7 +2,7 @@
 //! limits are passed.
 
 use crate::command::{Command, Item};
-use crate::decide::request::{REQUEST_AGE_MS_MIN, REQUESTS_EXPIRED_MAX, REQUESTS_KEPT_MIN};
+use crate::decide::request::{REQUEST_AGE_MS_MIN, REQUESTS_KEPT_MIN};
 use crate::ids::{AccountId, LogTime, RequestKey};
 use crate::model::Model;
 use crate::outcome::{Answer, Outcome, Refusal};
@@ -11,14 +11,12 @@ use crate::row::{Ledger, Row, RowKey};
 use crate::station::Submission;
 
 use super::world::{
-    ADMIN, CERTIFIER, OFFICER, STATION_OFFICER, World, correction_of, hold_of, region_definition, release_of,
-    report_of, request, whole,
+    ADMIN, CERTIFIER, HERE, OFFICER, STATION_OFFICER, World, correction_of, hold_of, item, region_definition,
+    release_of, report_of, request, whole,
 };
 
-const HERE: &str = "1101012001003";
-
 /// The state without its log time, which is all that a replay may change.
-fn without_log_time(model: &Model) -> Model {
+pub(super) fn without_log_time(model: &Model) -> Model {
     let mut model = model.clone();
     let ledger = Ledger { log_time: LogTime(0), ..model.ledger() };
     model.put(RowKey::Ledger, Row::Ledger(ledger));
@@ -118,7 +116,7 @@ fn duplicate_key_in_one_entry_is_replayed() {
 
 /// A world with ten stored requests, and a ledger as if `requests_since` more had followed. Their rows are missing, so
 /// the whole state is not checked.
-fn aged(requests_since: u64, age_ms: u64) -> World {
+pub(super) fn aged(requests_since: u64, age_ms: u64) -> World {
     let mut world = World::new();
     for key in 1..=10 {
         world.submit(Principal::Operator, Some(request(key, key)), Command::AllocateNode);
@@ -131,8 +129,8 @@ fn aged(requests_since: u64, age_ms: u64) -> World {
     world
 }
 
-fn mark(world: &mut World) {
-    world.entry(Principal::System, [Item { request: None, command: Command::Mark }].into());
+pub(super) fn mark(world: &mut World) {
+    world.entry(Principal::System, [item(Command::Mark)].into());
 }
 
 fn remembered(world: &World) -> usize {
@@ -143,10 +141,8 @@ fn remembered(world: &World) -> usize {
 #[test]
 fn old_requests_expire_a_few_at_a_time() {
     let mut world = aged(REQUESTS_KEPT_MIN, REQUEST_AGE_MS_MIN);
-    let mut left = 10_usize;
-    for _ in 0..3 {
+    for left in [6, 2, 0] {
         mark(&mut world);
-        left = left.saturating_sub(usize::try_from(REQUESTS_EXPIRED_MAX).unwrap());
         assert_eq!(remembered(&world), left);
     }
     let ledger = world.model.ledger();

@@ -7,10 +7,9 @@ use crate::outcome::{Outcome, Refusal};
 use crate::principal::Principal;
 
 use super::world::{
-    ADMIN, FOUNDED_AT, OFFICER, World, account_definition, open_session, refused, report_of, whole,
+    ADMIN, FOUNDED_AT, HERE, OFFICER, World, account_definition, item, open_session, refused, report_of,
+    whole,
 };
-
-const HERE: &str = "1101012001003";
 
 fn officer(change: impl FnOnce(&mut AccountDefinition)) -> Command {
     let mut definition = account_definition("petugas", Role::Officer, "1101012001");
@@ -39,16 +38,12 @@ fn session_expires_at_lifetime_in_log_time() {
     let principal = Principal::Session { account: AccountId(2), session: SessionId([20; 16]) };
     while world.model.ledger().log_time.0 + LOG_TIME_STEP_MS_MAX < expires_at.0 {
         world.now += LOG_TIME_STEP_MS_MAX - 1;
-        world.entry(Principal::System, [mark()].into());
+        world.entry(Principal::System, [item(Command::Mark)].into());
     }
     world.now = expires_at.0 - 2;
     world.accept(principal, report_of(HERE, whole()));
     assert_eq!(world.model.ledger().log_time.0, expires_at.0 - 1);
     assert_eq!(world.refusal(principal, report_of(HERE, whole())), Refusal::Unauthenticated);
-}
-
-fn mark() -> crate::command::Item {
-    crate::command::Item { request: None, command: Command::Mark }
 }
 
 #[test]

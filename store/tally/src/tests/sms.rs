@@ -10,10 +10,8 @@ use crate::row::{Row, RowKey};
 use crate::sample::{account_definition, signed_in};
 use crate::station::Submission;
 
-use super::late_attachments::at_level;
-use super::world::{ADMIN, OFFICER, STATIONS, correction_of, hold_of, report_of, request, whole};
+use super::world::{ADMIN, FIRST, OFFICER, at_level, correction_of, hold_of, report_of, request, whole};
 
-const FIRST: &str = STATIONS[0];
 const BY_SMS: Principal = by_sms(OFFICER);
 
 const fn by_sms(principal: Principal) -> Principal {

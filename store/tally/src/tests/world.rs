@@ -14,7 +14,7 @@ use crate::station::{Event, Submission, Tally};
 use super::fixtures;
 
 pub(super) use crate::sample::{
-    ADMIN, FOUNDED_AT, STATIONS, World, account_definition, found, open_session, ppwp, region,
+    ADMIN, FOUNDED_AT, STATIONS, World, account_definition, found, item, open_session, ppwp, region,
     region_definition, station, station_definition,
 };
 
@@ -24,6 +24,19 @@ pub(super) const AUDITOR: Principal = signed_in(4);
 pub(super) const STATION_OFFICER: Principal = signed_in(5);
 pub(super) const ADMIN_OF_PROVINCE: Principal = signed_in(6);
 pub(super) const READERS: [Principal; 3] = [signed_in(7), signed_in(8), signed_in(9)];
+
+pub(super) const FIRST: &str = STATIONS[0];
+/// The station of most scenarios.
+pub(super) const HERE: &str = STATIONS[1];
+
+/// The default country, raised to a feature level.
+pub(super) fn at_level(newest: u32) -> World {
+    let mut world = World::new();
+    for level in 2..=newest {
+        world.accept(Principal::Operator, Command::RaiseLevel { level });
+    }
+    world
+}
 
 pub(super) fn request(key: u8, fingerprint: u8) -> RequestIdentity {
     RequestIdentity { key: RequestKey([key; 16]), fingerprint: Fingerprint([fingerprint; 16]) }

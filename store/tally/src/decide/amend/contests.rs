@@ -170,7 +170,7 @@ pub(super) fn set_disqualified(
     let reason = edit.reason.unwrap_or_default().into();
     status.disqualified.extend(disqualified.then(|| Disqualification { option: option.into(), reason }));
     if status.disqualified.len() > DISQUALIFIED_MAX {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+        return Err(DefinitionProblem::Length.into());
     }
     edit.record(draft, Subject::Contest(id), option_change(option, disqualified).into_iter().collect());
     draft.put(RowKey::Contest(id), Row::Contest(Contest { status, ..before.clone() }.into()));

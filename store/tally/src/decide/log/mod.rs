@@ -9,7 +9,7 @@ use super::error::CommandResult;
 use super::rights::Caller;
 use crate::audit::AuditEvent;
 use crate::log::{AUDITED_LEVEL, LogCommand, Signatures, TEXT_BYTES_MAX};
-use crate::outcome::{DefinitionProblem, Outcome, Refusal};
+use crate::outcome::{DefinitionProblem, Outcome};
 use crate::row::{Row, RowKey};
 
 pub(super) fn decide(
@@ -20,7 +20,7 @@ pub(super) fn decide(
 ) -> CommandResult {
     caller.housekeeping()?;
     if command.lengths().into_iter().any(|length| length > TEXT_BYTES_MAX) {
-        return Err(Refusal::DefinitionConflict(DefinitionProblem::Length).into());
+        return Err(DefinitionProblem::Length.into());
     }
     let before = case.rows.signatures()?;
     let mut signatures = before.cloned().unwrap_or_default();
