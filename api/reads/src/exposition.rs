@@ -84,26 +84,27 @@ impl Family<'_> {
     }
 
     /// Writes a histogram with labels.
-    pub fn histogram(&mut self, labels: &Labels<'_>, spread: DurationHistogram<'_>) -> &mut Self {
+    pub fn histogram(&mut self, labels: &Labels<'_>, durations: DurationHistogram<'_>) -> &mut Self {
         let mut cumulative = 0_u64;
-        for (class, count) in spread.counts.iter().enumerate() {
+        for (bucket, count) in durations.counts.iter().enumerate() {
             cumulative += count;
-            let bound = spread.bounds_us.get(class).map_or(Figure::Infinity, |us| Figure::Microseconds(*us));
+            let bound =
+                durations.bounds_us.get(bucket).map_or(Figure::Infinity, |us| Figure::Microseconds(*us));
             let bound = bound.to_string();
             let mut labels = labels.to_vec();
             labels.push(("le", &bound));
             self.line("_bucket", &labels, cumulative.into());
         }
-        self.line("_sum", labels, Figure::Microseconds(spread.total_us));
+        self.line("_sum", labels, Figure::Microseconds(durations.total_us));
         self.line("_count", labels, cumulative.into())
     }
 
     fn line(&mut self, part: &str, labels: &Labels<'_>, figure: Figure) -> &mut Self {
         let name = self.name;
         write(self.text, format_args!("{name}{part}"));
-        for (place, (label, value)) in labels.iter().enumerate() {
+        for (position, (label, value)) in labels.iter().enumerate() {
             let value = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
-            let before = if place == 0 { '{' } else { ',' };
+            let before = if position == 0 { '{' } else { ',' };
             write(self.text, format_args!("{before}{label}=\"{value}\""));
         }
         let after = if labels.is_empty() { "" } else { "}" };
@@ -173,9 +174,9 @@ mod tests {
         let mut page = Exposition::default();
         page.gauge("a_bytes", "One\nline, one \\").value(3_usize);
         page.counter("b_total", "Two").of(&[("who", "a \"b\"\n\\"), ("at", "1")], 7_u64).of(&[], true);
-        let spread =
+        let durations =
             DurationHistogram { bounds_us: &[500, 1_000_000], counts: &[2, 0, 1], total_us: 1_500_010 };
-        page.histogram("c_seconds", "Three").histogram(&[("at", "x")], spread);
+        page.histogram("c_seconds", "Three").histogram(&[("at", "x")], durations);
         let expected = "# HELP a_bytes One\\nline, one \\\\\n# TYPE a_bytes gauge\na_bytes 3\n\
             # HELP b_total Two\n# TYPE b_total counter\nb_total{who=\"a \\\"b\\\"\\n\\\\\",at=\"1\"} 7\nb_total 1\n\
             # HELP c_seconds Three\n# TYPE c_seconds histogram\nc_seconds_bucket{at=\"x\",le=\"0.0005\"} 2\n\

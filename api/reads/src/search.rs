@@ -22,14 +22,15 @@ pub fn page(view: &dyn StateView, matches: &[SearchMatch]) -> Result<SearchPage,
 fn region(view: &dyn StateView, code: RegionCode) -> Result<Option<SearchResult>, ReadError> {
     let Some(region) = view.region(code)? else { return Ok(None) };
     let path = path_above(view, code)?;
-    Ok(Some(SearchResult { kind: "region".to_owned(), code: code.to_string(), name: region.name, path }))
+    let kind = SearchResult::REGION.to_owned();
+    Ok(Some(SearchResult { kind, code: code.to_string(), name: region.name, path }))
 }
 
 fn station(view: &dyn StateView, code: StationCode) -> Result<Option<SearchResult>, ReadError> {
     let Some(station) = view.station(code)? else { return Ok(None) };
     let path = path_to(view, code.village())?;
     let (code, name) = (code.to_string(), station_name(&station));
-    Ok(Some(SearchResult { kind: "station".to_owned(), code, name, path }))
+    Ok(Some(SearchResult { kind: SearchResult::STATION.to_owned(), code, name, path }))
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

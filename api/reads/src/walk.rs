@@ -79,11 +79,12 @@ impl Walk<'_> {
             return Ok(());
         }
         let Some(region) = self.view.region(code)? else { return Ok(()) };
-        // If the contest covers only part of the region, use the region's station count: an overestimate is safe.
-        let stations =
-            if elections::held_in(self.view, self.contest, code) { region.stations } else { return Ok(()) };
+        if !elections::held_in(self.view, self.contest, code) {
+            return Ok(());
+        }
         let sums = elections::aggregate(self.view, &self.contest.id, code)?;
-        if !self.visitor.possible_in(sums.as_ref(), stations) {
+        // If the contest covers only part of the region, use the region's station count: an overestimate is safe.
+        if !self.visitor.possible_in(sums.as_ref(), region.stations) {
             return Ok(());
         }
         if code.level() == Level::Village {

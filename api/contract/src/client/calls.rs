@@ -80,7 +80,7 @@ impl<T: Transport> Client<T> {
         let call = call.with_json(body)?.with_key(key)?;
         let call = match if_revision {
             0 => call.with_header("if-none-match", "*")?,
-            revision => call.with_header("if-match", &format!("\"{revision}\""))?,
+            revision => call.with_revision(revision)?,
         };
         self.call(&call).await
     }
@@ -107,17 +107,6 @@ impl<T: Transport> Client<T> {
         self.step(OfficerCall::ReleaseTally, named, if_revision, key, reason).await
     }
 
-    /// Certifies a form at the level of the account's scope.
-    pub async fn certify(
-        &self,
-        named: (&str, &str),
-        if_revision: u32,
-        key: Uuid,
-        reason: &str,
-    ) -> Answer<Moved> {
-        self.step(OfficerCall::CertifyTally, named, if_revision, key, reason).await
-    }
-
     /// Approves a large correction.
     pub async fn approve(
         &self,
@@ -137,11 +126,8 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         body: &ReviewBody,
     ) -> Answer<Reviewed> {
-        let call = Call::of(OfficerCall::ReviewTally, &[contest, station])
-            .with_json(body)?
-            .with_key(key)?
-            .with_header("if-match", &format!("\"{if_revision}\""))?;
-        self.call(&call).await
+        let call = Call::of(OfficerCall::ReviewTally, &[contest, station]).with_json(body)?;
+        self.call(&call.with_key(key)?.with_revision(if_revision)?).await
     }
 
     async fn step(
@@ -152,11 +138,9 @@ impl<T: Transport> Client<T> {
         key: Uuid,
         reason: &str,
     ) -> Answer<Moved> {
-        let call = Call::of(step, &[contest, station])
-            .with_json(&StepBody { reason: reason.to_owned(), level: None })?
-            .with_key(key)?
-            .with_header("if-match", &format!("\"{if_revision}\""))?;
-        self.call(&call).await
+        let body = StepBody { reason: reason.to_owned(), level: None };
+        let call = Call::of(step, &[contest, station]).with_json(&body)?;
+        self.call(&call.with_key(key)?.with_revision(if_revision)?).await
     }
 
     /// Uploads a photo or scan. Repeating an upload is safe: equal bytes are stored once.

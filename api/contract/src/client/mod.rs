@@ -145,7 +145,7 @@ impl Call {
     }
 
     pub fn with_json<B: serde::Serialize>(mut self, body: &B) -> Result<Self, ClientError> {
-        let body = serde_json::to_vec(body).map_err(|error| ClientError::Malformed(error.to_string()))?;
+        let body = serde_json::to_vec(body).map_err(malformed)?;
         self.body = body.into();
         self.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         Ok(self)
@@ -167,8 +167,7 @@ impl Call {
     }
 
     pub fn with_header(mut self, name: &'static str, value: &str) -> Result<Self, ClientError> {
-        let value =
-            HeaderValue::from_str(value).map_err(|error| ClientError::Malformed(error.to_string()))?;
+        let value = HeaderValue::from_str(value).map_err(malformed)?;
         self.headers.insert(HeaderName::from_static(name), value);
         Ok(self)
     }
@@ -176,6 +175,15 @@ impl Call {
     /// Sets the idempotency key.
     pub fn with_key(self, key: uuid::Uuid) -> Result<Self, ClientError> {
         self.with_header("idempotency-key", &key.hyphenated().to_string())
+    }
+
+    /// Sets the revision that the form must have.
+    fn with_revision(self, revision: u32) -> Result<Self, ClientError> {
+        self.with_header("if-match", &format!("\"{revision}\""))
+    }
+
+    fn decode<V: DeserializeOwned>(&self, response: &Response<Bytes>) -> Result<V, ClientError> {
+        serde_json::from_slice(response.body()).map_err(|error| malformed(format!("{}: {error}", self.path)))
     }
 }
 
@@ -204,9 +212,7 @@ impl<T: Transport> Client<T> {
     /// Tries the nodes in turn until one answers, and decodes the JSON response.
     pub async fn call<V: DeserializeOwned>(&self, call: &Call) -> Result<CallResponse<V>, ClientError> {
         let (response, attempts) = self.send(call).await?;
-        let value = serde_json::from_slice(response.body())
-            .map_err(|error| ClientError::Malformed(format!("{}: {error}", call.path)))?;
-        Ok(call_response(&response, value, attempts))
+        Ok(call_response(&response, call.decode(&response)?, attempts))
     }
 
     /// Like [`Self::call`], for non-JSON responses.
@@ -228,8 +234,7 @@ impl<T: Transport> Client<T> {
         if response.status() == StatusCode::ACCEPTED {
             return Ok(None);
         }
-        let value = serde_json::from_slice(response.body());
-        value.map(Some).map_err(|error| ClientError::Malformed(format!("{}: {error}", call.path)))
+        call.decode(&response).map(Some)
     }
 
     /// Retries a call until a node returns something other than a node failure. A refusal is an error.
@@ -256,7 +261,7 @@ impl<T: Transport> Client<T> {
         loop {
             let now_ms = transport.now_ms();
             let Some((position, wait_ms)) = endpoints.next(now_ms) else {
-                return Err(ClientError::Malformed("no endpoints are set".to_owned()));
+                return Err(malformed("no endpoints are set"));
             };
             if now_ms.saturating_add(wait_ms) >= ends_ms {
                 let last = answer.as_ref().map(ClientError::to_string).or(permanent).unwrap_or(last);
@@ -271,13 +276,11 @@ impl<T: Transport> Client<T> {
             let left_ms = ends_ms.saturating_sub(transport.now_ms()).min(attempt_ms);
             let outcome = self.attempt(call, position, left_ms).await?;
             self.connected.fetch_or(outcome.is_ok(), Ordering::Relaxed);
-            let server_delay_s = match &outcome {
+            let server_delay_s = match outcome {
                 Ok(response) if !is_node_failure(response.status()) => {
                     self.preferred.store(position, Ordering::Relaxed);
                     self.note_draining(position, response.headers());
-                    return outcome.map(|response| (response, attempts)).map_err(|error| {
-                        ClientError::Unavailable { attempts, last: error.to_string(), problem: None }
-                    });
+                    return Ok((response, attempts));
                 }
                 Ok(response) => {
                     answer = Some(refusal(response.status(), response.body()));
@@ -319,11 +322,10 @@ impl<T: Transport> Client<T> {
             .method(call.method.clone())
             .uri(format!("{base}{}", call.path))
             .body(call.body.clone())
-            .map_err(|error| ClientError::Malformed(error.to_string()))?;
+            .map_err(malformed)?;
         *request.headers_mut() = call.headers.clone();
         if let Some(token) = self.token() {
-            let value = HeaderValue::from_str(&format!("Bearer {token}"))
-                .map_err(|error| ClientError::Malformed(error.to_string()))?;
+            let value = HeaderValue::from_str(&format!("Bearer {token}")).map_err(malformed)?;
             request.headers_mut().insert(AUTHORIZATION, value);
         }
         let sent = self.transport.send(base, request);
@@ -344,6 +346,10 @@ fn is_node_failure(status: StatusCode) -> bool {
             | StatusCode::SERVICE_UNAVAILABLE
             | StatusCode::GATEWAY_TIMEOUT
     )
+}
+
+fn malformed(cause: impl std::fmt::Display) -> ClientError {
+    ClientError::Malformed(cause.to_string())
 }
 
 fn refusal(status: StatusCode, body: &Bytes) -> ClientError {

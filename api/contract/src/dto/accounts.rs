@@ -176,10 +176,11 @@ body! {
 
 impl AccountEntry {
     pub fn of(account: &account::Account) -> Self {
+        let [none, unused, used] = sets::CODE_STATES;
         let code = match &account.code {
-            None => "none",
-            Some(code) if code.used.is_none() => "unused",
-            Some(_) => "used",
+            None => none,
+            Some(code) if code.used.is_none() => unused,
+            Some(_) => used,
         };
         Self {
             username: account.username.clone(),

@@ -160,7 +160,7 @@ impl Closure {
 
     /// A region that was dissolved into `successor`.
     pub fn of_region(successor: RegionCode) -> Self {
-        Self { cause: "dissolved".to_owned(), successor: Some(successor.to_string()) }
+        Self { cause: sets::DISSOLVED.to_owned(), successor: Some(successor.to_string()) }
     }
 }
 

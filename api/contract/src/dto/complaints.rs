@@ -209,7 +209,7 @@ impl ComplaintRequest {
 }
 
 /// The box that a JSON pointer into the form names.
-pub fn field_at(named: &str, contest: &Contest) -> Option<Field> {
+fn field_at(named: &str, contest: &Contest) -> Option<Field> {
     let fixed = (0_u16..).zip(Field::FIXED).map(|(number, _)| Field(number));
     let votes = (0..contest.options.len()).filter_map(Field::votes);
     fixed.chain(votes).find(|field| pointer(*field, contest) == named)

@@ -65,8 +65,12 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
 /// Limit on options named in one message.
 const NAMED_MAX: usize = 5;
 
-fn number(count: Option<u32>) -> String {
-    count.map_or_else(|| "(kosong)".to_owned(), |count| grouped(u64::from(count)))
+fn count(value: u32) -> String {
+    grouped(u64::from(value))
+}
+
+fn number(value: Option<u32>) -> String {
+    value.map_or_else(|| "(kosong)".to_owned(), count)
 }
 
 fn sum(counts: &[Option<u32>]) -> u64 {
@@ -86,18 +90,11 @@ fn turnout_sums(form: &Form) -> String {
     let Some(turnout) = form.turnout else { return "Pengguna hak pilih tidak diketahui.".to_owned() };
     let mut parts = Vec::new();
     let rows = columns(turnout.dpt).into_iter().zip(columns(turnout.dptb)).zip(columns(turnout.dpk));
-    for (((dpt, dptb), dpk), total) in rows.zip(columns(turnout.total)) {
-        let added = sum(&[Some(dpt.1), Some(dptb.1), Some(dpk.1)]);
-        if added != u64::from(total.1) {
-            parts.push(format!(
-                "{} {} + {} + {} = {}, tertulis {}",
-                dpt.0,
-                grouped(u64::from(dpt.1)),
-                grouped(u64::from(dptb.1)),
-                grouped(u64::from(dpk.1)),
-                grouped(added),
-                grouped(u64::from(total.1))
-            ));
+    for ((((column, dpt), (_, dptb)), (_, dpk)), (_, total)) in rows.zip(columns(turnout.total)) {
+        let added = sum(&[Some(dpt), Some(dptb), Some(dpk)]);
+        if added != u64::from(total) {
+            let [dpt, dptb, dpk, total] = [dpt, dptb, dpk, total].map(count);
+            parts.push(format!("{column} {dpt} + {dptb} + {dpk} = {}, tertulis {total}", grouped(added)));
         }
     }
     sentence("Pengguna DPT, DPTb, dan DPK tidak menjumlah ke jumlah pengguna hak pilih", &parts)
@@ -122,13 +119,8 @@ fn row_sums(form: &Form) -> String {
     for (name, people) in rows(form) {
         let added = sum(&[Some(people.male), Some(people.female)]);
         if added != u64::from(people.total) {
-            parts.push(format!(
-                "{name} {} + {} = {}, tertulis {}",
-                grouped(u64::from(people.male)),
-                grouped(u64::from(people.female)),
-                grouped(added),
-                grouped(u64::from(people.total))
-            ));
+            let [male, female, total] = [people.male, people.female, people.total].map(count);
+            parts.push(format!("{name} {male} + {female} = {}, tertulis {total}", grouped(added)));
         }
     }
     sentence("Laki-laki ditambah perempuan tidak sama dengan jumlah", &parts)
@@ -139,10 +131,10 @@ fn ballot_sums(form: &Form) -> String {
     let added = sum(&[Some(ballots.used), Some(ballots.returned), Some(ballots.unused)]);
     format!(
         "Surat suara diterima {} tidak sama dengan digunakan {} + dikembalikan {} + tidak digunakan {} = {}.",
-        grouped(u64::from(ballots.received)),
-        grouped(u64::from(ballots.used)),
-        grouped(u64::from(ballots.returned)),
-        grouped(u64::from(ballots.unused)),
+        count(ballots.received),
+        count(ballots.used),
+        count(ballots.returned),
+        count(ballots.unused),
         grouped(added)
     )
 }
@@ -152,10 +144,9 @@ fn turnout_above_register(form: &Form) -> String {
         return "Pengguna DPT melebihi DPT.".to_owned();
     };
     let mut parts = Vec::new();
-    for (used, on_list) in columns(turnout.dpt).into_iter().zip(columns(registered)) {
-        if used.1 > on_list.1 {
-            let (users, voters) = (grouped(u64::from(used.1)), grouped(u64::from(on_list.1)));
-            parts.push(format!("{} {users} dari {voters}", used.0));
+    for ((column, voted), (_, on_list)) in columns(turnout.dpt).into_iter().zip(columns(registered)) {
+        if voted > on_list {
+            parts.push(format!("{column} {} dari {}", count(voted), count(on_list)));
         }
     }
     sentence("Pengguna hak pilih dalam DPT melebihi DPT", &parts)
@@ -164,7 +155,7 @@ fn turnout_above_register(form: &Form) -> String {
 fn votes_above_ballots(form: &Form) -> String {
     let total = number(form.total);
     if let Some(ballots) = form.ballots {
-        let received = grouped(u64::from(ballots.received));
+        let received = count(ballots.received);
         return format!("Jumlah suara {total} melebihi surat suara diterima {received}.");
     }
     let on_list = form.registered.map_or(0, |registered| u64::from(registered.total));
@@ -177,14 +168,14 @@ fn station_too_large(subject: Subject<'_>) -> String {
     let form = subject.form;
     let mut parts = Vec::new();
     if let Some(registered) = form.registered.filter(|registered| registered.total > 300) {
-        parts.push(format!("DPT {} (batas 300)", grouped(u64::from(registered.total))));
+        parts.push(format!("DPT {} (batas 300)", count(registered.total)));
     }
     if form.votes_sum() > 306 {
         parts.push(format!("jumlah suara semua pilihan {} (batas 306)", grouped(form.votes_sum())));
     }
     for (option, votes) in subject.contest.options.iter().zip(&form.votes).filter(|(_, votes)| **votes > 300)
     {
-        parts.push(format!("suara {} {} (batas 300)", option.name, grouped(u64::from(*votes))));
+        parts.push(format!("suara {} {} (batas 300)", option.name, count(*votes)));
     }
     sentence("Angka terlalu besar untuk satu TPS", &parts)
 }
@@ -192,8 +183,7 @@ fn station_too_large(subject: Subject<'_>) -> String {
 fn empty_form(form: &Form) -> String {
     let users = form.turnout.map_or(0, |turnout| turnout.total.total);
     if users > 0 {
-        let users = grouped(u64::from(users));
-        return format!("Jumlah suara {} padahal pengguna hak pilih {users}.", number(form.total));
+        return format!("Jumlah suara {} padahal pengguna hak pilih {}.", number(form.total), count(users));
     }
     "Semua isian formulir adalah 0.".to_owned()
 }
@@ -202,7 +192,7 @@ fn unusual_turnout(form: &Form) -> String {
     let on_list = form.registered.map_or(0, |registered| registered.total);
     let voted = form.turnout.map_or(0, |turnout| turnout.total.total);
     let words = if voted >= on_list { "tidak kurang dari DPT" } else { "kurang dari 30 persen DPT" };
-    format!("Pengguna hak pilih {} {words} {}.", grouped(u64::from(voted)), grouped(u64::from(on_list)))
+    format!("Pengguna hak pilih {} {words} {}.", count(voted), count(on_list))
 }
 
 fn invalid_or_special(form: &Form) -> String {
@@ -210,15 +200,16 @@ fn invalid_or_special(form: &Form) -> String {
     if let (Some(invalid), Some(total)) = (form.invalid, form.total)
         && u64::from(invalid) * 10 > u64::from(total)
     {
-        let (invalid, total) = (grouped(u64::from(invalid)), grouped(u64::from(total)));
-        parts.push(format!("suara tidak sah {invalid} dari {total}"));
+        parts.push(format!("suara tidak sah {} dari {}", count(invalid), count(total)));
     }
     if let (Some(turnout), Some(registered)) = (form.turnout, form.registered)
         && u64::from(turnout.dpk.total) * 10 > u64::from(registered.total)
     {
-        let (special, on_list) =
-            (grouped(u64::from(turnout.dpk.total)), grouped(u64::from(registered.total)));
-        parts.push(format!("pengguna DPK {special} dengan DPT {on_list}"));
+        parts.push(format!(
+            "pengguna DPK {} dengan DPT {}",
+            count(turnout.dpk.total),
+            count(registered.total)
+        ));
     }
     sentence("Lebih dari 10 persen", &parts)
 }
@@ -227,7 +218,7 @@ fn village_outlier(flag: &rules::Flag, subject: Subject<'_>) -> String {
     let named = |position: usize| {
         let option = subject.contest.options.get(position)?;
         let votes = subject.form.votes.get(position)?;
-        Some(format!("{} {}", option.name, grouped(u64::from(*votes))))
+        Some(format!("{} {}", option.name, count(*votes)))
     };
     let parts: Vec<String> =
         flag.fields.iter().filter_map(|field| named(field.option_position()?)).take(NAMED_MAX).collect();

@@ -52,3 +52,10 @@ pub struct SearchResult {
     /// Ancestors, from the nation down.
     pub path: Vec<PathStep>,
 }
+
+impl SearchResult {
+    /// The `kind` of a region.
+    pub const REGION: &str = "region";
+    /// The `kind` of a station.
+    pub const STATION: &str = "station";
+}

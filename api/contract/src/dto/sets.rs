@@ -5,8 +5,9 @@
 
 use tally::election::KINDS;
 use tally::region::Level;
-use tally::{account, complaint, epoch, rules, station};
+use tally::{account, amendment, complaint, epoch, rules, station};
 
+use super::search::SearchResult;
 use crate::media;
 
 /// Declares each set as a type that has only a schema. The comment becomes its description.
@@ -33,6 +34,10 @@ pub(super) const CERTIFICATION_LEVELS: [Level; 4] =
 
 /// The state of an unanswered complaint.
 pub(super) const COMPLAINT_OPEN: &str = "open";
+/// Why a region is out of the count.
+pub(super) const DISSOLVED: &str = "dissolved";
+/// The states of an account's one-time code.
+pub(super) const CODE_STATES: [&str; 3] = ["none", "unused", "used"];
 
 closed_sets! {
     /// The state of a form.
@@ -62,13 +67,13 @@ closed_sets! {
     /// The kind of a station.
     StationKind = station::StationKind::ALL.map(station::StationKind::name);
     /// Why a station or region is out of the count.
-    ClosureCause = ["not_held", "merged", "moved", "dissolved"];
+    ClosureCause = amendment::Withdrawal::NAMES.into_iter().chain([DISSOLVED]);
     /// An election that has many contests.
     ElectionId = KINDS.iter().map(|kind| kind.id);
     /// An election that fills councils.
     CouncilElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id);
     /// The kind of a place in search results.
-    PlaceKind = ["region", "station"];
+    PlaceKind = [SearchResult::REGION, SearchResult::STATION];
     /// The kind of an option in search results.
     OptionKind = ["party", "candidate"];
 
@@ -77,7 +82,7 @@ closed_sets! {
     /// A role that answers complaints.
     AnsweringRole = account::Role::ALL.into_iter().filter(|role| role.answers()).map(account::Role::name);
     /// The state of an account's one-time code.
-    CodeState = ["none", "unused", "used"];
+    CodeState = CODE_STATES;
     /// The stored outcome of a request.
     RequestOutcome = ["tallied", "done", "defined", "refused"];
 
@@ -98,7 +103,7 @@ closed_sets! {
     /// The purpose of a node's certificate.
     CertificateName = ["authority", "peer", "server", "common"];
     /// How an epoch began.
-    EpochCause = [epoch::EpochCause::Restored, epoch::EpochCause::Recovered].map(epoch::EpochCause::name);
+    EpochCause = epoch::EpochCause::ALL.map(epoch::EpochCause::name);
     /// The format of a node's log.
     LogFormat = ["text", "json"];
 }
@@ -113,4 +118,40 @@ fn count_kinds(keep: fn(&station::CountKind) -> bool) -> impl Iterator<Item = &'
 
 fn verdicts() -> [&'static str; 3] {
     complaint::ComplaintVerdict::ALL.map(complaint::ComplaintVerdict::name)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::path::Path;
+
+    use super::{CertificateName, LogFormat, OptionKind, RequestOutcome, RescanState, ScanResult};
+
+    /// Compares a set with the one-word string literals that `files` have between each `begin` and the next `end`.
+    fn check<Set: utoipa::PartialSchema>(files: &[&str], begin: &str, end: &str) {
+        let root = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../..");
+        let is_word = |text: &&str| text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+        let mut written = BTreeSet::new();
+        for file in files {
+            let source = std::fs::read_to_string(root.join(file)).expect(file);
+            for rest in source.split(begin).skip(1) {
+                let literals = rest.split(end).next().unwrap().split('"').skip(1).step_by(2);
+                written.extend(literals.filter(is_word).map(str::to_owned));
+            }
+        }
+        let schema = serde_json::to_value(Set::schema()).unwrap();
+        let listed: BTreeSet<String> = serde_json::from_value(schema["enum"].clone()).unwrap();
+        assert_eq!(listed, written, "{files:?}");
+    }
+
+    /// These words are written by crates that depend on this one, so their sets cannot be derived.
+    #[test]
+    fn literal_sets_match_the_code_that_writes_them() {
+        check::<OptionKind>(&["api/site/src/search/candidates.rs"], "kind: if", ",");
+        check::<RequestOutcome>(&["api/src/routes/requests.rs"], "fn request_outcome", "\n}");
+        check::<ScanResult>(&["api/src/routes/attachments.rs"], " scan:", ",");
+        check::<RescanState>(&["api/desk/src/intake/rescan.rs"], "\nimpl", "\n}");
+        check::<CertificateName>(&["node/setup/src/tls/mod.rs", "node/setup/src/tls/sni.rs"], "expiry(", ",");
+        check::<LogFormat>(&["node/src/telemetry/log.rs"], "const FORMATS", "];");
+    }
 }

@@ -11,7 +11,7 @@ use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 use tally::units;
 
-use super::register::{Register, StationRow, usual_kind};
+use super::register::{Register, StationRow};
 use crate::dto::master::{Defined, RegionEntry, RegionsBody, StationEntry};
 use crate::dto::regions::{RegionChild, RegionPage, StationLine};
 use crate::dto::text::numbered_name;
@@ -184,7 +184,7 @@ impl Comparison {
 }
 
 fn entry(code: StationCode, row: &StationRow) -> StationEntry {
-    let kind = row.kind.unwrap_or_else(|| usual_kind(code));
+    let kind = row.kind.unwrap_or_else(|| StationKind::usual_for(code));
     // Lists and exports show a default name for an unnamed station. Do not store that as a custom name.
     let name = row.name.as_deref().filter(|name| **name != numbered_name(kind, code)).map(str::to_owned);
     StationEntry { code: code.to_string(), kind: kind.name().to_owned(), name, registered: row.registered }

@@ -10,8 +10,6 @@ use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 
 const STATION_NUMBER_MAX: u32 = 999;
-/// Domestic stations from this number on are special locations.
-const SPECIAL_NUMBER_MIN: u16 = 900;
 const REGISTERED_MAX: u32 = 10_000_000;
 /// Limit on stations per file, which bounds memory. It is twelve times the country's number of stations.
 const STATIONS_MAX: usize = 10_000_000;
@@ -67,17 +65,6 @@ pub(super) struct StationRow {
 pub struct Register {
     pub(super) regions: BTreeMap<RegionCode, RegionRow>,
     pub(super) stations: BTreeMap<StationCode, StationRow>,
-}
-
-/// The default kind of a station.
-pub(super) const fn usual_kind(code: StationCode) -> StationKind {
-    if code.abroad() {
-        StationKind::Tpsln
-    } else if code.station_number() >= SPECIAL_NUMBER_MIN {
-        StationKind::Special
-    } else {
-        StationKind::Home
-    }
 }
 
 /// The station code in the first column of a row. The outer error means that a spreadsheet rounded the code; the inner
@@ -238,7 +225,7 @@ fn kind(row: &Row, code: StationCode) -> Result<Option<StationKind>, Fault> {
     let possible = if code.abroad() {
         vec![StationKind::Tpsln, StationKind::Ksk, StationKind::Pos]
     } else {
-        vec![usual_kind(code)]
+        vec![StationKind::usual_for(code)]
     };
     let kind = possible.iter().copied().find(|kind| kind.name().eq_ignore_ascii_case(text));
     kind.map(Some).ok_or_else(|| {
