@@ -51,7 +51,7 @@ impl Records {
             let length = bytes.iter().take_while(|byte| !b"\r\n".contains(byte)).count();
             let (end, last) = (bytes.get(length).copied(), bytes.is_empty());
             line.extend(bytes.iter().take(length));
-            self.text.consume(length.saturating_add(usize::from(end.is_some())));
+            self.text.consume(length + usize::from(end.is_some()));
             if line.len() > LINE_BYTES_MAX {
                 let cause =
                     cause!("lebih dari 1 MiB; ini bukan tabel", "is longer than 1 MiB; this is not a table");

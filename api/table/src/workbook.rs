@@ -90,13 +90,14 @@ fn check_ods(xml: impl io::BufRead, bytes_max: u64) -> io::Result<()> {
     };
     let (mut reader, mut buffer) = (quick_xml::Reader::from_reader(xml), Vec::new());
     let (mut row, mut column, mut rows, mut columns) = (0_u64, 0_u64, 0_u64, 0_u64);
-    let (mut row_repeats, mut copies, mut earlier_sheets, mut texts) = (1_u64, 0_u64, 0_u64, 0_u64);
+    let (mut row_repeats, mut copies, mut texts) = (1_u64, 0_u64, 0_u64);
+    let (mut cells, mut earlier_sheets) = (0_u64, 0_u64);
     loop {
         let start = reader.buffer_position();
         match reader.read_event_into(&mut buffer).map_err(io::Error::other)? {
             Event::Start(tag) | Event::Empty(tag) => match tag.name().as_ref() {
                 "table:table" => {
-                    earlier_sheets = earlier_sheets.saturating_add(rows.saturating_mul(columns));
+                    earlier_sheets = cells;
                     (row, rows, columns) = (0, 0, 0);
                 }
                 "table:table-row" => {
@@ -127,7 +128,7 @@ fn check_ods(xml: impl io::BufRead, bytes_max: u64) -> io::Result<()> {
             | Event::GeneralRef(_) => {}
         }
         texts = texts.saturating_add(reader.buffer_position().saturating_sub(start).saturating_mul(copies));
-        let cells = earlier_sheets.saturating_add(rows.saturating_mul(columns));
+        cells = earlier_sheets.saturating_add(rows.saturating_mul(columns));
         if cells.saturating_mul(ODS_CELL_BYTES).max(texts) > bytes_max {
             return Err(too_large(bytes_max));
         }

@@ -71,6 +71,12 @@ struct LastForm {
     state: Option<TallyState>,
 }
 
+impl LastForm {
+    fn row(&self, station: StationCode) -> Option<TableRow> {
+        Some(TableRow::of_station(station, self.digest, &forms::decode(&self.bytes)?, self.state?))
+    }
+}
+
 type Forms = BTreeMap<ContestId, BTreeMap<StationCode, LastForm>>;
 
 /// The rows of the forms below a region.
@@ -78,10 +84,7 @@ fn rows(forms: &Forms, contest: ContestId, region: RegionCode) -> Vec<TableRow> 
     let Some(((first, last), forms)) = region.station_range().zip(forms.get(&contest)) else {
         return Vec::new();
     };
-    let row = |(station, form): (&StationCode, &LastForm)| {
-        Some(TableRow::of_station(*station, form.digest, &forms::decode(&form.bytes)?, form.state?))
-    };
-    forms.range(first..=last).filter_map(row).collect()
+    forms.range(first..=last).filter_map(|(station, form)| form.row(*station)).collect()
 }
 
 /// The count after the entries so far.
@@ -162,8 +165,7 @@ impl Recount {
 
     /// The digest and numbers of a station's form; `None` if it has none.
     pub fn station(&self, contest: ContestId, station: StationCode) -> Option<TableRow> {
-        let form = self.forms.get(&contest)?.get(&station)?;
-        Some(TableRow::of_station(station, form.digest, &forms::decode(&form.bytes)?, form.state?))
+        self.forms.get(&contest)?.get(&station)?.row(station)
     }
 
     /// A station's form, if it has one that is counted.

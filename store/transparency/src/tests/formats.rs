@@ -96,17 +96,18 @@ fn totals_root_matches_reference_computation() {
     }
 }
 
+fn current_tree(world: &World) -> TotalsTree {
+    let mut advance = Advance::new(world, (&TotalsTree::default(), 0), world.index()).unwrap();
+    advance.run(&mut || true).unwrap().unwrap()
+}
+
 #[test]
 fn totals_proof_rejects_changed_numbers() {
     let mut world = World::new(16);
     world.raise();
     world.complete();
     world.report(0..16);
-    let tree = Advance::new(&world, (&TotalsTree::default(), 0), world.index())
-        .unwrap()
-        .run(&mut || true)
-        .unwrap()
-        .unwrap();
+    let tree = current_tree(&world);
     let statement = Statement { totals: Some(tree.root()), ..world.statement() };
     world.sign(&statement, &[1, 2]);
     let note = Note::parse(&world.signatures().unwrap().totals.signed.as_ref().unwrap().note()).unwrap();
@@ -129,11 +130,7 @@ fn totals_proof_rejects_changed_numbers() {
 fn saved_tree_matches_golden_bytes_and_detects_damage() {
     let mut world = World::new(16);
     world.report(0..16);
-    let tree = Advance::new(&world, (&TotalsTree::default(), 0), world.index())
-        .unwrap()
-        .run(&mut || true)
-        .unwrap()
-        .unwrap();
+    let tree = current_tree(&world);
     let saved = SavedTree { log: [7; 16], index: 258, tree };
     let bytes: Vec<u8> = saved.encode().flatten().collect();
     assert_eq!(hex(&bytes), include_str!("saved-tree-v1.hex").trim());
