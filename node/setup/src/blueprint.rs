@@ -115,10 +115,8 @@ impl Blueprint {
             authority.issue(name, &self.names(place), &directory.join("tls"))?;
             let content = settings.to_file()?;
             let file = directory.join("rakit.toml");
-            durable::write(&file, content.as_bytes(), Access::Everyone).map_err(|error| {
-                let shown = file.display();
-                Failure::failed(format!("{shown}: {error}"))
-            })?;
+            durable::write(&file, content.as_bytes(), Access::Everyone)
+                .map_err(|error| Failure::failed(format!("{}: {error}", file.display())))?;
             let data = directory.join(&settings.node.data);
             planned.push(PlannedNode { name, data, settings, file });
         }
@@ -126,14 +124,14 @@ impl Blueprint {
     }
 
     /// Returns the context of these nodes and the SSH commands for its tunnels. A cluster on several machines needs
-    /// tunnels, because each ops listener is bound to loopback.
+    /// tunnels, because each ops listener is bound to loopback. Call it after [`Self::plan`], which checks the ports.
     pub fn context(&self, made: &[NodeEndpoints], admin: ContextAccount) -> (Context, Vec<String>) {
         let (mut nodes, mut tunnels) = (Vec::new(), Vec::new());
-        let port = self.base_port.saturating_add(3);
+        let port = self.base_port + 3;
         for (place, node) in (0_u16..).zip(made) {
             let mut ops = node.ops.clone();
             if self.hosts.len() > 1 {
-                let here = port.saturating_add(place.saturating_mul(PORTS_PER_TUNNEL));
+                let here = port.saturating_add(place * PORTS_PER_TUNNEL);
                 tunnels.push(format!(
                     "ssh -fN -L {here}:127.0.0.1:{port} root@{}",
                     self.host(usize::from(place))

@@ -8,6 +8,10 @@ use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::Path;
 
+use serde::de::DeserializeOwned;
+
+use crate::failure::{Failure, file_error};
+
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Access {
@@ -49,6 +53,20 @@ fn write_and_rename(temporary: &Path, path: &Path, bytes: &[u8], access: Access)
     file.write_all(bytes)?;
     file.sync_all()?;
     fs::rename(temporary, path)
+}
+
+/// Reads a file; `None` if it does not exist.
+pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read.map(Some),
+    }
+}
+
+/// Reads a JSON file; `None` if it does not exist.
+pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
+    let Some(bytes) = read(path).map_err(|error| file_error(path, &error))? else { return Ok(None) };
+    serde_json::from_slice(&bytes).map(Some).map_err(|error| file_error(path, &error))
 }
 
 /// Removes a file if it is there, durably.

@@ -2,7 +2,10 @@
 //!
 //! Invariant: the text says what is wrong and what to do, on one line, in the operator's language.
 
-use std::fmt;
+use std::path::Path;
+use std::{fmt, io};
+
+use crate::text;
 
 /// The nonzero exit codes of `rakit`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -61,34 +64,26 @@ impl Failure {
     }
 }
 
+/// The failure for a file that a node needs and cannot use.
+pub(crate) fn file_error(path: &Path, error: &impl fmt::Display) -> Failure {
+    Failure::precondition(format!("{}: {error}", path.display()))
+}
+
+/// The failure for a file that cannot be written.
+pub(crate) fn write_error(path: &Path, error: &io::Error) -> Failure {
+    let shown = path.display();
+    Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot write: {error}"))
+}
+
 impl fmt::Display for Failure {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         // Library messages may contain line breaks, but a failure must fit on one line.
-        let mut first = true;
-        for line in self.text.lines().map(str::trim).filter(|line| !line.is_empty()) {
-            if !first {
-                formatter.write_str("; ")?;
-            }
-            first = false;
-            formatter.write_str(line)?;
-        }
-        Ok(())
+        let lines: Vec<&str> = self.text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+        formatter.write_str(&lines.join("; "))
     }
 }
 
 impl std::error::Error for Failure {}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn multiline_failure_displays_as_one_line() {
-        let failure = Failure::usage("first\n  second\n\nthird");
-        assert_eq!(failure.to_string(), "first; second; third");
-        assert_eq!(failure.exit.code(), 2);
-    }
-}
 
 /// Why a startup step failed.
 #[derive(Debug)]
@@ -104,5 +99,17 @@ pub enum Obstacle {
 impl From<Failure> for Obstacle {
     fn from(failure: Failure) -> Self {
         Self::Final(failure)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn multiline_failure_displays_as_one_line() {
+        let failure = Failure::usage("first\n  second\n\nthird");
+        assert_eq!(failure.to_string(), "first; second; third");
+        assert_eq!(failure.exit.code(), 2);
     }
 }

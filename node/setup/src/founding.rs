@@ -7,12 +7,11 @@
 use std::io;
 use std::path::Path;
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tally::ids::hex;
 
 use crate::durable::{self, Access};
-use crate::failure::Failure;
+use crate::failure::{Failure, file_error};
 use crate::text;
 use crate::tls::identity::cluster_from_hex;
 
@@ -81,10 +80,10 @@ impl Founding {
         let path = data.join(FILE);
         // The level is read first, because a running founder removes it last.
         let level = read_level(&data.join(LEVEL_FILE));
-        let Some(plan) = read::<Self>(&path)? else { return Ok(None) };
+        let Some(plan) = durable::read_json::<Self>(&path)? else { return Ok(None) };
         let readable = plan.members.iter().all(|member| cluster_from_hex(&member.incarnation).is_some());
         if !readable || plan.members.is_empty() {
-            return Err(fault(&path, &io::ErrorKind::InvalidData.into()));
+            return Err(file_error(&path, &io::ErrorKind::InvalidData));
         }
         Ok(Some(Self { level: level?, ..plan }))
     }
@@ -126,20 +125,11 @@ impl FoundingMember {
 
 fn write(path: &Path, content: &impl Serialize) -> Result<(), Failure> {
     let bytes = serde_json::to_vec_pretty(content).map_err(|error| Failure::failed(error.to_string()))?;
-    durable::write(path, &bytes, Access::Owner).map_err(|error| fault(path, &error))
-}
-
-/// `None` if the file does not exist.
-fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
-    match std::fs::read(path) {
-        Ok(bytes) => serde_json::from_slice(&bytes).map(Some).map_err(|error| fault(path, &error.into())),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(fault(path, &error)),
-    }
+    durable::write(path, &bytes, Access::Owner).map_err(|error| file_error(path, &error))
 }
 
 fn read_level(path: &Path) -> Result<u32, Failure> {
-    let Some(LevelFile { version, level }) = read(path)? else { return Ok(LEVEL_FIRST) };
+    let Some(LevelFile { version, level }) = durable::read_json(path)? else { return Ok(LEVEL_FIRST) };
     if version == LEVEL_FILE_VERSION && (LEVEL_FIRST..=tally::LEVEL_NEWEST).contains(&level) {
         return Ok(level);
     }
@@ -148,11 +138,6 @@ fn read_level(path: &Path) -> Result<u32, Failure> {
         "{shown}: rilis ini tidak dapat mendirikan klaster di tingkat {level} (versi berkas {version}); jalankan rilis yang membuat berkas ini",
         "{shown}: this release cannot found a cluster at level {level} (file version {version}); start the release that wrote this file"
     )))
-}
-
-fn fault(path: &Path, error: &io::Error) -> Failure {
-    let shown = path.display();
-    Failure::precondition(format!("{shown}: {error}"))
 }
 
 #[cfg(test)]

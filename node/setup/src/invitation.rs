@@ -8,7 +8,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::durable::{self, Access};
-use crate::failure::Failure;
+use crate::failure::{Failure, write_error};
 use crate::text;
 use crate::tls::identity::cluster_from_hex;
 
@@ -43,11 +43,8 @@ impl InvitationFile {
 
     /// Writes the file, readable by its owner only.
     pub fn save(&self, path: &Path) -> Result<(), Failure> {
-        let shown = path.display();
         let bytes = serde_json::to_vec_pretty(self).map_err(|error| Failure::failed(error.to_string()))?;
-        durable::write(path, &bytes, Access::Owner).map_err(|error| {
-            Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot write: {error}"))
-        })
+        durable::write(path, &bytes, Access::Owner).map_err(|error| write_error(path, &error))
     }
 
     /// Reads and validates the file.

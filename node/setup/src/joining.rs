@@ -6,16 +6,14 @@
 //! Invariant: a node does not serve while it is being installed. So a resumed join never makes an empty log for an
 //! incarnation that has voted or acknowledged anything.
 
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use api_contract::dto::joining::{JoinAnswer, JoinBody};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::ca::NodeKeys;
 use crate::durable::{self, Access};
-use crate::failure::Failure;
+use crate::failure::{Failure, file_error};
 use crate::settings::Settings;
 use crate::text;
 
@@ -53,34 +51,22 @@ fn progress_path(settings: &Settings) -> PathBuf {
     directory.unwrap_or(Path::new("tls")).with_added_extension("joining")
 }
 
-fn fault(path: &Path, error: &impl std::fmt::Display) -> Failure {
-    Failure::precondition(format!("{}: {error}", path.display()))
-}
-
-fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
-    match std::fs::read(path) {
-        Ok(bytes) => serde_json::from_slice(&bytes).map(Some).map_err(|error| fault(path, &error)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(fault(path, &error)),
-    }
-}
-
 fn write(path: &Path, value: &impl Serialize) -> Result<(), Failure> {
-    let bytes = serde_json::to_vec(value).map_err(|error| fault(path, &error))?;
+    let bytes = serde_json::to_vec(value).map_err(|error| file_error(path, &error))?;
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     let written = parent
         .map_or(Ok(()), durable::create_directory)
         .and_then(|()| durable::write(path, &bytes, Access::Owner));
-    written.map_err(|error| fault(path, &error))
+    written.map_err(|error| file_error(path, &error))
 }
 
 impl Progress {
     /// Reads the record; `None` if no join is under way.
     pub fn load(settings: &Settings) -> Result<Option<Self>, Failure> {
         let path = progress_path(settings);
-        match read::<Self>(&path)? {
+        match durable::read_json::<Self>(&path)? {
             Some(progress) if progress.format != FORMAT => {
-                Err(fault(&path, &format!("format {}", progress.format)))
+                Err(file_error(&path, &format!("format {}", progress.format)))
             }
             progress => Ok(progress),
         }
@@ -94,14 +80,14 @@ impl Progress {
     pub fn remove(settings: &Settings) -> Result<(), Failure> {
         let path = std::path::absolute(progress_path(settings))
             .map_err(|error| Failure::failed(error.to_string()))?;
-        durable::remove(&path).map_err(|error| fault(&path, &error))
+        durable::remove(&path).map_err(|error| file_error(&path, &error))
     }
 }
 
 impl Receipt {
     /// Reads the receipt; `None` if it is missing or damaged.
     pub fn load(settings: &Settings) -> Option<Self> {
-        read(&settings.node.data.join(RECEIPT)).ok()?
+        durable::read_json(&settings.node.data.join(RECEIPT)).ok()?
     }
 
     /// Writes the receipt durably.
@@ -140,14 +126,10 @@ mod tests {
     #[test]
     fn progress_and_receipt_match_golden_json() {
         let progress = r#"{"format":1,"invitation_sha256":"ab","keys":{"peer":"p","server":"s","peer_request":"q","server_request":"r"},"request":{"peer_request":"q","server_request":"r","hosts":["h"],"incarnation":"01","peer_address":"h:8082","officer_url":"o","public_url":"u"},"answer":{"id":4,"edge":false,"epoch":1,"peer_certificate":"c","server_certificate":"d","authority":"a"}}"#;
-        assert_eq!(
-            serde_json::to_string(&serde_json::from_str::<Progress>(progress).unwrap()).unwrap(),
-            progress
-        );
+        let read: Progress = serde_json::from_str(progress).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), progress);
         let receipt = r#"{"format":1,"invitation_sha256":"ab","id":4}"#;
-        assert_eq!(
-            serde_json::to_string(&serde_json::from_str::<Receipt>(receipt).unwrap()).unwrap(),
-            receipt
-        );
+        let read: Receipt = serde_json::from_str(receipt).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), receipt);
     }
 }

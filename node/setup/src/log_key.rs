@@ -3,7 +3,7 @@
 //! Invariant: a checksum file never belongs to an earlier key. Any 64 hexadecimal digits are a valid key, so only the
 //! checksum detects damage. The checksum has its own file, because releases up to 0.3.0 must still read `log.key`.
 
-use std::io::{self, ErrorKind};
+use std::io;
 use std::path::Path;
 
 use sha2::{Digest as _, Sha256};
@@ -23,11 +23,7 @@ fn checksum_line(content: &[u8]) -> String {
 }
 
 fn content_of(path: &Path) -> io::Result<Option<Vec<u8>>> {
-    match std::fs::read(path) {
-        Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(io::Error::other(format!("{}: {error}", path.display()))),
-    }
+    durable::read(path).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
 }
 
 /// The key of a data directory; `None` if it has none. Fails if it is damaged or cannot be read.

@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;
 
-use rustls::server::ParsedCertificate;
-use rustls_pki_types::{CertificateDer, ServerName};
+use rustls_pki_types::CertificateDer;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
@@ -73,7 +72,7 @@ pub fn names(settings: &Settings, node: NodeName) -> Findings {
     let public = files.public.then_some(("public", &listeners.public.url));
     let ops = listeners.ops.url.starts_with("https:").then_some(("ops", &listeners.ops.url));
     for (listener, url) in [officer, public, ops].into_iter().flatten() {
-        let Some(host) = host_of(url).filter(|host| !covers(&server, host)) else { continue };
+        let Some(host) = host_of(url).filter(|host| !tls::covers(&server, host)) else { continue };
         let present = hosts_of(&server).join(", ");
         let finding = text!(
             "berlaku untuk {present}, bukan {host} di listeners.{listener}.url; buat yang baru: rakit ca issue --dir CA --node {id} --host {host} --out DIR",
@@ -101,12 +100,6 @@ pub fn names(settings: &Settings, node: NodeName) -> Findings {
         }
     }
     findings
-}
-
-fn covers(chain: &[CertificateDer<'_>], host: &str) -> bool {
-    let certificate = chain.first().and_then(|first| ParsedCertificate::try_from(first).ok());
-    let pair = certificate.zip(ServerName::try_from(host).ok());
-    pair.is_some_and(|(certificate, name)| rustls::client::verify_server_name(&certificate, &name).is_ok())
 }
 
 fn parsed<'c>(certificate: &'c CertificateDer<'_>) -> Option<X509Certificate<'c>> {

@@ -12,15 +12,15 @@ use std::path::Path;
 
 use getrandom::fill;
 use rcgen::{
-    BasicConstraints, Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa,
-    Issuer, KeyPair, KeyUsagePurpose, NameConstraints, PKCS_ECDSA_P256_SHA256, SanType,
+    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, GeneralSubtree, IsCa, Issuer,
+    KeyPair, KeyUsagePurpose, NameConstraints, PKCS_ECDSA_P256_SHA256, SanType,
 };
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use crate::durable::{self, Access};
-use crate::failure::Failure;
+use crate::failure::{Failure, write_error};
 use crate::text;
 use crate::tls::identity::{NodeName, authority_cluster, authority_uri, common_name};
 
@@ -126,16 +126,24 @@ impl Authority {
             refuse_existing(&directory.join(name))?;
         }
         let (peer, server) = self.leaves(node, hosts)?;
-        for (parameters, certificate_name, key_name) in
-            [(peer, PEER_CERTIFICATE, PEER_KEY), (server, SERVER_CERTIFICATE, SERVER_KEY)]
-        {
-            let key = new_key()?;
-            let certificate: Certificate =
-                parameters.signed_by(&key, &self.issuer).map_err(|error| certificate_error(&error))?;
-            save(directory, key_name, key.serialize_pem().as_bytes(), Access::Owner)?;
-            save(directory, certificate_name, certificate.pem().as_bytes(), Access::Everyone)?;
-        }
+        self.issue_pair(&peer, directory, PEER_CERTIFICATE, PEER_KEY)?;
+        self.issue_pair(&server, directory, SERVER_CERTIFICATE, SERVER_KEY)?;
         save(directory, AUTHORITY_CERTIFICATE, self.certificate_pem.as_bytes(), Access::Everyone)
+    }
+
+    /// Writes a new key and its certificate into a directory.
+    fn issue_pair(
+        &self,
+        parameters: &CertificateParams,
+        directory: &Path,
+        certificate_name: &str,
+        key_name: &str,
+    ) -> Result<(), Failure> {
+        let key = new_key()?;
+        let certificate =
+            parameters.signed_by(&key, &self.issuer).map_err(|error| certificate_error(&error))?;
+        save(directory, key_name, key.serialize_pem().as_bytes(), Access::Owner)?;
+        save(directory, certificate_name, certificate.pem().as_bytes(), Access::Everyone)
     }
 
     /// Parameters of a node's peer and server certificates.
@@ -251,8 +259,5 @@ fn certificate_error(error: &rcgen::Error) -> Failure {
 fn save(directory: &Path, name: &str, bytes: &[u8], access: Access) -> Result<(), Failure> {
     let path = directory.join(name);
     let saved = durable::create_directory(directory).and_then(|()| durable::write(&path, bytes, access));
-    saved.map_err(|error| {
-        let shown = path.display();
-        Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot write: {error}"))
-    })
+    saved.map_err(|error| write_error(&path, &error))
 }

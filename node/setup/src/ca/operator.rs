@@ -7,9 +7,7 @@ use std::path::Path;
 use api_contract::credentials::operator::OperatorAccount;
 use rcgen::{ExtendedKeyUsagePurpose, SanType};
 
-use super::{
-    AUTHORITY_CERTIFICATE, Authority, certificate_error, leaf, new_key, refuse_existing, save, set_validity,
-};
+use super::{AUTHORITY_CERTIFICATE, Authority, certificate_error, leaf, refuse_existing, save, set_validity};
 use crate::durable::Access;
 use crate::failure::Failure;
 use crate::text;
@@ -40,11 +38,7 @@ impl Authority {
         parameters.subject_alt_names.push(SanType::URI(uri));
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         set_validity(&mut parameters, jiff::Span::new().days(days))?;
-        let key = new_key()?;
-        let certificate =
-            parameters.signed_by(&key, &self.issuer).map_err(|error| certificate_error(&error))?;
-        save(directory, OPERATOR_KEY, key.serialize_pem().as_bytes(), Access::Owner)?;
-        save(directory, OPERATOR_CERTIFICATE, certificate.pem().as_bytes(), Access::Everyone)?;
+        self.issue_pair(&parameters, directory, OPERATOR_CERTIFICATE, OPERATOR_KEY)?;
         save(directory, AUTHORITY_CERTIFICATE, self.certificate_pem.as_bytes(), Access::Everyone)
     }
 }

@@ -19,7 +19,7 @@ use super::{
     date_in, first_certificate, new_key, save,
 };
 use crate::durable::{self, Access};
-use crate::failure::Failure;
+use crate::failure::{Failure, write_error};
 use crate::text;
 
 /// File that holds the previous authority until the rotation is finished.
@@ -135,10 +135,7 @@ impl Authority {
         if let Some(old) = previous_issuer(directory)? {
             pem.push_str(&signed_revocation_list(&revoked, &old)?);
         }
-        durable::write(list, pem.as_bytes(), Access::Everyone).map_err(|error| {
-            let shown = list.display();
-            Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot write: {error}"))
-        })
+        durable::write(list, pem.as_bytes(), Access::Everyone).map_err(|error| write_error(list, &error))
     }
 }
 
@@ -173,11 +170,7 @@ fn previous_issuer(directory: &Path) -> Result<Option<Issuer<'static, KeyPair>>,
 /// Reads a file in the directory; `None` if it does not exist.
 fn read(directory: &Path, name: &str) -> Result<Option<Vec<u8>>, Failure> {
     let path = directory.join(name);
-    match std::fs::read(&path) {
-        Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(Failure::failed(format!("{}: {error}", path.display()))),
-    }
+    durable::read(&path).map_err(|error| Failure::failed(format!("{}: {error}", path.display())))
 }
 
 /// The revocation list, signed by one authority.

@@ -13,6 +13,18 @@ use crate::failure::Failure;
 use crate::settings::scanner_address::ScannerAddress;
 use crate::text;
 
+/// An override of a key with one of these prefixes may be an integer.
+const INTEGER_PREFIXES: [&str; 7] =
+    ["limits.", "log.", "scrub.", "attachments.", "scanner.", "bucket.keep_", "telemetry.otlp_percent"];
+const BOOLEAN_KEYS: [&str; 6] = [
+    "tls.public",
+    "site.leader_map",
+    "bucket.virtual_hosted",
+    "bucket.instance_credentials",
+    "listeners.public.proxy_protocol",
+    "listeners.officer.proxy_protocol",
+];
+
 /// A value that overrides the file's, with its origin.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Override {
@@ -113,8 +125,7 @@ pub(crate) fn bucket_from(variable_of: impl Fn(&str) -> Option<String>) -> Resul
     bucket.check(NAME).map(|()| bucket)
 }
 
-/// Puts an override into the table. The lists below decide its type: an integer or a boolean for a listed key if the
-/// value parses as one, otherwise a string.
+/// Puts an override into the table.
 fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
     if !KEYS.contains(&change.key.as_str()) {
         let (origin, key) = (&change.origin, &change.key);
@@ -124,46 +135,28 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
             "{origin}: unknown key \"{key}\"{hint}"
         )));
     }
+    let (sections, name) = change.key.rsplit_once('.').unwrap_or_default();
     let mut place = table;
-    let mut parts = change.key.split('.').peekable();
-    while let Some(part) = parts.next() {
-        if parts.peek().is_none() {
-            let numeric = [
-                "limits.",
-                "log.",
-                "scrub.",
-                "attachments.",
-                "scanner.",
-                "bucket.keep_",
-                "telemetry.otlp_percent",
-            ]
-            .iter()
-            .any(|section| change.key.starts_with(section));
-            let number = numeric.then(|| change.value.parse::<i64>().ok()).flatten().map(Value::Integer);
-            let boolean = [
-                "tls.public",
-                "site.leader_map",
-                "bucket.virtual_hosted",
-                "bucket.instance_credentials",
-                "listeners.public.proxy_protocol",
-                "listeners.officer.proxy_protocol",
-            ];
-            let boolean = boolean
-                .contains(&change.key.as_str())
-                .then(|| change.value.parse::<bool>().ok())
-                .flatten()
-                .map(Value::Boolean);
-            let value = number.or(boolean).unwrap_or_else(|| Value::String(change.value.clone()));
-            place.insert(part.to_owned(), value);
-            break;
-        }
-        let below = place.entry(part.to_owned()).or_insert_with(|| Value::Table(Table::new()));
-        let Value::Table(below) = below else {
-            break;
-        };
+    for section in sections.split('.') {
+        let below = place.entry(section).or_insert_with(|| Value::Table(Table::new()));
+        // The file has a plain value in place of this section. Reading the settings reports that.
+        let Value::Table(below) = below else { return Ok(()) };
         place = below;
     }
+    place.insert(name.to_owned(), typed_value(change));
     Ok(())
+}
+
+/// An integer or a boolean if the key has that type and the value parses as one, otherwise a string.
+fn typed_value(Override { key, value, .. }: &Override) -> Value {
+    let typed = if INTEGER_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) {
+        value.parse().ok().map(Value::Integer)
+    } else if BOOLEAN_KEYS.contains(&key.as_str()) {
+        value.parse().ok().map(Value::Boolean)
+    } else {
+        None
+    };
+    typed.unwrap_or_else(|| Value::String(value.clone()))
 }
 
 /// Turns a parser's error into `FILE:LINE: what is wrong`, with the key that may have been meant.
@@ -331,20 +324,19 @@ fn check_scanner(settings: &Settings, name: &str) -> Result<(), Failure> {
 }
 
 fn check_proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<(), Failure> {
-    let wrong = match listener.trusted_proxies() {
-        Err(wrong) => wrong,
-        Ok(_) if listener.proxy_protocol && listener.proxies.is_empty() => {
-            return Err(Failure::usage(text!(
-                "{name}: listeners.{which}.proxy_protocol perlu listeners.{which}.proxies: alamat proksi yang mengirimnya",
-                "{name}: listeners.{which}.proxy_protocol needs listeners.{which}.proxies: the addresses of those who send it"
-            )));
-        }
-        Ok(_) => return Ok(()),
-    };
-    Err(Failure::usage(text!(
-        "{name}: listeners.{which}.proxies: \"{wrong}\" bukan alamat atau jaringan; contoh: 127.0.0.1, 10.0.0.0/8",
-        "{name}: listeners.{which}.proxies: \"{wrong}\" is no address or network; for example: 127.0.0.1, 10.0.0.0/8"
-    )))
+    if let Err(wrong) = listener.trusted_proxies() {
+        return Err(Failure::usage(text!(
+            "{name}: listeners.{which}.proxies: \"{wrong}\" bukan alamat atau jaringan; contoh: 127.0.0.1, 10.0.0.0/8",
+            "{name}: listeners.{which}.proxies: \"{wrong}\" is no address or network; for example: 127.0.0.1, 10.0.0.0/8"
+        )));
+    }
+    if listener.proxy_protocol && listener.proxies.is_empty() {
+        return Err(Failure::usage(text!(
+            "{name}: listeners.{which}.proxy_protocol perlu listeners.{which}.proxies: alamat proksi yang mengirimnya",
+            "{name}: listeners.{which}.proxy_protocol needs listeners.{which}.proxies: the addresses of those who send it"
+        )));
+    }
+    Ok(())
 }
 
 impl ProxiedListener {

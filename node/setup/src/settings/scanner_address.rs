@@ -1,5 +1,6 @@
 //! The setting `scanner.address`.
 
+use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -25,16 +26,11 @@ impl ScannerAddress {
     }
 
     fn parse(text: &str) -> Result<Self, String> {
+        let has_port =
+            |place: &str| place.rsplit_once(':').is_some_and(|(_, port)| port.parse::<NonZeroU16>().is_ok());
         match text.split_once(':') {
             Some(("unix", path)) if path.starts_with('/') => Ok(Self::Unix(PathBuf::from(path))),
-            Some(("tcp", place)) => {
-                let port = place.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());
-                if port.is_some_and(|port| port > 0) {
-                    Ok(Self::Tcp(place.to_owned()))
-                } else {
-                    Err(text.to_owned())
-                }
-            }
+            Some(("tcp", place)) if has_port(place) => Ok(Self::Tcp(place.to_owned())),
             Some(_) | None => Err(text.to_owned()),
         }
     }

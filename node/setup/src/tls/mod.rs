@@ -17,11 +17,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::crypto::CryptoProvider;
-use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, RootCertStore, ServerConfig, SupportedProtocolVersion};
 use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
+use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName};
 use sha2::{Digest as _, Sha256};
 
 use crate::failure::Failure;
@@ -103,7 +103,7 @@ impl NodeTls {
         let provider = provider();
         let clients = client_verifier(roots, revoked, &provider)
             .map_err(|error| certificate_error(&files.ca, &error))?;
-        let verifier = Arc::new(ClusterVerifier::new(cluster, Arc::clone(&clients), Arc::clone(&provider)));
+        let verifier = Arc::new(ClusterVerifier { cluster, clients: Arc::clone(&clients) });
         let mut peer_client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(MODERN)
             .map_err(config_error(&files.peer_certificate))?
@@ -198,6 +198,13 @@ fn untrusted_error(path: &Path) -> Failure {
 pub(crate) fn is_issued_by(chain: &[CertificateDer<'static>], ca: &Path) -> bool {
     let roots = certificates(ca).and_then(|authority| roots(ca, authority));
     roots.is_ok_and(|roots| verify_chain(chain, &roots).is_ok())
+}
+
+/// Whether the first certificate of a chain is valid for a host name or address.
+pub(crate) fn covers(chain: &[CertificateDer<'_>], host: &str) -> bool {
+    let certificate = chain.first().and_then(|first| ParsedCertificate::try_from(first).ok());
+    let pair = certificate.zip(ServerName::try_from(host).ok());
+    pair.is_some_and(|(certificate, name)| rustls::client::verify_server_name(&certificate, &name).is_ok())
 }
 
 /// A client's configuration that trusts one authority's servers, by host name; for the command line.
@@ -301,7 +308,7 @@ fn expiry(name: &'static str, path: &Path, chain: &[CertificateDer<'_>]) -> Resu
 /// Whether the authority signed the first certificate of a chain, whatever the clock says.
 fn verify_chain(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
     let (first, rest) = chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
-    let parsed = rustls::server::ParsedCertificate::try_from(first)?;
+    let parsed = ParsedCertificate::try_from(first)?;
     let algorithms = provider().signature_verification_algorithms.all;
     let from_s = Validity::of(chain).and_then(|validity| u64::try_from(validity.from_s).ok());
     let begin = rustls_pki_types::UnixTime::since_unix_epoch(Duration::from_secs(from_s.unwrap_or_default()));

@@ -6,11 +6,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use rustls::server::{ClientHello, ParsedCertificate, ResolvesServerCert};
+use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
-use rustls_pki_types::ServerName;
 
-use super::{CertificateEnd, certificate_error, certificates, config_error, expiry, key, provider};
+use super::{CertificateEnd, certificate_error, certificates, config_error, covers, expiry, key, provider};
 use crate::failure::Failure;
 use crate::{settings, text};
 
@@ -27,13 +26,6 @@ fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>
     pair.map(Arc::new).map_err(config_error(private_key))
 }
 
-fn covers(pair: &CertifiedKey, name: &str) -> bool {
-    let certificate = pair.end_entity_cert().and_then(ParsedCertificate::try_from).ok();
-    certificate
-        .zip(ServerName::try_from(name).ok())
-        .is_some_and(|(certificate, name)| rustls::client::verify_server_name(&certificate, &name).is_ok())
-}
-
 impl SniResolver {
     /// Reads the certificates, and adds the expiry of the shared one to `ends`.
     pub(super) fn load(files: &settings::Tls, ends: &mut Vec<CertificateEnd>) -> Result<Self, Failure> {
@@ -43,7 +35,7 @@ impl SniResolver {
             return Ok(Self { own, common: None });
         };
         let (pair, name) = (certified(path, private_key)?, files.common_name().unwrap_or_default());
-        if !covers(&pair, &name) {
+        if !covers(&pair.cert, &name) {
             let fault = text!(
                 "tidak berlaku untuk {name}, nama di tls.common_url; minta sertifikat untuk nama itu",
                 "is not valid for {name}, the name in tls.common_url; get a certificate for that name"
@@ -59,7 +51,7 @@ impl ResolvesServerCert for SniResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let common = self.common.as_ref().zip(hello.server_name()).filter(|((pair, name), asked)| {
             // A shared wildcard certificate may also cover the node's own name. The node's certificate wins then.
-            asked.eq_ignore_ascii_case(name) || (covers(pair, asked) && !covers(&self.own, asked))
+            asked.eq_ignore_ascii_case(name) || (covers(&pair.cert, asked) && !covers(&self.own.cert, asked))
         });
         Some(Arc::clone(common.map_or(&self.own, |((pair, _), _)| pair)))
     }

@@ -6,7 +6,6 @@
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
@@ -17,21 +16,12 @@ use super::identity::NodeName;
 /// with one revocation list serves both directions.
 #[derive(Debug)]
 pub(super) struct ClusterVerifier {
-    cluster: [u8; 16],
-    provider: Arc<CryptoProvider>,
-    clients: Arc<dyn ClientCertVerifier>,
+    pub(super) cluster: [u8; 16],
+    /// Checks the signatures, dates and revocation of a certificate.
+    pub(super) clients: Arc<dyn ClientCertVerifier>,
 }
 
 impl ClusterVerifier {
-    /// A verifier for the cluster whose certificates `clients` accepts.
-    pub(super) const fn new(
-        cluster: [u8; 16],
-        clients: Arc<dyn ClientCertVerifier>,
-        provider: Arc<CryptoProvider>,
-    ) -> Self {
-        Self { cluster, provider, clients }
-    }
-
     fn check_cluster(&self, certificate: &CertificateDer<'_>) -> Result<(), Error> {
         let name = NodeName::of_certificate(certificate);
         if name.is_some_and(|name| name.cluster == self.cluster) {
@@ -61,8 +51,7 @@ impl ServerCertVerifier for ClusterVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls12_signature(message, certificate, signature, algorithms)
+        self.clients.verify_tls12_signature(message, certificate, signature)
     }
 
     fn verify_tls13_signature(
@@ -71,12 +60,11 @@ impl ServerCertVerifier for ClusterVerifier {
         certificate: &CertificateDer<'_>,
         signature: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls13_signature(message, certificate, signature, algorithms)
+        self.clients.verify_tls13_signature(message, certificate, signature)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
+        self.clients.supported_verify_schemes()
     }
 }
 
