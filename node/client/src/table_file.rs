@@ -77,11 +77,10 @@ impl TableFile {
         if let Ok(table) = Table::open(&self.input, shape) {
             let unused: Vec<String> =
                 table.header().unused().take(FAULTS_MAX).map(table::normalised).collect();
-            let names = unused.join(", ");
-            notes
-                .extend((!unused.is_empty()).then(|| {
-                    text!("kolom yang tidak dibaca: {names}", "columns that are not read: {names}")
-                }));
+            if !unused.is_empty() {
+                let names = unused.join(", ");
+                notes.push(text!("kolom yang tidak dibaca: {names}", "columns that are not read: {names}"));
+            }
         }
         notes.into_iter().map(|note| format!("{}: {note}", self.name)).collect()
     }

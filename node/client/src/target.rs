@@ -22,36 +22,45 @@ pub enum Listener {
 #[command(group = ArgGroup::new("urls").multiple(true).conflicts_with("cluster"))]
 pub struct Target {
     /// A context.json or cluster.json; default: found automatically
+    /// | Berkas context.json atau cluster.json; tanpa ini dicari sendiri
     #[arg(long, value_name = "FILE", display_order = 900)]
     cluster: Option<PathBuf>,
     /// URL of a node's ops listener; may be repeated
+    /// | URL ops sebuah simpul; boleh berulang
     #[arg(long, value_name = "URL", group = "urls", display_order = 901)]
     ops: Vec<String>,
     /// URL of a node's officer listener; may be repeated
+    /// | URL petugas sebuah simpul; boleh berulang
     #[arg(long = "officer", value_name = "URL", group = "urls", display_order = 902)]
     officer_urls: Vec<String>,
     /// URL of a node's public listener; may be repeated
+    /// | URL publik sebuah simpul; boleh berulang
     #[arg(long = "public", value_name = "URL", group = "urls", display_order = 903)]
     public_urls: Vec<String>,
     // The older spelling: whichever listener the verb uses.
     #[arg(long, value_name = "URL", group = "urls", hide = true)]
     endpoint: Vec<String>,
     /// Certificate of the authority to trust (PEM)
+    /// | Sertifikat otoritas yang dipercaya (PEM)
     #[arg(long, value_name = "FILE", display_order = 904)]
     ca: Option<PathBuf>,
     /// Client certificate for the ops listener, issued by this cluster's authority (PEM)
+    /// | Sertifikat yang ditunjukkan kepada listener ops, dari otoritas klaster ini (PEM)
     #[arg(long, value_name = "FILE", requires = "key", display_order = 905)]
     certificate: Option<PathBuf>,
     /// Key of that certificate (PEM)
+    /// | Kunci sertifikat itu (PEM)
     #[arg(long, value_name = "FILE", requires = "certificate", display_order = 906)]
     key: Option<PathBuf>,
     /// Account for the officer listener
+    /// | Akun untuk listener petugas
     #[arg(long, value_name = "NAME", display_order = 907)]
     pub username: Option<String>,
     #[arg(
         long,
         value_name = "FILE",
-        help = "File with the password; default: RAKIT_PASSWORD, then standard input",
+        help = "File with the password; default: RAKIT_PASSWORD, then standard input \
+            | Berkas kata sandi; tanpa ini dari RAKIT_PASSWORD, lalu masukan standar",
         display_order = 908
     )]
     pub password_file: Option<PathBuf>,

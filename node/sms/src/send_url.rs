@@ -26,6 +26,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 #[derive(Args, Clone, Debug, Default)]
 pub struct SendOptions {
     /// The provider's URL for late answers and reminders, with {to} and {text}
+    /// | URL penyedia untuk jawaban yang terlambat dan pengingat, dengan {to} dan {text}
     #[arg(
         long = "send-url",
         value_name = "URL",
@@ -35,6 +36,7 @@ pub struct SendOptions {
     )]
     pub(super) url: Option<String>,
     /// Send by POST with this JSON or form; {to} and {text} may stand here
+    /// | Kirim dengan POST berisi JSON atau formulir ini; {to} dan {text} boleh ada di sini
     #[arg(
         long = "send-body",
         value_name = "BODY",
@@ -44,6 +46,7 @@ pub struct SendOptions {
     )]
     pub(super) body: Option<String>,
     /// A header for the provider, such as 'Authorization: Bearer TOKEN'
+    /// | Header untuk penyedia, misalnya 'Authorization: Bearer TOKEN'
     #[arg(
         long = "send-header",
         value_name = "HEADER",
@@ -53,6 +56,7 @@ pub struct SendOptions {
     )]
     pub(super) header: Option<String>,
     /// Count an answer as sent only if the provider's response has this text; spaces are ignored
+    /// | Anggap jawaban terkirim hanya bila respons penyedia memuat teks ini; spasi diabaikan
     #[arg(long = "send-expect", value_name = "TEXT", requires = "url")]
     pub(super) expect: Option<String>,
 }

@@ -19,6 +19,7 @@ use node_import::codes::{gateway_numbers, sms_code};
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::json;
 use uuid::Uuid;
 
@@ -28,71 +29,76 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const PAGE: usize = 1_000;
 const ROWS_MAX: usize = 1_000_000;
 
-const ROLES: &str = "What it may do: officer, reviewer, certifier, auditor, admin, super_admin, sms_gateway";
-
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
+const ROLES: &str = "What it may do: officer, reviewer, certifier, auditor, admin, super_admin, sms_gateway \
+    | Yang boleh dilakukannya: officer, reviewer, certifier, auditor, admin, super_admin, sms_gateway";
 
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// List accounts
+    /// | Mendaftar akun
     List {
         /// Only names with this prefix
+        /// | Hanya nama yang berawalan ini
         #[arg(value_name = "PREFIX", default_value = "", hide_default_value = true)]
         prefix: String,
         /// Only this role
+        /// | Hanya peran ini
         #[arg(long, value_name = "ROLE")]
         role: Option<String>,
         #[command(flatten)]
         connection: Connection,
     },
     /// Create an account and show its one-time code
+    /// | Membuat akun dan menampilkan kode sekali pakainya
     Add {
         #[command(flatten)]
         one: OneAccount,
         #[arg(long, help = ROLES, value_name = "ROLE")]
         role: String,
         /// Scope: code of a region or a station; 0 is everywhere
+        /// | Cakupan: kode wilayah atau TPS; 0 berarti di mana saja
         #[arg(long, value_name = "CODE")]
         scope: String,
     },
     /// Change an account's role or scope, or whether it may sign in
+    /// | Mengubah peran atau cakupan akun, atau apakah ia boleh masuk
     Change {
         #[command(flatten)]
         one: OneAccount,
         #[arg(long, help = ROLES, value_name = "ROLE", required_unless_present_any = ["scope", "active"])]
         role: Option<String>,
         /// Scope: code of a region or a station; 0 is everywhere
+        /// | Cakupan: kode wilayah atau TPS; 0 berarti di mana saja
         #[arg(long, value_name = "CODE")]
         scope: Option<String>,
         /// Whether it may sign in
+        /// | Apakah ia boleh masuk
         #[arg(long, value_name = "true|false", hide_possible_values = true)]
         active: Option<bool>,
     },
     /// Give an account a new one-time code in place of its password and second factor, and sign it out
+    /// | Memberi akun kode sekali pakai baru sebagai ganti kata sandi dan faktor kedua, dan mengeluarkannya
     Reset {
         #[command(flatten)]
         one: OneAccount,
         /// Do not ask for confirmation
+        /// | Tidak meminta konfirmasi
         #[arg(long)]
         yes: bool,
     },
     /// List who is signed in
-    Sessions {
-        #[command(flatten)]
-        connection: Connection,
-    },
+    /// | Mendaftar siapa yang sedang masuk
+    Sessions(Connection),
     /// End all sessions of an account, on every node
+    /// | Mengakhiri semua sesi sebuah akun di semua simpul
     SignOut(OneAccount),
 }
 
 /// An account and the connection flags. `--username` names the account that the command signs in with.
 #[derive(Debug, Args)]
-struct OneAccount {
+pub(super) struct OneAccount {
     /// Name of the account
+    /// | Nama akun itu
     #[arg(value_name = "ACCOUNT", value_parser = parse_segment)]
     account: String,
     #[command(flatten)]
@@ -103,6 +109,11 @@ impl OneAccount {
     fn client(&self) -> Result<Client, Failure> {
         self.connection.officer(PATIENCE)
     }
+
+    /// A call to the account's path, followed by `below`.
+    fn call(&self, method: Method, below: &str) -> Call {
+        Call::new(method, format!("/api/v1/accounts/{}{below}", self.account))
+    }
 }
 
 /// Validates a URL path segment. Names, roles and codes contain no other characters.
@@ -112,8 +123,8 @@ fn parse_segment(text: &str) -> Result<String, String> {
     fits.then(|| text.to_owned()).ok_or_else(|| "a-z, 0-9, . - _".to_owned())
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::List { prefix, role, connection } => {
             let mut query = format!("/api/v1/accounts?limit={PAGE}");
             for (name, value) in [("q", Some(prefix)), ("role", role.as_ref())] {
@@ -129,7 +140,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             });
             Ok(())
         }
-        Verb::Sessions { connection } => {
+        Verb::Sessions(connection) => {
             let client = connection.officer(PATIENCE)?;
             let query = format!("/api/v1/accounts/sessions?limit={PAGE}");
             let sessions = block_on(all_pages(&client, &query, |page: Sessions| (page.sessions, page.next)))?;
@@ -147,8 +158,9 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         }
         Verb::Change { one, role, scope, active } => {
             let body = AccountPatch { role: role.clone(), scope: scope.clone(), active: *active };
-            let account: AccountEntry =
-                block_on(call_account(&one.client()?, one, Method::PATCH, "", Some(&body)))?;
+            let client = one.client()?;
+            let call = one.call(Method::PATCH, "").with_json(&body).map_err(CallError::from)?;
+            let account: AccountEntry = block_on(change(&client, call))?;
             output.answer(&account, || table(account_header(), [account_row(&account)]));
             Ok(())
         }
@@ -162,20 +174,14 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
                 ),
             )?;
             let client = one.client()?;
-            block_on(print_code(
-                output,
-                &client,
-                call_account(&client, one, Method::POST, "/reset", None::<&()>),
-            ))
+            block_on(print_code(output, &client, change(&client, one.call(Method::POST, "/reset"))))
         }
         Verb::SignOut(one) => {
             let name = &one.account;
             let client = one.client()?;
-            let call = Call::new(Method::DELETE, format!("/api/v1/accounts/{name}/sessions"));
-            block_on(async {
-                let call = call.with_key(Uuid::new_v4()).map_err(CallError::from)?;
-                Ok(client.call_without_result(&call).await?)
-            })?;
+            let call = one.call(Method::DELETE, "/sessions");
+            let call = call.with_key(Uuid::new_v4()).map_err(CallError::from)?;
+            block_on(async { Ok(client.call_without_result(&call).await?) })?;
             output.answer(&json!({"account": name, "sessions": 0}), || {
                 text!("semua sesi {name} diakhiri", "all sessions of {name} have ended")
             });
@@ -184,35 +190,17 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     }
 }
 
-async fn call_account<B, V>(
-    client: &Client,
-    one: &OneAccount,
-    method: Method,
-    below: &str,
-    body: Option<&B>,
-) -> Result<V, Failure>
-where
-    B: Serialize,
-    V: serde::de::DeserializeOwned,
-{
-    let name = &one.account;
-    let call = Call::new(method, format!("/api/v1/accounts/{name}{below}"));
-    let call = match body {
-        Some(body) => call.with_json(body).map_err(CallError::from)?,
-        None => call,
-    };
+/// Makes a call that changes an account, under a new idempotency key.
+async fn change<V: DeserializeOwned>(client: &Client, call: Call) -> Result<V, Failure> {
     let call = call.with_key(Uuid::new_v4()).map_err(CallError::from)?;
     Ok(client.call(&call).await?.value)
 }
 
-async fn all_pages<P, T>(
+async fn all_pages<P: DeserializeOwned, T>(
     client: &Client,
     query: &str,
     open: impl Fn(P) -> (Vec<T>, Option<String>),
-) -> Result<Vec<T>, Failure>
-where
-    P: serde::de::DeserializeOwned,
-{
+) -> Result<Vec<T>, Failure> {
     let (mut rows, mut path) = (Vec::new(), query.to_owned());
     loop {
         let (page, next) = open(client.get::<P>(&path).await?.value);
@@ -267,7 +255,7 @@ fn table(header: Vec<String>, rows: impl IntoIterator<Item = Vec<String>>) -> St
 }
 
 fn account_header() -> Vec<String> {
-    let texts = [
+    vec![
         text!("nama", "name"),
         text!("peran", "role"),
         text!("lingkup", "scope"),
@@ -275,8 +263,7 @@ fn account_header() -> Vec<String> {
         text!("kata sandi", "password"),
         text!("kode", "code"),
         text!("faktor kedua", "second factor"),
-    ];
-    texts.to_vec()
+    ]
 }
 
 fn account_row(account: &AccountEntry) -> Vec<String> {
@@ -300,15 +287,14 @@ fn account_row(account: &AccountEntry) -> Vec<String> {
 }
 
 fn session_header() -> Vec<String> {
-    let texts = [
+    vec![
         text!("nama", "name"),
         text!("peran", "role"),
         text!("lingkup", "scope"),
         text!("dari", "from"),
         text!("masuk", "signed in"),
         text!("terakhir dipakai", "last used"),
-    ];
-    texts.to_vec()
+    ]
 }
 
 fn session_row(session: &SessionEntry) -> Vec<String> {

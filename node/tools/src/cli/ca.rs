@@ -21,102 +21,123 @@ use tally::ids::{NodeId, hex};
 /// Longest wait for a node's handshake.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Create the certificate authority of a new cluster
+    /// | Membuat otoritas sertifikat untuk klaster baru
     Init {
         /// Directory of the certificate authority
+        /// | Direktori otoritas sertifikat
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
         /// Name of the cluster
+        /// | Nama klaster
         #[arg(long, value_name = "NAME")]
         cluster: String,
     },
     /// Rotate the authority while the cluster runs: creates a new one and a bundle of both
+    /// | Mengganti otoritas selagi klaster berjalan: membuat yang baru dan berkas berisi keduanya
     Rotate {
         /// Directory of the certificate authority
+        /// | Direktori otoritas sertifikat
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
         /// Finish the rotation: remove the old authority from the bundle
+        /// | Mengakhirinya: mengeluarkan otoritas lama dari berkas itu
         #[arg(long)]
         finish: bool,
         /// Finish even if a node still has a certificate of the old authority
+        /// | Mengakhirinya meski ada simpul yang masih memakai sertifikat otoritas lama
         #[arg(long, requires = "finish")]
         force: bool,
         /// Host or domain that the authority may sign; may be repeated
+        /// | Host atau domain yang boleh ditandatangani otoritas; boleh diulang
         #[arg(long, value_name = "NAME|IP", conflicts_with = "finish")]
         permit: Vec<String>,
     },
     /// Add hosts or domains to the authority's name constraints
+    /// | Menambah host atau domain ke batasan nama otoritas
     Permit {
         /// Directory of the certificate authority
+        /// | Direktori otoritas sertifikat
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
         /// Host or domain that the authority may sign; may be repeated
+        /// | Host atau domain yang boleh ditandatangani otoritas; boleh diulang
         #[arg(value_name = "NAME|IP", required = true)]
         names: Vec<String>,
     },
     /// Issue an operator's certificate, for an ops listener on a network
+    /// | Menerbitkan sertifikat operator, untuk listener operator di jaringan
     Operator(OperatorArguments),
     /// Revoke a certificate and write the revocation list
+    /// | Mencabut sertifikat dan menulis daftar pencabutan
     Revoke {
         /// Directory of the certificate authority
+        /// | Direktori otoritas sertifikat
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
         /// The certificate to revoke (PEM)
+        /// | Sertifikat yang dicabut (PEM)
         #[arg(long, value_name = "FILE")]
         certificate: PathBuf,
         /// File for the revocation list; set it as tls.crl on every node
+        /// | Berkas daftar; setiap simpul menyebutnya sebagai tls.crl
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
     /// Issue the certificates of one node
+    /// | Menerbitkan sertifikat satu simpul
     Issue {
         /// Directory of the certificate authority
+        /// | Direktori otoritas sertifikat
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
         /// Number of the node
+        /// | Nomor simpul
         #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         node: u64,
         /// An edge node: reads only
+        /// | Simpul tepi: hanya membaca
         #[arg(long)]
         edge: bool,
         /// Host name or IP address under which the node is reached; may be repeated
+        /// | Nama host atau alamat IP tempat simpul dijangkau; boleh berulang
         #[arg(long, value_name = "NAME|IP", required = true)]
         host: Vec<String>,
         /// Directory for the result
+        /// | Direktori hasil
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
     },
 }
 
 #[derive(Debug, Args)]
-struct OperatorArguments {
+pub(super) struct OperatorArguments {
     /// Directory of the certificate authority
+    /// | Direktori otoritas sertifikat
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Name of the operator, for the log
+    /// | Nama operator, untuk log
     #[arg(long, value_name = "NAME")]
     name: String,
     /// viewer reads status and metrics, backup also takes backups, admin does everything
+    /// | viewer membaca status dan metrik, backup juga mengambil cadangan, admin boleh semuanya
     #[arg(long, value_name = "ROLE", value_parser = OperatorRole::ALL.map(OperatorRole::name))]
     role: String,
     /// Days the certificate lasts
+    /// | Masa berlaku sertifikat, dalam hari
     #[arg(long, value_name = "N", default_value_t = 365, value_parser = clap::value_parser!(u16).range(1..=820))]
     days: u16,
     /// Directory for the result
+    /// | Direktori hasil
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::Init { dir, cluster } => {
             let authority = Authority::create(dir, cluster)?;
             let id = hex(&authority.cluster);

@@ -2,7 +2,7 @@
 //!
 //! Invariant: read-only. Exits 3 if it is unsafe to take a node out.
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_setup::failure::Failure;
@@ -14,17 +14,13 @@ use super::rollout::concerns;
 use crate::rollout::{NodePoller, messages};
 use crate::upgrade::{self, Concern, RolloutError};
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Show what would break if a node were lost now
+    /// | Mengatakan apa yang rusak bila sebuah simpul pergi sekarang
     Check {
         /// Number of that node; default: each node in turn
+        /// | Nomor simpul itu; tanpa ini setiap simpul bergiliran
         #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
         without: Option<u64>,
         #[command(flatten)]
@@ -32,8 +28,8 @@ enum Verb {
     },
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let Verb::Check { without, operator } = &arguments.verb;
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    let Verb::Check { without, operator } = verb;
     let survey = block_on(async { Ok(NodePoller::new(operator)?.poll().await.survey()) })?;
     if survey.is_empty() {
         return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));

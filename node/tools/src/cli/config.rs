@@ -25,32 +25,30 @@ use tally::ids::hex;
 /// Longest wait for the running node's list of members.
 const ANSWER_MAX: Duration = Duration::from_secs(1);
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Check a settings file, its certificates and its data directory
+    /// | Memeriksa berkas pengaturan, sertifikatnya, dan direktori datanya
     Check(File),
     /// Show the settings in force: file, environment, then --set
+    /// | Menampilkan pengaturan yang berlaku: berkas, lingkungan, lalu --set
     Show(File),
 }
 
 #[derive(Debug, Args)]
-struct File {
+pub(super) struct File {
     /// Settings file (TOML)
+    /// | Berkas pengaturan (TOML)
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Override one setting; may be repeated
+    /// | Mengganti satu pengaturan; boleh berulang
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<String>,
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::Check(File { file, set }) => return check(file, set, output),
         Verb::Show(File { file, set }) => {
             for warning in settings::misspelt_variables() {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use api_contract::client::Transport as _;
 use bytes::Bytes;
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use http::{Request, Response};
@@ -44,34 +44,33 @@ const JOURNAL_BYTES_MAX: u64 = 2 * 1024 * 1024;
 /// Prefixes of account names in a node's log: the `account` field and the paths of slow requests.
 const BEFORE_ACCOUNTS: [&str; 4] = ["account=", "\"account\":\"", "/accounts/", "/meja/akun/"];
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Collect diagnostics for support in one file, without secrets
+    /// | Mengumpulkan data diagnosis dalam satu berkas, tanpa rahasia
     Bundle {
         /// File for the bundle (tar, gzip)
+        /// | Berkas hasil (tar, gzip)
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
         /// Settings file of a local node, whose effective settings are included; may be repeated
+        /// | Berkas pengaturan simpul di mesin ini, disertakan seperti yang berlaku; boleh berulang
         #[arg(long, value_name = "FILE")]
         config: Vec<PathBuf>,
         /// The systemd unit of the local node; the last lines of its log are included
+        /// | Unit systemd yang menjalankan simpul di mesin ini; baris terakhir catatannya disertakan
         #[arg(long, value_name = "UNIT", default_value = "rakit")]
         unit: String,
         #[command(flatten)]
         operator: Operator,
     },
     /// Sample where a running node spends its processor time
+    /// | Mengambil sampel pemakaian prosesor simpul yang berjalan
     Profile(super::profile::Arguments),
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let (out, config, unit, operator) = match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    let (out, config, unit, operator) = match verb {
         Verb::Bundle { out, config, unit, operator } => (out, config, unit, operator),
         Verb::Profile(arguments) => return super::profile::run(arguments, output),
     };

@@ -20,20 +20,25 @@ use tempfile::NamedTempFile;
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// The contest
+    /// | Kontes
     #[arg(value_name = "ID", value_parser = word)]
     contest: String,
     /// Code of the region; 0 is the nation
+    /// | Kode wilayah; 0 berarti seluruh Indonesia
     #[arg(value_name = "REGION", default_value = "0", value_parser = word)]
     region: String,
     /// Kind of file; cdf is NIST SP 1500-100
+    /// | Jenis berkas; cdf ialah NIST SP 1500-100
     #[arg(long, value_name = "csv|xlsx|pdf|json|cdf|people-csv|people-xlsx|stations", value_enum, default_value_t = Format::Csv, hide_possible_values = true)]
     format: Format,
     /// File to write, "-" for standard output; default: ID-REGION with the format's extension
+    /// | Berkas hasil, "-" untuk keluaran standar; tanpa ini ID-REGION dengan akhiran jenisnya
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
     target: Target,
     /// Seconds to wait for the file before the command gives up
+    /// | Detik menunggu berkas itu sebelum menyerah
     #[arg(long, value_name = "S", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     patience: u32,
 }

@@ -16,6 +16,7 @@ use tally::units;
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Data directory of the node
+    /// | Direktori data simpul
     #[arg(value_name = "DIR")]
     directory: PathBuf,
 }

@@ -20,27 +20,35 @@ use serde_json::json;
 #[command(group = clap::ArgGroup::new("where").required(true))]
 pub struct Arguments {
     /// Directory for the whole cluster: the authority and one directory per node
+    /// | Direktori untuk seluruh klaster: otoritas dan satu direktori per simpul
     #[arg(long, value_name = "DIR", group = "where")]
     cluster_dir: Option<PathBuf>,
     /// Settings of the first node, for a cluster of one
+    /// | Pengaturan simpul pertama, untuk klaster satu simpul
     #[arg(long, value_name = "FILE", group = "where")]
     config: Option<PathBuf>,
     /// Name of the cluster
+    /// | Nama klaster
     #[arg(long, value_name = "NAME", default_value = "rakit", conflicts_with = "config")]
     name: String,
     /// Number of nodes
+    /// | Banyaknya simpul
     #[arg(long, value_name = "N", default_value_t = 3, conflicts_with = "config")]
     nodes: usize,
     /// Address of a node, repeated in node order; a single address puts all nodes on that machine
+    /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu
     #[arg(long, value_name = "NAME|IP", default_value = "127.0.0.1", conflicts_with = "config")]
     host: Vec<String>,
     /// First port: node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)
+    /// | Porta pertama: simpul i memakai P+10i (publik), +1 (petugas), +2 (antarsimpul), +3 (operator)
     #[arg(long, value_name = "P", default_value_t = 8080, conflicts_with = "config")]
     base_port: u16,
     /// Name directories and nodes from node-0, as releases before 0.3.0 did
+    /// | Menamai direktori dan simpul mulai node-0, seperti rilis sebelum 0.3.0
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
     names_from_zero: bool,
     /// Feature level to start at; a lower one keeps older releases usable
+    /// | Tingkat fitur awal; dengan tingkat lebih rendah, rilis lama tetap dapat dipakai
     #[arg(
         long,
         value_name = "N",
@@ -49,9 +57,11 @@ pub struct Arguments {
     )]
     level: u32,
     /// User name of the first administrator
+    /// | Nama administrator pertama
     #[arg(long, value_name = "NAME", default_value = "admin")]
     admin: String,
     /// File with the administrator's password; default: standard input
+    /// | Berkas kata sandi administrator; tanpa ini dibaca dari masukan standar
     #[arg(long, value_name = "FILE")]
     admin_password_file: Option<PathBuf>,
 }

@@ -38,15 +38,19 @@ const ANSWER_MAX: Duration = Duration::from_mins(10);
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Invitation made by `rakit node invite`
+    /// | Undangan dari `rakit node invite`
     #[arg(long, value_name = "FILE")]
     invitation: PathBuf,
     /// Settings of the new node
+    /// | Pengaturan simpul baru
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// Host name or IP address under which the node is reached; may be repeated
+    /// | Nama host atau alamat IP tempat simpul dijangkau; boleh berulang
     #[arg(long, value_name = "NAME|IP", required = true)]
     host: Vec<String>,
     /// Move existing data and certificates aside and join as a new node
+    /// | Menyisihkan data dan sertifikat yang ada dan kembali sebagai simpul baru
     #[arg(long)]
     again: bool,
 }

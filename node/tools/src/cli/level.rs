@@ -31,11 +31,14 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// Raise the feature level by one, when every member's release knows the next
+    /// | Menaikkan tingkat fitur satu langkah, bila rilis semua anggota mengenal yang berikutnya
     Raise {
         /// Go on to the highest level that every member's release knows
+        /// | Terus sampai tingkat tertinggi yang dikenal rilis semua anggota
         #[arg(long)]
         all: bool,
         /// Do not ask for confirmation
+        /// | Tidak meminta konfirmasi
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -164,7 +167,8 @@ fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(
         });
         return Ok(());
     }
-    let next = levels.active.saturating_add(1);
+    // A higher level exists, so this cannot overflow.
+    let next = levels.active + 1;
     let lacks = |member: &&MemberLevels| member.levels.is_none_or(|levels| levels.newest < next);
     if let Some(MemberLevels { id, levels, .. }) = levels.members.iter().find(lacks) {
         let newest = levels.map_or_else(|| "?".to_owned(), |levels| levels.newest.to_string());

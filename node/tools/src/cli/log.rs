@@ -22,12 +22,15 @@ const ANSWER_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Number of the node; default: all nodes
+    /// | Nomor simpul; tanpa ini semuanya
     #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
     id: Option<u64>,
     /// Which events, such as debug or info,cluster=debug
+    /// | Peristiwa mana, misalnya debug atau info,cluster=debug
     #[arg(long, value_name = "FILTER", visible_alias = "level")]
     filter: Option<String>,
     /// Format of the lines
+    /// | Format baris
     #[arg(long, value_name = "FORMAT", value_parser = ["text", "json"])]
     format: Option<String>,
     #[command(flatten)]

@@ -15,6 +15,7 @@ use node_setup::text;
 #[derive(Debug, Args)]
 pub struct CompletionsArguments {
     /// The shell
+    /// | Jenis shell
     #[arg(value_name = "SHELL", value_enum)]
     shell: Shell,
 }
@@ -22,6 +23,7 @@ pub struct CompletionsArguments {
 #[derive(Debug, Args)]
 pub struct ManArguments {
     /// Directory for the pages; created if missing
+    /// | Direktori untuk halaman; dibuat bila belum ada
     #[arg(value_name = "DIR")]
     dir: PathBuf,
 }

@@ -46,10 +46,12 @@ use node_publish::SiteFiles;
 use node_setup::failure::{Exit, Failure};
 
 /// Election tallies, replicated: a node, its tools and a demo
+/// | Rekapitulasi suara pemilu yang direplikasi: simpul, alat, dan demo
 #[derive(Debug, Parser)]
 #[command(name = "rakit", version, propagate_version = true, disable_help_subcommand = true)]
 struct Cli {
     /// Print the result as JSON on standard output
+    /// | Menjawab dengan JSON di keluaran standar
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
@@ -70,74 +72,125 @@ pub struct Program {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// Run a node until it receives a stop signal
+    /// | Menjalankan simpul sampai dihentikan
     Serve(serve::Arguments),
     /// Create a new cluster's first nodes and its first administrator
+    /// | Membuat data simpul-simpul pertama klaster baru dan administrator pertamanya
     Init(init::Arguments),
     /// Create the data of a new node for a running cluster
+    /// | Membuat data satu simpul tambahan untuk klaster yang sedang berjalan
     Join(join::Arguments),
     /// List, invite, promote and remove nodes; transfer leadership
-    Node(node::Arguments),
+    /// | Menampilkan, mengundang, menaikkan, dan mengeluarkan simpul; menyerahkan kepemimpinan
+    #[command(subcommand)]
+    Node(node::Verb),
     /// Check whether the cluster can lose a node
-    Cluster(cluster::Arguments),
+    /// | Memeriksa apakah klaster tahan kehilangan satu simpul
+    #[command(subcommand)]
+    Cluster(cluster::Verb),
     /// Show or raise the feature level
+    /// | Menampilkan atau menaikkan tingkat fitur
     Level(level::Arguments),
     /// Change all nodes one by one: release, settings or certificates
+    /// | Mengganti semua simpul satu per satu: rilis, pengaturan, atau sertifikat
     Rollout(rollout::Arguments),
     /// Show the nodes, the leader and each node's progress
+    /// | Menampilkan simpul, pemimpin, dan kemajuan masing-masing
     Status(status::Arguments),
     /// Say whether each node is healthy, and what to do if not
+    /// | Mengatakan apakah setiap simpul sehat, dan apa yang harus dilakukan bila tidak
     Health(node_client::operator::Operator),
     /// Show or change the log level and format of running nodes
+    /// | Menampilkan atau mengubah tingkat dan format log simpul yang berjalan
     Log(log::Arguments),
     /// Compare the states of all nodes at one index
+    /// | Membandingkan keadaan semua simpul di satu indeks
     StateHash(state_hash::Arguments),
     /// Check the data of a stopped node without changing it
+    /// | Memeriksa seluruh data simpul yang tidak berjalan tanpa mengubahnya
     Fsck(fsck::Arguments),
     /// Load regions, contests, accounts and tallies
-    Import(import::Arguments),
+    /// | Memuat wilayah, kontes, akun, dan suara
+    #[command(subcommand)]
+    Import(import::Verb),
     /// Retire, restore or replace a contest
-    Contests(amend::contests::Arguments),
+    /// | Menutup, membuka lagi, atau mengganti kontes
+    #[command(subcommand)]
+    Contests(amend::contests::Verb),
     /// Withdraw, restore or move a station
-    Stations(amend::places::StationsArguments),
+    /// | Menarik, memulihkan, atau memindahkan TPS
+    #[command(subcommand)]
+    Stations(amend::places::StationsVerb),
     /// Merge regions, or give one another code
-    Regions(amend::places::RegionsArguments),
+    /// | Menggabungkan wilayah, atau memberinya kode lain
+    #[command(subcommand)]
+    Regions(amend::places::RegionsVerb),
     /// Rehearse with the real master data, without a trace in the count
-    Rehearsal(amend::rehearsal::Arguments),
+    /// | Berlatih dengan data induk sungguhan, tanpa bekas dalam hitungan
+    #[command(subcommand)]
+    Rehearsal(amend::rehearsal::Verb),
     /// Download a region's results as CSV, workbook, PDF, JSON or NIST CDF
+    /// | Mengambil hasil sebuah wilayah sebagai berkas: CSV, buku kerja, PDF, JSON, format NIST
     Export(export::Arguments),
     /// List, add, change and reset accounts, and see who is signed in
-    Accounts(accounts::Arguments),
+    /// | Mendaftar, menambah, mengubah, dan mengatur ulang akun, serta melihat siapa yang masuk
+    #[command(subcommand)]
+    Accounts(accounts::Verb),
     /// Write the public site as files, for any web server or CDN
+    /// | Menulis situs publik sebagai berkas, untuk server web atau CDN apa pun
     Publish(publish::Arguments),
     /// Check a receipt's proof, or recount all results
-    Verify(verify::Arguments),
+    /// | Memeriksa bukti tanda terima, atau menghitung ulang seluruh hasil
+    #[command(subcommand)]
+    Verify(verify::Verb),
     /// Be an outside witness: check the log and the totals, and cosign them
+    /// | Menjadi saksi luar: memeriksa log dan total, lalu ikut menandatanganinya
     Witness(witness::Arguments),
     /// List, register and remove outside witnesses
-    Witnesses(witnesses::Arguments),
+    /// | Menampilkan, mendaftarkan, dan menghapus saksi luar
+    #[command(subcommand)]
+    Witnesses(witnesses::Verb),
     /// Pass officers' SMS to the cluster, and answer them
+    /// | Meneruskan SMS petugas ke klaster dan menjawabnya
     Sms(sms::Arguments),
     /// Maintain photos and scans of forms
-    Attachments(attachments::Arguments),
+    /// | Mengurus foto dan pindaian formulir
+    #[command(subcommand)]
+    Attachments(attachments::Verb),
     /// Take a backup of a running cluster; list, verify or prune backups
+    /// | Mengambil cadangan klaster yang berjalan; menampilkan, memeriksa, atau memangkas cadangan
     Backup(backup::Arguments),
     /// Create the data of a new cluster from a backup
+    /// | Membuat data klaster baru dari cadangan
     Restore(restore::Arguments),
     /// Recover after the loss of a majority
-    Recover(recover::Arguments),
+    /// | Memulihkan klaster setelah mayoritas hilang
+    #[command(subcommand)]
+    Recover(recover::Verb),
     /// Create a certificate authority and certificates
-    Ca(ca::Arguments),
+    /// | Membuat otoritas sertifikat dan sertifikat
+    #[command(subcommand)]
+    Ca(ca::Verb),
     /// Check or show settings
-    Config(config::Arguments),
+    /// | Memeriksa atau menampilkan pengaturan
+    #[command(subcommand)]
+    Config(config::Verb),
     /// Measure a disk, or a running cluster without touching its count
-    Bench(bench::Arguments),
+    /// | Mengukur diska, atau klaster yang berjalan tanpa menyentuh hitungannya
+    #[command(subcommand)]
+    Bench(bench::Verb),
     /// Collect diagnostics
-    Debug(debug::Arguments),
+    /// | Mengumpulkan data diagnosis
+    #[command(subcommand)]
+    Debug(debug::Verb),
     /// Write completions for a shell to standard output
+    /// | Menulis pelengkapan untuk sebuah shell ke keluaran standar
     Completions(manual::CompletionsArguments),
     /// Write manual pages
+    /// | Menulis halaman manual
     Man(manual::ManArguments),
     /// Start a cluster on this machine and play the count of 2024 into it
+    /// | Menyalakan klaster di mesin ini dan memainkan penghitungan 2024
     Demo(node_demo::Arguments),
 }
 
@@ -168,8 +221,8 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
         Verb::Serve(arguments) => (program.serve)(&arguments),
         Verb::Init(arguments) => init::run(&arguments, &output),
         Verb::Join(arguments) => join::run(&arguments, &output),
-        Verb::Node(arguments) => node::run(&arguments, &output),
-        Verb::Cluster(arguments) => cluster::run(&arguments, &output),
+        Verb::Node(verb) => node::run(&verb, &output),
+        Verb::Cluster(verb) => cluster::run(&verb, &output),
         Verb::Level(arguments) => level::run(&arguments, &output),
         Verb::Rollout(arguments) => rollout::run(&arguments, &output),
         Verb::Status(arguments) => status::run(&arguments, &output),
@@ -177,28 +230,28 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
         Verb::Log(arguments) => log::run(&arguments, &output),
         Verb::StateHash(arguments) => state_hash::run(&arguments, &output),
         Verb::Fsck(arguments) => fsck::run(&arguments, &output),
-        Verb::Import(arguments) => import::run(&arguments, &output),
-        Verb::Contests(arguments) => amend::contests::run(&arguments, &output),
-        Verb::Stations(arguments) => amend::places::stations(&arguments, &output),
-        Verb::Regions(arguments) => amend::places::regions(&arguments, &output),
-        Verb::Rehearsal(arguments) => amend::rehearsal::run(&arguments, &output),
+        Verb::Import(verb) => import::run(&verb, &output),
+        Verb::Contests(verb) => amend::contests::run(&verb, &output),
+        Verb::Stations(verb) => amend::places::stations(&verb, &output),
+        Verb::Regions(verb) => amend::places::regions(&verb, &output),
+        Verb::Rehearsal(verb) => amend::rehearsal::run(&verb, &output),
         Verb::Export(arguments) => export::run(&arguments, &output),
-        Verb::Accounts(arguments) => accounts::run(&arguments, &output),
+        Verb::Accounts(verb) => accounts::run(&verb, &output),
         Verb::Publish(arguments) => publish::run(&arguments, program.site, &output),
-        Verb::Verify(arguments) => verify::run(&arguments, &output),
+        Verb::Verify(verb) => verify::run(&verb, &output),
         Verb::Witness(arguments) => witness::run(&arguments, &output),
-        Verb::Witnesses(arguments) => witnesses::run(&arguments, &output),
+        Verb::Witnesses(verb) => witnesses::run(&verb, &output),
         Verb::Sms(arguments) => sms::run(&arguments, &output),
-        Verb::Attachments(arguments) => attachments::run(&arguments, &output),
+        Verb::Attachments(verb) => attachments::run(&verb, &output),
         Verb::Backup(arguments) => backup::run(&arguments, &output),
         Verb::Restore(arguments) => restore::run(&arguments, &output),
-        Verb::Recover(arguments) => recover::run(&arguments, &output),
-        Verb::Ca(arguments) => ca::run(&arguments, &output),
-        Verb::Bench(arguments) => bench::run(&arguments, &output),
-        Verb::Debug(arguments) => debug::run(&arguments, &output),
+        Verb::Recover(verb) => recover::run(&verb, &output),
+        Verb::Ca(verb) => ca::run(&verb, &output),
+        Verb::Bench(verb) => bench::run(&verb, &output),
+        Verb::Debug(verb) => debug::run(&verb, &output),
         Verb::Completions(arguments) => manual::completions(&arguments, help::localised(Cli::command())),
         Verb::Man(arguments) => manual::man(&arguments, help::localised(Cli::command()), &output),
-        Verb::Config(arguments) => config::run(&arguments, &output),
+        Verb::Config(verb) => config::run(&verb, &output),
     };
     let code = finish(result);
     node_setup::stderr::drain();

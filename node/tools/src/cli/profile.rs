@@ -22,12 +22,15 @@ const ANSWER_MS_MAX: u64 = 40_000;
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
     /// Number of the node
+    /// | Nomor simpul
     #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
     id: Option<u64>,
     /// Seconds to sample
+    /// | Lama pengambilan sampel, dalam detik
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=PROFILE_S_MAX))]
     seconds: u64,
     /// File for the folded stacks
+    /// | Berkas untuk tumpukan terlipat
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     #[command(flatten)]

@@ -28,14 +28,17 @@ const IN_FLIGHT_MAX: u16 = 64;
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Directory of the site; a web server's root is DIR/current
+    /// | Direktori situs; akar server web adalah DIR/current
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Also upload each version to this S3 address
+    /// | Unggah juga setiap versi ke alamat S3 ini
     #[arg(long, value_name = "URL")]
     upload: Option<String>,
     #[command(flatten)]
     target: Target,
     /// Deepest level to publish; a district's page lists its villages, and the next level has ten times as many files
+    /// | Halaman terbawah; halaman kecamatan memuat semua kelurahannya, di bawahnya berkas sepuluh kali lebih banyak
     #[arg(
         long,
         value_name = "nation|province|regency|district|village|station",
@@ -44,24 +47,31 @@ pub struct Arguments {
     )]
     depth: Depth,
     /// Include the files in Sirekap's format
+    /// | Bersama berkas berbentuk Sirekap
     #[arg(long)]
     sirekap: bool,
     /// Include the photos of forms; needs --depth station
+    /// | Bersama foto formulir; hanya dengan --depth station
     #[arg(long)]
     photos: bool,
     /// Include the downloads (CSV, Excel, JSON, PDF, NIST CDF) of regions down to this level
+    /// | Bersama berkas unduhan (CSV, Excel, JSON, PDF, NIST CDF) wilayah sampai tingkat ini
     #[arg(long, value_name = "nation|province|regency|district|village", value_parser = Depth::parse)]
     downloads: Option<Depth>,
     /// Number of versions to keep, including the current one
+    /// | Versi yang disimpan, termasuk yang tampil
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=1000))]
     keep: u16,
     /// Keep publishing until stopped, with this interval in seconds
+    /// | Berjalan terus sampai dihentikan, sekian detik dari putaran ke putaran
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(1..=86_400))]
     interval: Option<u32>,
     /// With --interval: seconds after which every page is fetched again, to pick up new names and releases
+    /// | Bersama --interval: detik sampai setiap halaman ditanyakan lagi, demi nama dan rilis baru
     #[arg(long, value_name = "S", default_value_t = 3_600, value_parser = clap::value_parser!(u32).range(1..))]
     recheck: u32,
     /// Number of concurrent page requests
+    /// | Halaman yang diminta sekaligus
     #[arg(
         long,
         value_name = "N",
@@ -70,6 +80,7 @@ pub struct Arguments {
     )]
     in_flight: u16,
     /// Seconds without any answer before the round gives up
+    /// | Detik tanpa satu pun jawaban sebelum putaran menyerah
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     patience: u32,
 }

@@ -24,36 +24,47 @@ use super::init::finding_hint;
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Directory of backups, or an S3 address
+    /// | Direktori cadangan, atau alamat S3
     #[arg(value_name = "DIR")]
     dir: PathBuf,
     /// Name of the backup; default: the newest
+    /// | Nama cadangan; tanpa ini yang terbaru
     #[arg(long, value_name = "ID")]
     id: Option<String>,
     /// Directory for the whole cluster: the authority and one directory per node
+    /// | Direktori untuk seluruh klaster: otoritas dan satu direktori per simpul
     #[arg(long, value_name = "DIR")]
     cluster_dir: PathBuf,
     /// Name of the new cluster; default: the old name
+    /// | Nama klaster baru; tanpa ini nama klaster lama
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
     /// Number of nodes
+    /// | Banyaknya simpul
     #[arg(long, value_name = "N", default_value_t = 3)]
     nodes: usize,
     /// Address of a node, repeated in node order; a single address puts all nodes on that machine
+    /// | Alamat simpul, berulang sesuai urutan; satu alamat berarti semua di mesin itu
     #[arg(long, value_name = "NAME|IP", default_value = "127.0.0.1")]
     host: Vec<String>,
     /// First port: node i takes P+10i (public), +1 (officer), +2 (peer), +3 (ops)
+    /// | Porta pertama: simpul i memakai P+10i (publik), +1 (petugas), +2 (antarsimpul), +3 (operator)
     #[arg(long, value_name = "P", default_value_t = 8080)]
     base_port: u16,
     /// The rakit.toml of an old node, whose settings the new nodes take over; default: the defaults
+    /// | rakit.toml sebuah simpul lama, yang pengaturannya dipakai simpul baru; bawaan: pengaturan bawaan
     #[arg(long, value_name = "FILE")]
     settings: Option<PathBuf>,
     /// Administrator for the new context.json
+    /// | Administrator untuk context.json yang baru
     #[arg(long, value_name = "NAME", default_value = "admin")]
     admin: String,
     /// End every session and SMS secret, after a break-in; officers then need new codes
+    /// | Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru
     #[arg(long)]
     end_sessions: bool,
     /// Name directories and nodes from node-0, as releases before 0.3.0 did
+    /// | Menamai direktori dan simpul mulai node-0, seperti rilis sebelum 0.3.0
     #[arg(long, env = "RAKIT_NAMES_FROM_ZERO", value_parser = clap::builder::FalseyValueParser::new())]
     names_from_zero: bool,
 }
@@ -124,11 +135,8 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
 /// Reads only the file, because this machine's environment and directories do not apply to the new nodes.
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
-    settings::parse(
-        &node_client::table_file::read_text(file, FILE_BYTES_MAX)?,
-        &file.display().to_string(),
-        &[],
-    )
+    let content = node_client::table_file::read_text(file, FILE_BYTES_MAX)?;
+    settings::parse(&content, &file.display().to_string(), &[])
 }
 
 /// Lines that tell the operator what to do about the settings. Each ends with a newline.

@@ -28,43 +28,56 @@ const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 #[expect(clippy::struct_excessive_bools, reason = "switches of a command line")]
 pub struct Arguments {
     /// Show the order of the nodes and any obstacles; changes nothing
+    /// | Menampilkan giliran setiap simpul dan apa yang menghalangi; tidak mengubah apa pun
     #[arg(long)]
     plan: bool,
     /// Start or resume the rollout
+    /// | Menjalankannya, atau meneruskannya
     #[arg(long)]
     apply: bool,
     /// Return the nodes that were changed to the release they had before
+    /// | Mengembalikan simpul yang sudah diganti ke rilis sebelumnya
     #[arg(long)]
     back: bool,
     /// The kind of change to roll out
+    /// | Jenis perubahan yang diterapkan
     #[arg(long = "for", value_name = "WHAT", value_enum, default_value_t = RolloutKind::Release)]
     what: RolloutKind,
     /// The target release; default: this command's own
+    /// | Rilis yang harus dijalankan setiap simpul; tanpa ini rilis perintah ini sendiri
     #[arg(long, value_name = "X.Y.Z")]
     release: Option<String>,
     #[arg(
         long,
         value_name = "COMMAND",
         required_unless_present = "plan",
-        help = "Command for sh -c that restarts a node; it gets RAKIT_NODE, RAKIT_HOST, RAKIT_OPS and RAKIT_RELEASE"
+        help = "Command for sh -c that restarts a node; it gets RAKIT_NODE, RAKIT_HOST, RAKIT_OPS and RAKIT_RELEASE \
+            | Perintah bagi sh -c yang menyalakan ulang satu simpul; diberi RAKIT_NODE, RAKIT_HOST, RAKIT_OPS, dan \
+            RAKIT_RELEASE"
     )]
     restart: Option<String>,
     /// File that stores the rollout's progress
+    /// | Berkas yang menyimpan kemajuannya
     #[arg(long, value_name = "FILE", default_value = "rakit-rollout.json")]
     state: PathBuf,
     /// Continue a rollout of settings or certificates that was left more than an hour ago
+    /// | Meneruskan pergantian pengaturan atau sertifikat yang ditinggalkan lebih dari satu jam
     #[arg(long, conflicts_with = "back")]
     resume: bool,
     /// Begin an unfinished rollout of settings or certificates again, with every node
+    /// | Mengulang pergantian pengaturan atau sertifikat yang belum selesai, dengan semua simpul
     #[arg(long, conflicts_with_all = ["back", "resume"])]
     start_over: bool,
     /// Pause after this number of nodes, for a manual check
+    /// | Berhenti setelah sekian simpul, untuk melihat sendiri
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pause_after: Option<u16>,
     /// Seconds between draining a node and restarting it, for load balancers to notice
+    /// | Detik antara mengistirahatkan dan menyalakan ulang simpul, agar penyeimbang beban memperhatikan
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(0..=3_600))]
     settle: u64,
     /// Seconds to wait for a node to come back, or for the others to be healthy
+    /// | Detik menunggu simpul kembali, atau yang lain sehat
     #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     patience: u64,
     #[command(flatten)]
@@ -88,7 +101,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         // Lock before reading anything: the current holder may still change nodes and the state file.
         let lock = if arguments.plan { None } else { Some(Lock::take(&file, patience, output).await?) };
         let survey = poller.poll().await.survey();
-        let Some((_, first)) = survey.reports().next() else {
+        let Some(first) = survey.reports().next() else {
             return Err(Failure::unavailable(messages::halt_reason(&RolloutError::NoResponse)));
         };
         let (rollout, addresses) = choose(arguments, &file, &first.cluster, survey.level())?;
@@ -250,11 +263,11 @@ async fn execute(
         _ = asked => Err(upgrade::abort(&mut remote, &mut rollout).await),
     };
     let ended = ended.map_err(|error| failure(&error))?;
-    if ended == RolloutOutcome::Finished {
+    let finished = ended == RolloutOutcome::Finished;
+    if finished {
         file.finish(&rollout)?;
     }
     let done: Vec<u64> = rollout.done.iter().map(|node| node.0).collect();
-    let finished = ended == RolloutOutcome::Finished;
     output.answer(&json!({"finished": finished, "done": done}), || {
         if finished {
             text!("selesai", "finished")

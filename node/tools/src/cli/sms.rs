@@ -21,25 +21,35 @@ use serde_json::json;
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("source").args(["gammu", "listen"]).required(true).multiple(true)))]
-#[command(mut_arg("username", |arg| arg.required(true).help("The gateway's own account")))]
-#[command(mut_arg("password_file", |arg| arg.required(true).help("File with the password of the gateway's account")))]
-#[command(mut_arg("ca", |arg| arg.help("Certificates of the authorities to trust (PEM); default: those of the system")))]
+#[command(mut_arg("username", |arg| arg.required(true).help("The gateway's own account | Akun milik gerbang")))]
+#[command(mut_arg("password_file", |arg| arg.required(true).help(
+    "File with the password of the gateway's account | Berkas berisi kata sandi akun gerbang"
+)))]
+#[command(mut_arg("ca", |arg| arg.help(
+    "Certificates of the authorities to trust (PEM); default: those of the system \
+    | Sertifikat otoritas yang dipercaya (PEM); tanpa ini otoritas sistem"
+)))]
 pub struct Arguments {
     /// Directory of the gateway's journal; created if missing
+    /// | Direktori jurnal gerbang; dibuat bila belum ada
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Directory with the inbox/ and outbox/ of gammu-smsd
+    /// | Direktori berisi inbox/ dan outbox/ milik gammu-smsd
     #[arg(long, value_name = "SPOOL")]
     gammu: Option<PathBuf>,
     /// Address for the HTTP posts of an SMS provider, such as 127.0.0.1:8070
+    /// | Alamat untuk kiriman HTTP dari penyedia SMS, misalnya 127.0.0.1:8070
     #[arg(long, value_name = "ADDRESS", requires = "token_file")]
     listen: Option<SocketAddr>,
     /// File with the token that each post must have
+    /// | Berkas berisi token yang wajib ada di tiap kiriman
     #[arg(long, value_name = "FILE", requires = "listen")]
     token_file: Option<PathBuf>,
     #[command(flatten)]
     send: SendOptions,
     /// Messages of one sender in 10 minutes; further ones wait
+    /// | Jumlah pesan satu pengirim dalam 10 menit; selebihnya menunggu
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     rate: u32,
     #[command(flatten)]

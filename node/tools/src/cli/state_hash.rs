@@ -26,6 +26,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Query all nodes and compare; default: one node
+    /// | Menanyai semua simpul dan membandingkan; tanpa ini satu saja
     #[arg(long)]
     all: bool,
     #[command(flatten)]

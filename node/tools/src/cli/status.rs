@@ -31,6 +31,7 @@ const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// Show it again every two seconds until Ctrl-C
+    /// | Menampilkannya lagi setiap dua detik sampai Ctrl-C
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
@@ -238,7 +239,7 @@ fn soonest_days(reported: &Cluster) -> Option<i64> {
 }
 
 fn header() -> Vec<String> {
-    [
+    vec![
         text!("simpul", "node"),
         text!("peran", "role"),
         text!("status", "state"),
@@ -249,5 +250,4 @@ fn header() -> Vec<String> {
         text!("diska", "disk"),
         text!("sertifikat", "certificates"),
     ]
-    .to_vec()
 }

@@ -20,36 +20,47 @@ use transparency::keys::KeyList;
 #[derive(Debug, Args)]
 pub struct Arguments {
     /// URL of the result site; repeat it to compare several nodes, edges or copies
+    /// | URL situs hasil; ulangi untuk membandingkan beberapa simpul, edge, atau salinan
     #[arg(long = "url", value_name = "URL", required_unless_present = "print_key")]
     urls: Vec<String>,
     /// File with the witness's key and its last checkpoint; created if missing
+    /// | Berkas berisi kunci saksi dan checkpoint terakhirnya; dibuat bila belum ada
     #[arg(long, value_name = "FILE")]
     state: PathBuf,
     /// Name of the witness, such as its domain
+    /// | Nama saksi, misalnya domainnya
     #[arg(long, value_name = "NAME")]
     name: String,
     /// Officer URL that receives the cosignatures; without it the witness only checks
+    /// | URL petugas yang menerima tanda tangan saksi; tanpa ini saksi hanya memeriksa
     #[arg(long, value_name = "URL")]
     officer: Option<String>,
     /// Certificates of the authorities to trust (PEM); default: those of the system
+    /// | Sertifikat otoritas yang dipercaya (PEM); tanpa ini otoritas sistem
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
     /// Key list to pin; default: the one that the site serves first
+    /// | Daftar kunci yang dipegang; tanpa ini daftar pertama yang disajikan situs
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
     /// Run one round and exit
+    /// | Menjalankan satu putaran lalu berhenti
     #[arg(long)]
     once: bool,
     /// Seconds between rounds
+    /// | Detik antara dua putaran
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     interval: u32,
     /// Seconds to wait for an answer, or for a checkpoint that covers the published totals
+    /// | Detik menunggu jawaban, atau checkpoint yang mencakup total yang diumumkan
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     patience: u32,
     /// Follow a new log after a restore, a recovery or a rehearsal
+    /// | Mengikuti log baru setelah pemulihan atau gladi
     #[arg(long)]
     accept_new_log: bool,
     /// Print the witness's public key and exit
+    /// | Menampilkan kunci publik saksi lalu berhenti
     #[arg(long)]
     print_key: bool,
 }

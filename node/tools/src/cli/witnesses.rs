@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::client::CallError;
 use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
@@ -18,27 +18,26 @@ use tlog::key::{KeyRole, VerifierKey};
 /// Request timeout. A change waits for a majority.
 const CALL_MAX: Duration = Duration::from_secs(15);
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// List the witnesses and what each has cosigned
+    /// | Menampilkan para saksi dan apa yang sudah mereka tanda tangani
     List(Target),
     /// Register a witness, or replace its key
+    /// | Mendaftarkan saksi, atau mengganti kuncinya
     Add {
         /// The line that rakit witness --print-key prints
+        /// | Baris yang ditampilkan rakit witness --print-key
         #[arg(id = "witness", value_name = "KEY")]
         key: String,
         #[command(flatten)]
         operator: Operator,
     },
     /// Remove a witness and its cosignature
+    /// | Menghapus saksi beserta tanda tangannya
     Remove {
         /// Name of the witness, such as its domain
+        /// | Nama saksi, misalnya domainnya
         #[arg(value_name = "NAME")]
         name: String,
         #[command(flatten)]
@@ -46,8 +45,8 @@ enum Verb {
     },
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::List(target) => list(target, output),
         Verb::Add { key, operator } => add(key.trim(), operator, output),
         Verb::Remove { name, operator } => {

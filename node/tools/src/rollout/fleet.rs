@@ -8,9 +8,8 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use api_contract::dto::rollout::{Rollout as Note, TEXT_BYTES_MAX};
-use node_client::client::CallError;
+use node_client::client::failure;
 use node_client::output::Output;
-use node_setup::failure::Failure;
 use node_setup::text;
 use rustix::process::{Pid, Signal};
 use tally::ids::NodeId;
@@ -136,7 +135,7 @@ impl Fleet for Remote {
 }
 
 fn error_text(error: api_contract::client::ClientError) -> String {
-    Failure::from(CallError::from(error)).to_string()
+    failure(error).to_string()
 }
 
 /// The progress that nodes display to operators.

@@ -6,6 +6,7 @@ use api_contract::advice;
 use api_contract::dto::cluster::Cluster;
 use node_setup::messages::language;
 use node_setup::text;
+use tally::ids::NodeId;
 
 use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
 
@@ -108,35 +109,25 @@ fn goal(rollout: &Rollout) -> String {
 /// A rollout event as one line.
 pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
     match event {
-        Event::Checking(node) => {
-            let (goal, id) = (goal(rollout), node.0);
+        Event::Checking(NodeId(id)) => {
+            let goal = goal(rollout);
             text!("simpul {id}: diperiksa ({goal})", "node {id}: checking ({goal})")
         }
-        Event::Holding(node, concerns) => {
-            let (id, why) = (node.0, concerns.first().map(concern).unwrap_or_default());
+        Event::Holding(NodeId(id), concerns) => {
+            let why = concerns.first().map(concern).unwrap_or_default();
             text!("simpul {id}: menunggu, {why}", "node {id}: waiting, {why}")
         }
-        Event::Draining(node) => {
-            let id = node.0;
-            text!("simpul {id}: diistirahatkan", "node {id}: draining")
-        }
-        Event::Settling(node) => {
-            let id = node.0;
-            text!(
-                "simpul {id}: istirahat, memberi waktu penyeimbang beban",
-                "node {id}: drained, load balancers notice"
-            )
-        }
-        Event::Restarting(node) => {
-            let id = node.0;
-            text!("simpul {id}: dinyalakan ulang", "node {id}: restarting")
-        }
-        Event::Awaiting(node) => {
-            let id = node.0;
+        Event::Draining(NodeId(id)) => text!("simpul {id}: diistirahatkan", "node {id}: draining"),
+        Event::Settling(NodeId(id)) => text!(
+            "simpul {id}: istirahat, memberi waktu penyeimbang beban",
+            "node {id}: drained, load balancers notice"
+        ),
+        Event::Restarting(NodeId(id)) => text!("simpul {id}: dinyalakan ulang", "node {id}: restarting"),
+        Event::Awaiting(NodeId(id)) => {
             text!("simpul {id}: ditunggu sampai siap", "node {id}: waiting until it is ready")
         }
-        Event::Done(node) => {
-            let (id, done) = (node.0, rollout.done.len());
+        Event::Done(NodeId(id)) => {
+            let done = rollout.done.len();
             text!("simpul {id}: selesai ({done} simpul)", "node {id}: done ({done} so far)")
         }
         Event::Halted(error) => halt_reason(error),
@@ -150,8 +141,8 @@ pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
 /// Why a rollout stopped and what to do.
 pub fn halt_reason(error: &RolloutError) -> String {
     match error {
-        RolloutError::Unhealthy(node, concerns) => {
-            let (id, why) = (node.0, concerns.iter().map(concern).collect::<Vec<_>>().join("; "));
+        RolloutError::Unhealthy(NodeId(id), concerns) => {
+            let why = concerns.iter().map(concern).collect::<Vec<_>>().join("; ");
             text!(
                 "berhenti sebelum simpul {id}: {why}; setelah pulih jalankan perintah yang sama",
                 "stopped before node {id}: {why}; once that is fixed, run the same command again"
@@ -161,55 +152,34 @@ pub fn halt_reason(error: &RolloutError) -> String {
             "tidak ada simpul yang menjawab; periksa --cluster atau --ops",
             "no node answers; check --cluster or --ops"
         ),
-        RolloutError::Silent(node, why) => {
-            let id = node.0;
-            text!(
-                "simpul {id} tidak menjawab: {why}; nyalakan atau keluarkan simpul itu, lalu jalankan perintah yang sama",
-                "node {id} does not answer: {why}; start it or remove it, then run the same command again"
-            )
-        }
-        RolloutError::Drain(node, why) => {
-            let id = node.0;
-            text!(
-                "simpul {id} tidak dapat diistirahatkan: {why}; simpul itu tetap dipakai, jalankan perintah yang sama nanti",
-                "node {id} could not be drained: {why}; it is in use, run the same command again later"
-            )
-        }
-        RolloutError::Restart(node, why, true) => {
-            let id = node.0;
-            text!(
-                "perintah --restart untuk simpul {id} gagal: {why}; simpul itu tetap dipakai seperti semula, perbaiki lalu jalankan lagi",
-                "the --restart command for node {id} failed: {why}; the node is in use as before, fix the command and run again"
-            )
-        }
-        RolloutError::Restart(node, why, false) => {
-            let id = node.0;
-            text!(
-                "perintah --restart untuk simpul {id} gagal: {why}; lihat simpul itu, lalu jalankan lagi atau kembali dengan --back",
-                "the --restart command for node {id} failed: {why}; look at that node, then run again or return with --back"
-            )
-        }
-        RolloutError::Release(node, found) => {
-            let id = node.0;
-            text!(
-                "simpul {id} menyala dengan rilis {found}; periksa apa yang dijalankan --restart, lalu jalankan lagi atau kembali dengan --back",
-                "node {id} came up with release {found}; check what --restart starts, then run again or return with --back"
-            )
-        }
-        RolloutError::NotRecovered(node, why) => {
-            let id = node.0;
-            text!(
-                "simpul {id} tidak kembali: {why}; lihat catatannya (rilis yang tidak mengenal tingkat yang berlaku berakhir dengan 5), lalu jalankan lagi atau kembali dengan --back; simpul lain tidak disentuh",
-                "node {id} did not come back: {why}; see its log (a release that does not know the level in force ends with 5), then run again or return with --back; no other node is touched"
-            )
-        }
-        RolloutError::StillDrained(node, why) => {
-            let id = node.0;
-            text!(
-                "simpul {id} tidak dipakai: {why}; pakai lagi dengan rakit node resume {id}, atau jalankan perintah yang sama",
-                "node {id} is still drained: {why}; resume it with rakit node resume {id}, or run the same command again"
-            )
-        }
+        RolloutError::Silent(NodeId(id), why) => text!(
+            "simpul {id} tidak menjawab: {why}; nyalakan atau keluarkan simpul itu, lalu jalankan perintah yang sama",
+            "node {id} does not answer: {why}; start it or remove it, then run the same command again"
+        ),
+        RolloutError::Drain(NodeId(id), why) => text!(
+            "simpul {id} tidak dapat diistirahatkan: {why}; simpul itu tetap dipakai, jalankan perintah yang sama nanti",
+            "node {id} could not be drained: {why}; it is in use, run the same command again later"
+        ),
+        RolloutError::Restart(NodeId(id), why, true) => text!(
+            "perintah --restart untuk simpul {id} gagal: {why}; simpul itu tetap dipakai seperti semula, perbaiki lalu jalankan lagi",
+            "the --restart command for node {id} failed: {why}; the node is in use as before, fix the command and run again"
+        ),
+        RolloutError::Restart(NodeId(id), why, false) => text!(
+            "perintah --restart untuk simpul {id} gagal: {why}; lihat simpul itu, lalu jalankan lagi atau kembali dengan --back",
+            "the --restart command for node {id} failed: {why}; look at that node, then run again or return with --back"
+        ),
+        RolloutError::Release(NodeId(id), found) => text!(
+            "simpul {id} menyala dengan rilis {found}; periksa apa yang dijalankan --restart, lalu jalankan lagi atau kembali dengan --back",
+            "node {id} came up with release {found}; check what --restart starts, then run again or return with --back"
+        ),
+        RolloutError::NotRecovered(NodeId(id), why) => text!(
+            "simpul {id} tidak kembali: {why}; lihat catatannya (rilis yang tidak mengenal tingkat yang berlaku berakhir dengan 5), lalu jalankan lagi atau kembali dengan --back; simpul lain tidak disentuh",
+            "node {id} did not come back: {why}; see its log (a release that does not know the level in force ends with 5), then run again or return with --back; no other node is touched"
+        ),
+        RolloutError::StillDrained(NodeId(id), why) => text!(
+            "simpul {id} tidak dipakai: {why}; pakai lagi dengan rakit node resume {id}, atau jalankan perintah yang sama",
+            "node {id} is still drained: {why}; resume it with rakit node resume {id}, or run the same command again"
+        ),
         RolloutError::Save(why) => why.clone(),
         RolloutError::Aborted => text!(
             "dihentikan, tidak ada simpul yang masih diistirahatkan; perintah yang sama meneruskan, --back mengembalikan",

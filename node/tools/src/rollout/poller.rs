@@ -15,6 +15,7 @@ use node_client::translations;
 use node_client::transport::HttpTransport;
 use node_setup::failure::Failure;
 use node_setup::text;
+use serde::{Deserialize, Serialize};
 use tally::Levels;
 use tally::ids::NodeId;
 
@@ -37,7 +38,9 @@ pub struct NodePoller {
     found: BTreeMap<NodeId, NodeAddress>,
 }
 
-#[derive(Clone, Debug, Eq, PartialEq)]
+/// Part of the format of a rollout's state file.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(deny_unknown_fields)]
 pub struct NodeAddress {
     pub ops: String,
     /// The host at which peers reach the node.

@@ -26,34 +26,18 @@ pub struct StateFile(pub PathBuf);
 struct RolloutRecord {
     version: u32,
     cluster: String,
-    goal: GoalRecord,
+    goal: Goal,
     before: BTreeMap<u64, BaselineRecord>,
     done: Vec<u64>,
     current: Option<u64>,
     #[serde(default)]
     restarting: bool,
     /// Each node's addresses, for resuming while a node is down.
-    addresses: BTreeMap<u64, AddressRecord>,
+    addresses: BTreeMap<u64, NodeAddress>,
     finished: bool,
 }
 
-#[derive(Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-struct AddressRecord {
-    ops: String,
-    host: String,
-}
-
 pub type Addresses = BTreeMap<NodeId, NodeAddress>;
-
-#[derive(Deserialize, Serialize)]
-#[serde(rename_all = "lowercase")]
-enum GoalRecord {
-    Release(String),
-    Back,
-    Settings,
-    Certificates,
-}
 
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -78,16 +62,13 @@ impl StateFile {
 
     fn read(&self) -> Result<Option<RolloutRecord>, Failure> {
         let shown = self.0.display();
-        let bytes = match std::fs::read(&self.0) {
-            Ok(bytes) => bytes,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => {
-                return Err(Failure::precondition(text!(
-                    "{shown}: tidak terbaca: {error}",
-                    "{shown}: cannot be read: {error}"
-                )));
-            }
-        };
+        let bytes = durable::read(&self.0).map_err(|error| {
+            Failure::precondition(text!(
+                "{shown}: tidak terbaca: {error}",
+                "{shown}: cannot be read: {error}"
+            ))
+        })?;
+        let Some(bytes) = bytes else { return Ok(None) };
         let version = serde_json::from_slice::<serde_json::Value>(&bytes);
         let version = version.ok().and_then(|value| value.get("version")?.as_u64());
         if version.is_some_and(|version| version > u64::from(VERSION)) {
@@ -141,20 +122,12 @@ fn to_record(rollout: &Rollout, addresses: &Addresses, finished: bool) -> Rollou
     RolloutRecord {
         version: VERSION,
         cluster: rollout.cluster.clone(),
-        goal: match &rollout.goal {
-            Goal::Release(release) => GoalRecord::Release(release.clone()),
-            Goal::Back => GoalRecord::Back,
-            Goal::Settings => GoalRecord::Settings,
-            Goal::Certificates => GoalRecord::Certificates,
-        },
+        goal: rollout.goal.clone(),
         before: rollout.before.iter().map(before).collect(),
         done: rollout.done.iter().map(|node| node.0).collect(),
         current: rollout.current.map(|node| node.0),
         restarting: rollout.restarting,
-        addresses: addresses
-            .iter()
-            .map(|(node, found)| (node.0, AddressRecord { ops: found.ops.clone(), host: found.host.clone() }))
-            .collect(),
+        addresses: addresses.iter().map(|(node, address)| (node.0, address.clone())).collect(),
         finished,
     }
 }
@@ -165,17 +138,10 @@ fn from_record(record: RolloutRecord) -> (Rollout, Addresses) {
         let BaselineRecord { run, release, certificates, .. } = before;
         (NodeId(node), NodeBaseline { run, release, levels, certificates })
     };
-    let address =
-        |(node, AddressRecord { ops, host }): (u64, AddressRecord)| (NodeId(node), NodeAddress { ops, host });
-    let addresses = record.addresses.into_iter().map(address).collect();
+    let addresses = record.addresses.into_iter().map(|(node, address)| (NodeId(node), address)).collect();
     let rollout = Rollout {
         cluster: record.cluster,
-        goal: match record.goal {
-            GoalRecord::Release(release) => Goal::Release(release),
-            GoalRecord::Back => Goal::Back,
-            GoalRecord::Settings => Goal::Settings,
-            GoalRecord::Certificates => Goal::Certificates,
-        },
+        goal: record.goal,
         before: record.before.into_iter().map(before).collect(),
         done: record.done.into_iter().map(NodeId).collect(),
         current: record.current.map(NodeId),
@@ -221,7 +187,7 @@ mod tests {
         let file = StateFile(folder.path().join("rollout.json"));
         let record = br#"{"version": 1, "cluster": "c", "goal": "settings",
             "before": {"2": {"run": "a", "release": "0.1.0", "oldest_level": 1, "newest_level": 1, "certificates": []}},
-            "done": [1], "current": 2, "addresses": {}, "finished": false}"#;
+            "done": [1], "current": 2, "addresses": {"2": {"ops": "o", "host": "h"}}, "finished": false}"#;
         durable::write(&file.0, record, Access::Everyone).expect("written");
         let (rollout, _) = file.load().expect("read").expect("under way");
         assert_eq!((rollout.goal, rollout.current), (Goal::Settings, Some(NodeId(2))));

@@ -2,8 +2,7 @@
 //!
 //! Invariant: if no concern blocks, all voters except the stopping node are healthy and form a majority.
 
-use api_contract::dto::roles::DiskState;
-use api_contract::dto::roles::NodeRole;
+use api_contract::dto::roles::{DiskState, NodeRole};
 use cluster::LAG_ENTRIES_MAX;
 use tally::Levels;
 use tally::ids::NodeId;
@@ -77,7 +76,7 @@ pub fn current_concerns(survey: &Survey) -> Vec<Concern> {
     for (node, role) in survey.members() {
         concerns.extend(of_member(survey, node, role));
     }
-    let mut releases: Vec<String> = survey.reports().map(|(_, report)| report.release.clone()).collect();
+    let mut releases: Vec<String> = survey.reports().map(|report| report.release.clone()).collect();
     // A node reports an empty release until its first contact with the cluster.
     releases.retain(|release| !release.is_empty());
     releases.sort();

@@ -5,13 +5,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api_contract::dto::roles::NodeRole;
+use serde::{Deserialize, Serialize};
 use tally::Levels;
 use tally::ids::NodeId;
 
 use super::survey::{NodeReport, Survey};
 
-/// The target state of every node.
-#[derive(Clone, Debug, Eq, PartialEq)]
+/// The target state of every node. Part of the format of a rollout's state file.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Goal {
     Release(String),
     /// The previous release (rollback). Applies only to nodes that the rollout has touched.
@@ -119,7 +121,7 @@ impl Rollout {
     /// concern blocks the rollout. No node is drained for it.
     pub fn replaces_expired(&self, survey: &Survey) -> bool {
         let ended = |report: &NodeReport| report.certificates.iter().any(|certificate| certificate.days < 0);
-        self.goal == Goal::Certificates && survey.reports().any(|(_, report)| ended(report))
+        self.goal == Goal::Certificates && survey.reports().any(ended)
     }
 
     /// The feature levels that `release` supports, if a node ran it before its turn.

@@ -4,8 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use api_contract::dto::roles::DiskState;
-use api_contract::dto::roles::NodeRole;
+use api_contract::dto::roles::{DiskState, NodeRole};
 use tally::Levels;
 use tally::ids::NodeId;
 
@@ -93,9 +92,9 @@ impl Survey {
         self.nodes.iter().map(|(node, (role, _))| (*node, *role))
     }
 
-    /// The members that answered.
-    pub fn reports(&self) -> impl Iterator<Item = (NodeRole, &NodeReport)> + '_ {
-        self.nodes.values().filter_map(|(role, answer)| Some((*role, answer.as_ref().ok()?)))
+    /// The reports of the members that answered.
+    pub fn reports(&self) -> impl Iterator<Item = &NodeReport> {
+        self.nodes.values().filter_map(|(_, answer)| answer.as_ref().ok())
     }
 
     /// A member's report, or the reason why it is missing. `None` if `node` is not a member.
@@ -110,15 +109,14 @@ impl Survey {
 
     /// Whether neither this command nor any responding member reaches a node. A broken tunnel is not enough.
     pub fn is_down(&self, node: NodeId) -> bool {
-        let mut listed =
-            self.reports().flat_map(|(_, report)| &report.members).filter(|peer| peer.node == node);
+        let mut listed = self.reports().flat_map(|report| &report.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)
     }
 
     /// The leader of the highest reported term, if a majority of the voters agrees on it.
     pub fn leader(&self) -> Option<NodeId> {
         let voters = || self.nodes.values().filter(|(role, _)| *role == NodeRole::Voter);
-        let term = self.reports().map(|(_, report)| report.term).max()?;
+        let term = self.reports().map(|report| report.term).max()?;
         let known =
             || voters().filter_map(|(_, answer)| answer.as_ref().ok()).filter(|report| report.term == term);
         let leader = known().find_map(|report| report.leader)?;
@@ -128,11 +126,11 @@ impl Survey {
 
     /// The last index that any member knows to be committed.
     pub fn committed(&self) -> u64 {
-        self.reports().map(|(_, report)| report.committed).max().unwrap_or_default()
+        self.reports().map(|report| report.committed).max().unwrap_or_default()
     }
 
     /// The highest feature level that any responding member has applied.
     pub fn level(&self) -> u32 {
-        self.reports().map(|(_, report)| report.level).max().unwrap_or_default()
+        self.reports().map(|report| report.level).max().unwrap_or_default()
     }
 }

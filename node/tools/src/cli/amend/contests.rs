@@ -20,46 +20,48 @@ use tally::region::RegionCode;
 use super::super::import::Report;
 use super::{AmendmentArguments, disqualify};
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(in crate::cli) enum Verb {
     /// Close a contest; it stays readable at its address
+    /// | Menutup kontes; tetap dapat dibaca di alamatnya
     Retire(OneContest),
     /// Open a retired contest again
+    /// | Membuka lagi kontes yang sudah ditutup
     Restore(OneContest),
     /// Retire a contest and define a new one with other options
+    /// | Menutup kontes dan membuat yang baru dengan pilihan lain
     Replace {
         #[command(flatten)]
         one: OneContest,
         /// File with the new contest, under a new identifier (JSON)
+        /// | Berkas berisi kontes baru, dengan id baru (JSON)
         #[arg(value_name = "FILE")]
         file: PathBuf,
         /// The forms stay with the retired contest, and the new one begins without any
+        /// | Formulir tetap pada kontes yang ditutup, dan kontes baru mulai tanpa formulir
         #[arg(long, required = true)]
         set_forms_aside: bool,
     },
     /// Disqualify a party or candidate; forms stay as they are
+    /// | Membatalkan partai atau calon; formulir tidak berubah
     Disqualify(disqualify::Arguments),
     /// Take a disqualification back
+    /// | Mencabut pembatalan
     Reinstate(disqualify::Arguments),
 }
 
 #[derive(Debug, Args)]
-struct OneContest {
+pub(in crate::cli) struct OneContest {
     /// Identifier of the stored contest
+    /// | Id kontes yang tersimpan
     #[arg(value_name = "CONTEST")]
     contest: String,
     #[command(flatten)]
     why: AmendmentArguments,
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    let (one, amendment) = match &arguments.verb {
+pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    let (one, amendment) = match verb {
         Verb::Retire(one) => {
             (one, AmendmentEntry::RetireContest { contest: one.contest.clone(), successor: None })
         }

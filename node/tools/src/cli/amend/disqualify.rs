@@ -22,17 +22,21 @@ use super::super::import::Report;
 use super::AmendmentArguments;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     /// A contest, or an election such as pdpr
+    /// | Kontes, atau pemilihan seperti pdpr
     #[arg(value_name = "CONTEST")]
     contest: String,
     /// The ballot number: 2, or 2.1 for the first candidate of party 2
+    /// | Nomor urut: 2, atau 2.1 untuk calon pertama partai 2
     #[arg(long, value_name = "NUMBER", required_unless_present = "option", conflicts_with = "option")]
     number: Option<String>,
     /// The option's identifier, in place of its number
+    /// | Id pilihannya, sebagai ganti nomor urut
     #[arg(long, value_name = "ID")]
     option: Option<String>,
     /// For an election: the region in whose constituencies it applies; 0 is the whole country
+    /// | Untuk pemilihan: wilayah yang dapilnya terkena; 0 berarti seluruh negeri
     #[arg(long, value_name = "CODE", value_parser = parse_region)]
     region: Option<RegionCode>,
     #[command(flatten)]

@@ -21,8 +21,9 @@ use super::import::{Report, parse_reason};
 const PATIENCE: Duration = Duration::from_mins(2);
 
 #[derive(Debug, Args)]
-struct AmendmentArguments {
+pub(super) struct AmendmentArguments {
     /// The reason; it is kept in the audit log and shown to the public
+    /// | Alasannya; disimpan dalam catatan audit dan ditampilkan kepada publik
     #[arg(long, value_name = "TEXT", value_parser = parse_reason)]
     reason: String,
     #[command(flatten)]

@@ -14,81 +14,83 @@ use tally::region::{RegionCode, StationCode};
 use super::AmendmentArguments;
 use crate::cli::import::Report;
 
-#[derive(Debug, Args)]
-pub struct StationsArguments {
-    #[command(subcommand)]
-    verb: StationsVerb,
-}
-
 #[derive(Debug, Subcommand)]
-enum StationsVerb {
+pub(in crate::cli) enum StationsVerb {
     /// Take a station out of the count; its forms are set aside
+    /// | Mengeluarkan TPS dari hitungan; formulirnya disisihkan
     Withdraw {
         #[command(flatten)]
         one: OneStation,
         /// The station that its voters went to
+        /// | TPS tujuan para pemilihnya
         #[arg(long, value_name = "STATION", value_parser = parse_station)]
         merged_into: Option<StationCode>,
     },
     /// Bring a withdrawn station and its forms back
+    /// | Memulihkan TPS yang ditarik beserta formulirnya
     Restore(OneStation),
     /// Give a station another code; forms, history and accounts follow
+    /// | Memberi TPS kode lain; formulir, riwayat, dan akun ikut
     Move {
         #[command(flatten)]
         one: OneStation,
         /// The new code
+        /// | Kode yang baru
         #[arg(long, value_name = "STATION", value_parser = parse_station)]
         to: StationCode,
     },
 }
 
 #[derive(Debug, Args)]
-struct OneStation {
+pub(in crate::cli) struct OneStation {
     /// Code of the station
+    /// | Kode TPS
     #[arg(value_name = "STATION", value_parser = parse_station)]
     station: StationCode,
     #[command(flatten)]
     why: AmendmentArguments,
 }
 
-#[derive(Debug, Args)]
-pub struct RegionsArguments {
-    #[command(subcommand)]
-    verb: RegionsVerb,
-}
-
 #[derive(Debug, Subcommand)]
-enum RegionsVerb {
+pub(in crate::cli) enum RegionsVerb {
     /// Merge a region into another; stations, forms and accounts follow
+    /// | Menggabungkan wilayah ke wilayah lain; TPS, formulir, dan akun ikut
     Merge {
         #[command(flatten)]
         one: OneRegion,
         /// The region to merge into
+        /// | Wilayah yang menerimanya
         #[arg(long, value_name = "REGION", value_parser = parse_region)]
         into: RegionCode,
     },
     /// Give a region another code, as when the one above it is split
+    /// | Memberi wilayah kode lain, misalnya saat wilayah di atasnya dimekarkan
     Move {
         #[command(flatten)]
         one: OneRegion,
         /// The new code
+        /// | Kode yang baru
         #[arg(long, value_name = "REGION", value_parser = parse_region)]
         to: RegionCode,
         /// Its new name; default: the old one
+        /// | Namanya yang baru; bawaan: nama lama
         #[arg(long, value_name = "TEXT")]
         name: Option<String>,
     },
 }
 
 #[derive(Debug, Args)]
-struct OneRegion {
+pub(in crate::cli) struct OneRegion {
     /// Code of the region
+    /// | Kode wilayah
     #[arg(value_name = "REGION", value_parser = parse_region)]
     region: RegionCode,
     /// Show what would change, and store nothing
+    /// | Menampilkan yang akan berubah, tanpa menyimpan
     #[arg(long)]
     dry_run: bool,
     /// Do not ask for confirmation
+    /// | Tidak meminta konfirmasi
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
@@ -104,9 +106,9 @@ fn parse_region(text: &str) -> Result<RegionCode, String> {
     code.ok_or_else(|| text!("harus 2, 4, 6, atau 10 angka", "must be 2, 4, 6 or 10 digits"))
 }
 
-pub fn stations(arguments: &StationsArguments, output: &Output) -> Result<(), Failure> {
+pub(in crate::cli) fn stations(verb: &StationsVerb, output: &Output) -> Result<(), Failure> {
     block_on(async {
-        match &arguments.verb {
+        match verb {
             StationsVerb::Withdraw { one, merged_into } => {
                 let (station, target) = (one.station.to_string(), merged_into.map(|code| code.to_string()));
                 one.why
@@ -141,8 +143,8 @@ async fn move_station(one: &OneStation, to: StationCode, output: &Output) -> Res
     Ok(())
 }
 
-pub fn regions(arguments: &RegionsArguments, output: &Output) -> Result<(), Failure> {
-    let (one, to, target) = match &arguments.verb {
+pub(in crate::cli) fn regions(verb: &RegionsVerb, output: &Output) -> Result<(), Failure> {
+    let (one, to, target) = match verb {
         RegionsVerb::Merge { one, into } => (one, *into, Target::Existing),
         RegionsVerb::Move { one, to, name } => (one, *to, Target::New(name.as_deref())),
     };

@@ -1,7 +1,7 @@
 //! `rakit rehearsal`.
 
 use api_contract::dto::amendments::AmendmentEntry;
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::operator::block_on;
 use node_client::output::{Output, progress};
 use node_import::amend::Amender;
@@ -14,19 +14,16 @@ use super::AmendmentArguments;
 /// Cleanup steps per request when a rehearsal ends. Each removes up to 500 forms.
 const STEPS_AT_ONCE: usize = 2;
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(in crate::cli) enum Verb {
     /// Begin a rehearsal, in a cluster that has no form yet
+    /// | Memulai latihan, di klaster yang belum mempunyai formulir
     Begin(AmendmentArguments),
     /// End the rehearsal and remove its forms
+    /// | Mengakhiri latihan dan menghapus formulirnya
     End {
         /// Do not ask for confirmation
+        /// | Tidak meminta konfirmasi
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -34,8 +31,8 @@ enum Verb {
     },
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::Begin(why) => block_on(begin(why, output)),
         Verb::End { yes, why } => {
             output.confirm(

@@ -7,8 +7,8 @@ mod storage;
 use std::time::Duration;
 
 use api_contract::dto::attachments::Rescanned;
-use clap::{Args, Subcommand};
-use node_client::client::CallError;
+use clap::Subcommand;
+use node_client::client::failure;
 use node_client::operator::{Operator, OperatorClient, block_on};
 use node_client::output::{Output, progress};
 use node_setup::failure::Failure;
@@ -19,39 +19,28 @@ use serde_json::json;
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Scan all stored attachments for viruses again
-    Rescan {
-        #[command(flatten)]
-        operator: Operator,
-    },
+    /// | Memindai ulang semua lampiran tersimpan dengan pemindai virus
+    Rescan(Operator),
     /// List the attachments of accepted forms that no node has
-    Lost {
-        #[command(flatten)]
-        operator: Operator,
-    },
+    /// | Menampilkan lampiran formulir yang tidak ada di simpul mana pun
+    Lost(Operator),
     /// Move the attachments from the nodes to the bucket, or back
+    /// | Memindahkan lampiran dari simpul ke bucket, atau sebaliknya
     Move(storage::MoveArguments),
     /// Show where the attachments are stored, and the state of the bucket
-    Status {
-        #[command(flatten)]
-        operator: Operator,
-    },
+    /// | Menampilkan tempat penyimpanan lampiran dan keadaan bucket
+    Status(Operator),
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
-        Verb::Rescan { operator } => rescan_all(operator, output),
-        Verb::Lost { operator } => block_on(list_lost(&operator.any(ANSWER_MAX * 3)?, output)),
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
+        Verb::Rescan(operator) => rescan_all(operator, output),
+        Verb::Lost(operator) => block_on(list_lost(&operator.any(ANSWER_MAX * 3)?, output)),
         Verb::Move(arguments) => block_on(storage::move_all(arguments, output)),
-        Verb::Status { operator } => block_on(storage::show(operator, output)),
+        Verb::Status(operator) => block_on(storage::show(operator, output)),
     }
 }
 
@@ -139,9 +128,7 @@ fn verdict(ended: &[(String, Result<Rescanned, Failure>)]) -> Result<(), Failure
 }
 
 async fn rescan(client: &OperatorClient, on_progress: impl Fn(u64)) -> Result<Rescanned, Failure> {
-    let failed = |error: api_contract::client::ClientError| {
-        Failure::unavailable(Failure::from(CallError::from(error)).text)
-    };
+    let failed = |error| Failure::unavailable(failure(error).text);
     let mut rescanned = client.rescan().await.map_err(failed)?.value;
     while rescanned.state == "running" {
         tokio::time::sleep(POLL_INTERVAL).await;

@@ -30,14 +30,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const STALL_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]
-pub(super) struct MoveArguments {
+pub(in crate::cli) struct MoveArguments {
     /// Where the attachments go: bucket or nodes
+    /// | Tujuan lampiran: bucket atau nodes
     #[arg(long, value_name = "PLACE", hide_possible_values = true)]
     to: Place,
     /// Claim the bucket of a cluster that has ended, or a copy of this cluster's bucket
+    /// | Mengambil alih bucket klaster yang sudah berakhir, atau salinan bucket klaster ini
     #[arg(long)]
     take_over: bool,
     /// Return to the nodes without what is only in the bucket
+    /// | Kembali ke simpul tanpa lampiran yang hanya ada di bucket
     #[arg(long, conflicts_with = "take_over")]
     abandon: bool,
     #[command(flatten)]

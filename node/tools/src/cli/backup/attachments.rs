@@ -162,11 +162,9 @@ pub(super) fn verify(dir: &Path) -> Result<u64, Failure> {
     let (attachments, mut count) = (dir.join(ATTACHMENTS), 0_u64);
     let failed = |error: io::Error| Failure::failed(format!("{}: {error}", attachments.display()));
     for shard in shards(&attachments).map_err(failed)? {
-        for path in names(&attachments.join(&shard))
-            .map_err(failed)?
-            .iter()
-            .map(|name| attachments.join(&shard).join(name))
-        {
+        let shard = attachments.join(shard);
+        for name in names(&shard).map_err(failed)? {
+            let path = shard.join(name);
             if read_checked(&path).map_err(failed)?.is_none() {
                 let shown = path.display();
                 return Err(Failure::failed(text!(

@@ -28,12 +28,15 @@ pub struct Arguments {
     #[command(subcommand)]
     verb: Option<Verb>,
     /// Directory of backups, created if missing; or an S3 address
+    /// | Direktori cadangan, dibuat bila belum ada; atau alamat S3
     #[arg(value_name = "DIR", required = true)]
     dir: Option<PathBuf>,
     /// Data directory of the node on this machine; its photos are copied too
+    /// | Direktori data simpul di mesin ini; fotonya ikut disalin
     #[arg(long, value_name = "DATA")]
     photos: Option<PathBuf>,
     /// Accept a state that no leader confirms, after the loss of a majority
+    /// | Menerima keadaan yang tidak dipastikan pemimpin, sesudah mayoritas hilang
     #[arg(long)]
     allow_stale: bool,
     #[command(flatten)]
@@ -43,29 +46,38 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// List the backups of a directory, oldest first
+    /// | Menampilkan cadangan di sebuah direktori, mulai dari yang tertua
     List {
         /// Directory of backups, or an S3 address
+        /// | Direktori cadangan, atau alamat S3
         #[arg(value_name = "DIR")]
         dir: PathBuf,
     },
     /// Remove all backups but the newest ones; photos stay
+    /// | Menghapus semua cadangan kecuali yang terbaru; foto tetap ada
     Prune {
         /// Directory of backups, or an S3 address
+        /// | Direktori cadangan, atau alamat S3
         #[arg(value_name = "DIR")]
         dir: PathBuf,
         /// Number of backups to keep
+        /// | Banyaknya cadangan yang disimpan
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         keep: u32,
         /// Say what would be removed, and remove nothing
+        /// | Mengatakan apa yang akan dihapus, tanpa menghapus
         #[arg(long)]
         dry_run: bool,
     },
     /// Check every byte and row of a backup
+    /// | Memeriksa setiap bita dan baris sebuah cadangan
     Verify {
         /// Directory of backups, or an S3 address
+        /// | Direktori cadangan, atau alamat S3
         #[arg(value_name = "DIR")]
         dir: PathBuf,
         /// Name of the backup; default: the newest
+        /// | Nama cadangan; tanpa ini yang terbaru
         #[arg(long, value_name = "ID")]
         id: Option<String>,
     },

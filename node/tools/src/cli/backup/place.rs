@@ -97,13 +97,8 @@ impl Place {
         download(&bucket, FORMAT, format.size.min(MANIFEST_BYTES_MAX), self.dir()).await?;
         std::fs::create_dir_all(self.dir().join("backups")).map_err(|error| on_disk(&error))?;
         for file in list_manifests(&bucket).await? {
-            download(
-                &bucket,
-                &format!("backups/{}", file.name),
-                file.size.min(MANIFEST_BYTES_MAX),
-                self.dir(),
-            )
-            .await?;
+            let key = format!("backups/{}", file.name);
+            download(&bucket, &key, file.size.min(MANIFEST_BYTES_MAX), self.dir()).await?;
         }
         Ok(())
     }

@@ -13,10 +13,8 @@ impl Scratch {
         getrandom::fill(&mut random).map_err(|error| Failure::failed(error.to_string()))?;
         let name = tally::ids::hex(&random);
         let path = std::env::temp_dir().join(format!("rakit-scratch-{name}"));
-        node_setup::durable::create_directory(&path).map_err(|error| {
-            let shown = path.display();
-            Failure::failed(format!("{shown}: {error}"))
-        })?;
+        node_setup::durable::create_directory(&path)
+            .map_err(|error| Failure::failed(format!("{}: {error}", path.display())))?;
         Ok(Self(path))
     }
 }

@@ -117,18 +117,8 @@ impl Source {
             match answer.status() {
                 // This backup was prepared for an earlier, interrupted run and lacks newer forms, so ask again.
                 StatusCode::OK if confirmed_age(&answer) > Some(began.elapsed()) => {}
-                StatusCode::OK if is_confirmed(&answer) => {
-                    return Ok(Backup {
-                        manifest: self.decode(answer.body())?,
-                        freshness: Freshness::Current,
-                    });
-                }
-                StatusCode::OK if self.may_be_stale => {
-                    return Ok(Backup {
-                        manifest: self.decode(answer.body())?,
-                        freshness: Freshness::Unconfirmed,
-                    });
-                }
+                StatusCode::OK if is_confirmed(&answer) => return self.decode(&answer, Freshness::Current),
+                StatusCode::OK if self.may_be_stale => return self.decode(&answer, Freshness::Unconfirmed),
                 StatusCode::OK => {
                     return Err(Failure::unavailable(text!(
                         "{base}: simpul ini tidak mendengar pemimpin",
@@ -145,14 +135,15 @@ impl Source {
         )))
     }
 
-    fn decode(&self, frame: &[u8]) -> Result<BackupManifest, Failure> {
-        BackupManifest::decode(frame).map_err(|error| {
+    fn decode(&self, answer: &Response<Bytes>, freshness: Freshness) -> Result<Backup, Failure> {
+        let manifest = BackupManifest::decode(answer.body()).map_err(|error| {
             let base = &self.base;
             Failure::failed(text!(
                 "{base}: daftar isi cadangan tidak terbaca: {error}",
                 "{base}: the manifest of the backup cannot be read: {error}"
             ))
-        })
+        })?;
+        Ok(Backup { manifest, freshness })
     }
 
     /// Fetches what is missing, and completes the backup. Returns it with the number of fetched bytes.

@@ -36,10 +36,8 @@ pub(super) fn run(
     block_on(place.fetch_manifests())?;
     let dir = place.dir();
     // Owner only: backups contain password hashes.
-    node_setup::durable::create_directory(dir).map_err(|error| {
-        let shown = dir.display();
-        Failure::precondition(format!("{shown}: {error}"))
-    })?;
+    node_setup::durable::create_directory(dir)
+        .map_err(|error| Failure::precondition(format!("{}: {error}", dir.display())))?;
     let opened = BackupDirectory::open_or_create(RocksDisk::new(dir));
     let mut directory = opened.map_err(|error| data::refused(&error))?;
     let newest = super::check::intact(&directory)?.pop().map(|id| directory.manifest(&id)).transpose();

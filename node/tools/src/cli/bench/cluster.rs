@@ -32,16 +32,19 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const LEVELS: usize = 5;
 
 #[derive(Debug, clap::Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
     connection: Connection,
     /// Seconds to measure writes, and as many for reads
+    /// | Lama mengukur tulisan dalam detik, dan sama lama untuk bacaan
     #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u16).range(1..=3_600))]
     seconds: u16,
     /// Clients at once, spread over the nodes
+    /// | Jumlah klien sekaligus, terbagi ke semua simpul
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..=1_024))]
     clients: u16,
     /// Do not ask for confirmation
+    /// | Tidak meminta konfirmasi
     #[arg(long)]
     yes: bool,
 }

@@ -19,11 +19,13 @@ const BLOCK: [u8; 4_096] = [0x5a; 4_096];
 const PROGRESS_EVERY: usize = 64;
 
 #[derive(Debug, clap::Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     /// A directory on that disk; a file without a name is written there
+    /// | Direktori di diska itu; di sana ditulis berkas tanpa nama
     #[arg(value_name = "DIR")]
     directory: PathBuf,
     /// Seconds to measure
+    /// | Lama mengukur dalam detik
     #[arg(long, value_name = "S", default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..=3_600))]
     seconds: u16,
 }

@@ -6,26 +6,23 @@ mod cluster;
 mod disk;
 mod times;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Measure how long a disk takes to flush, and which timer profile goes with it
+    /// | Mengukur lama diska menulis sampai tuntas, dan profil waktu yang cocok
     Disk(disk::Arguments),
     /// Measure writes and linearizable reads through all nodes; every write is refused in the end, so nothing is counted
+    /// | Mengukur tulisan dan bacaan linearizable lewat semua simpul; setiap tulisan akhirnya ditolak, jadi tidak ada
+    /// yang dihitung
     Cluster(Box<cluster::Arguments>),
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::Disk(arguments) => disk::run(arguments, output),
         Verb::Cluster(arguments) => cluster::run(arguments, output),
     }

@@ -1,37 +1,25 @@
 //! Help texts in the language of the environment.
 //!
-//! Invariant: every help text is listed here once, in both languages. A test fails for a missing one.
+//! The doc comment of a command or flag has both languages: the English text, then a line with `|` and the Indonesian
+//! text. clap joins the lines with spaces, and this module splits them again. A `help` attribute has the same form.
+//!
+//! Invariant: every help text has both languages and one paragraph. A test fails otherwise.
 
-mod amending;
-mod asking;
-mod operating;
 mod overview;
-mod proving;
-mod sms;
-mod upkeep;
-mod words;
 
+use clap::builder::StyledStr;
 use clap::{Arg, ArgAction, Command};
 use node_setup::messages::{Language, language};
 
-/// Indonesian and English of each help text. Lookup is by the exact text of the doc comment, in either language.
-const PAIRS: [&[(&str, &str)]; 7] = [
-    words::PAIRS,
-    operating::PAIRS,
-    amending::PAIRS,
-    asking::PAIRS,
-    upkeep::PAIRS,
-    proving::PAIRS,
-    sms::PAIRS,
-];
+const SEPARATOR: &str = " | ";
 
-/// The text in the wanted language; `None` if it is not listed.
-fn translated(text: &str, wanted: Language) -> Option<&'static str> {
-    let (indonesian, english) =
-        PAIRS.into_iter().flatten().find(|(indonesian, english)| *indonesian == text || *english == text)?;
+/// The part of a help text in the wanted language; `None` if the text has one language only.
+fn translated(text: &StyledStr, wanted: Language) -> Option<String> {
+    let text = text.to_string();
+    let (english, indonesian) = text.split_once(SEPARATOR)?;
     Some(match wanted {
-        Language::Indonesian => indonesian,
-        Language::English => english,
+        Language::Indonesian => indonesian.to_owned(),
+        Language::English => english.to_owned(),
     })
 }
 
@@ -41,8 +29,7 @@ pub(super) fn localised(command: Command) -> Command {
 }
 
 fn into_language(command: Command, wanted: Language) -> Command {
-    let about = command.get_about().map(ToString::to_string);
-    let mut command = match about.as_deref().and_then(|about| translated(about, wanted)) {
+    let mut command = match command.get_about().and_then(|about| translated(about, wanted)) {
         Some(about) => command.about(about),
         None => command,
     };
@@ -60,8 +47,7 @@ fn into_language(command: Command, wanted: Language) -> Command {
         }
     }
     command = command.mut_args(|argument| {
-        let help = argument.get_help().map(ToString::to_string);
-        let argument = match help.as_deref().and_then(|help| translated(help, wanted)) {
+        let argument = match argument.get_help().and_then(|help| translated(help, wanted)) {
             Some(help) => argument.help(help),
             None => argument,
         };
@@ -85,12 +71,17 @@ mod tests {
 
     use super::*;
 
-    fn texts(command: &Command, found: &mut Vec<String>) {
-        found.extend(command.get_about().map(ToString::to_string));
-        found.extend(command.get_arguments().filter_map(|argument| Some(argument.get_help()?.to_string())));
-        for subcommand in command.get_subcommands().filter(|command| command.get_name() != "demo") {
-            texts(subcommand, found);
+    fn check_languages(command: &Command) {
+        let name = command.get_name();
+        // The flags of the demo choose their language with `text!`.
+        let flags = || command.get_arguments().filter(|_| name != "demo");
+        let about = command.get_about().expect(name);
+        for text in flags().filter_map(Arg::get_help).chain([about]) {
+            assert_eq!(text.to_string().matches(SEPARATOR).count(), 1, "{name}: needs two languages: {text}");
         }
+        let long = flags().find_map(Arg::get_long_help).or(command.get_long_about());
+        assert!(long.is_none(), "{name}: a second paragraph is not translated: {long:?}");
+        command.get_subcommands().for_each(check_languages);
     }
 
     /// The checks of `Command::debug_assert` are compiled out in every profile of this project.
@@ -124,12 +115,17 @@ mod tests {
     }
 
     #[test]
-    fn every_help_text_has_a_translation() {
-        let mut found = Vec::new();
-        texts(&super::super::Cli::command(), &mut found);
-        assert!(found.len() > 30);
-        for text in found {
-            assert!(translated(&text, Language::Indonesian).is_some(), "no translation of: {text}");
+    fn every_help_text_has_both_languages() {
+        check_languages(&super::super::Cli::command());
+    }
+
+    #[test]
+    fn help_shows_only_the_wanted_language() {
+        for (wanted, expected) in
+            [(Language::English, "Write manual pages"), (Language::Indonesian, "Menulis halaman manual")]
+        {
+            let command = into_language(super::super::Cli::command(), wanted);
+            assert_eq!(command.find_subcommand("man").unwrap().get_about().unwrap().to_string(), expected);
         }
     }
 }

@@ -20,16 +20,19 @@ use super::report::Report;
 use super::source::TableSource;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
     table: TableSource,
     /// Directory for the codes and the sheets to print; read again when the import is run again
+    /// | Direktori untuk kode dan lembar yang dicetak; dibaca lagi bila impor dijalankan lagi
     #[arg(long, value_name = "DIR")]
     codes: Option<PathBuf>,
     /// Address of the entry app on the sheets; default: the common name, else the node's address
+    /// | Alamat aplikasi entri pada lembar; bila tidak, nama bersama atau alamat simpul
     #[arg(long, value_name = "URL", requires = "codes")]
     url: Option<String>,
     /// Also give existing accounts a new code, which signs them out
+    /// | Memberi kode baru juga kepada akun yang sudah ada: sesinya berakhir
     #[arg(long, requires = "codes")]
     reset: bool,
 }

@@ -27,16 +27,19 @@ use super::report::Report;
 use super::source::Source;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
     source: Source,
     /// Today's contest or election
+    /// | Kontes atau pemilihan yang sekarang
     #[arg(long, value_name = "ID")]
     contest: String,
     /// Name of the earlier election, as readers see it
+    /// | Nama pemilihan terdahulu, seperti dilihat pembaca
     #[arg(long, value_name = "TEXT")]
     name: String,
     /// Remove the comparison from the regions of the file
+    /// | Menghapus perbandingan dari wilayah dalam berkas
     #[arg(long)]
     off: bool,
 }
@@ -50,14 +53,8 @@ async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
         ))
     };
     let id = ContestId::parse(contest).ok_or_else(unknown)?;
-    as_stored(
-        &client
-            .find::<ContestPage>(&format!("/api/v1/contests/{id}"))
-            .await?
-            .ok_or_else(unknown)?
-            .value
-            .contest,
-    )
+    let page = client.find::<ContestPage>(&format!("/api/v1/contests/{id}")).await?;
+    as_stored(&page.ok_or_else(unknown)?.value.contest)
 }
 
 /// Fetches the totals that previous imports stored for the same election, for these regions and their children.

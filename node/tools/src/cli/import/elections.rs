@@ -28,46 +28,55 @@ use super::source::Source;
 use super::tallies::parse_reason;
 
 #[derive(Debug, Args)]
-pub(super) struct ContestsArguments {
+pub(in crate::cli) struct ContestsArguments {
     #[command(flatten)]
     source: Source,
     /// Correct stored contests that differ from the file
+    /// | Mengoreksi kontes tersimpan yang berbeda dari berkas
     #[arg(long, requires = "reason")]
     corrections: bool,
     /// The reason; it is kept in the audit log and shown to the public
+    /// | Alasannya; disimpan dalam catatan audit dan ditampilkan kepada publik
     #[arg(long, value_name = "TEXT", requires = "corrections", value_parser = parse_reason)]
     reason: Option<String>,
 }
 
 #[derive(Debug, Args)]
-pub(super) struct CandidatesArguments {
+pub(in crate::cli) struct CandidatesArguments {
     #[command(flatten)]
     contests: ContestsArguments,
     /// Table of constituencies (CSV)
+    /// | Tabel dapil (CSV)
     #[arg(long, value_name = "FILE")]
     constituencies: PathBuf,
     /// Table of parties (CSV)
+    /// | Tabel partai (CSV)
     #[arg(long, value_name = "FILE")]
     parties: Option<PathBuf>,
     /// Day of the poll
+    /// | Hari pemungutan suara
     #[arg(long, value_name = "YYYY-MM-DD")]
     poll_day: Option<jiff::civil::Date>,
     /// Confirming a broken rule needs a photo
+    /// | Konfirmasi atas aturan yang dilanggar perlu foto
     #[arg(long)]
     photo_required: bool,
     /// Every correction needs a reason
+    /// | Setiap koreksi perlu alasan
     #[arg(long)]
     reason_required: bool,
 }
 
 #[derive(Debug, Args)]
-pub(super) struct SeatsArguments {
+pub(in crate::cli) struct SeatsArguments {
     #[command(flatten)]
     source: Source,
     /// National threshold for the DPR
+    /// | Ambang batas nasional untuk DPR
     #[arg(long, value_name = "PERCENT", default_value = "4", value_parser = parse_basis_points)]
     threshold: u32,
     /// Turn the estimates off for the elections in the file
+    /// | Mematikan perkiraan untuk pemilihan dalam berkas itu
     #[arg(long)]
     off: bool,
 }

@@ -8,7 +8,7 @@ mod report;
 mod source;
 mod tallies;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::operator::block_on;
 use node_client::output::Output;
 use node_setup::failure::Failure;
@@ -16,35 +16,37 @@ use node_setup::failure::Failure;
 pub(super) use self::report::Report;
 pub(super) use self::tallies::parse_reason;
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Load the tree of regions and stations (CSV)
+    /// | Memuat pohon wilayah dan TPS (CSV)
     Regions(register::Arguments),
     /// Load names and registered voters of stations (CSV)
+    /// | Memuat nama dan jumlah pemilih TPS (CSV)
     Stations(register::Arguments),
     /// Load contests (JSON)
+    /// | Memuat kontes (JSON)
     Contests(elections::ContestsArguments),
     /// Load contests from the candidate list (CSV)
+    /// | Memuat kontes dari daftar calon (CSV)
     Candidates(elections::CandidatesArguments),
     /// Turn seat estimates on, from the table of constituencies (CSV)
+    /// | Mengaktifkan perkiraan kursi, dari tabel dapil (CSV)
     Seats(elections::SeatsArguments),
     /// Load the totals of an earlier election, for comparison (CSV)
+    /// | Memuat hasil pemilihan terdahulu, untuk perbandingan (CSV)
     Earlier(earlier::Arguments),
     /// Load tallies by station (CSV)
+    /// | Memuat suara per TPS (CSV)
     Tallies(tallies::Arguments),
     /// Load accounts (CSV: username,password,role,scope; without a password they get a one-time code)
+    /// | Memuat akun (CSV: username,password,role,scope; tanpa kata sandi diberi kode sekali pakai)
     Accounts(accounts::Arguments),
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     block_on(async {
-        match &arguments.verb {
+        match verb {
             Verb::Regions(arguments) => register::regions(arguments, output).await,
             Verb::Stations(arguments) => register::stations(arguments, output).await,
             Verb::Contests(arguments) => elections::contests(arguments, output).await,

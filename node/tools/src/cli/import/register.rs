@@ -18,10 +18,11 @@ use super::report::Report;
 use super::source::TableSource;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
     table: TableSource,
     /// Names of the file's columns (TOML)
+    /// | Nama kolom dalam berkas itu (TOML)
     #[arg(long, value_name = "FILE")]
     columns: Option<PathBuf>,
 }

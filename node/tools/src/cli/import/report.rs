@@ -48,20 +48,15 @@ impl Report {
         output.answer(&value, || {
             let mut lines = Vec::new();
             flatten("", &self.summary, &mut lines);
-            let changes = self.changes.iter().take(SHOWN_MAX);
-            lines.extend(
-                changes.map(|Change { key, column, stored, new }| {
-                    format!("{key} {column}: {stored:?} -> {new:?}")
-                }),
-            );
-            lines.extend(
-                (self.changes.len() > SHOWN_MAX)
-                    .then(|| text!("perubahan lain: lihat --json", "more changes: see --json")),
-            );
-            lines.extend(
-                self.dry_run
-                    .then(|| text!("uji coba: tidak ada yang disimpan", "dry run: nothing was stored")),
-            );
+            for Change { key, column, stored, new } in self.changes.iter().take(SHOWN_MAX) {
+                lines.push(format!("{key} {column}: {stored:?} -> {new:?}"));
+            }
+            if self.changes.len() > SHOWN_MAX {
+                lines.push(text!("perubahan lain: lihat --json", "more changes: see --json"));
+            }
+            if self.dry_run {
+                lines.push(text!("uji coba: tidak ada yang disimpan", "dry run: nothing was stored"));
+            }
             lines.join("\n")
         });
     }

@@ -15,14 +15,17 @@ use table::Shape;
 #[derive(Debug, Args)]
 pub(super) struct Source {
     /// File to load; may be .gz, and a table may be .xlsx or .ods
+    /// | Berkas yang dimuat; boleh .gz, dan tabel boleh .xlsx atau .ods
     #[arg(value_name = "FILE")]
     pub(super) file: PathBuf,
     #[command(flatten)]
     pub(super) connection: Connection,
     /// Seconds without any answer before the import gives up
+    /// | Detik tanpa satu pun jawaban sebelum impor menyerah
     #[arg(long, value_name = "S", default_value_t = 120)]
     pub(super) patience: u64,
     /// Show what would change, and store nothing
+    /// | Menampilkan yang akan berubah, tanpa menyimpan
     #[arg(long)]
     pub(super) dry_run: bool,
 }
@@ -33,9 +36,11 @@ pub(super) struct TableSource {
     #[command(flatten)]
     pub(super) source: Source,
     /// Load the valid rows even if the file has invalid ones
+    /// | Memuat baris yang benar dari berkas yang punya baris salah
     #[arg(long)]
     pub(super) partial: bool,
     /// File for the refused rows; default: next to FILE, ending in .rejects.csv
+    /// | Berkas untuk baris yang ditolak; bawaan: di samping FILE, berakhiran .rejects.csv
     #[arg(long, value_name = "FILE")]
     pub(super) rejects: Option<PathBuf>,
 }

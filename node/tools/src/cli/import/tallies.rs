@@ -22,37 +22,47 @@ use super::report::Report;
 use super::source::TableSource;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
     table: TableSource,
     /// The contest
+    /// | Kontes
     #[arg(long, value_name = "ID")]
     contest: String,
     /// Confirm and resend the forms that need confirmation
+    /// | Mengonfirmasi dan mengirim ulang formulir yang perlu konfirmasi
     #[arg(long)]
     confirm: bool,
     /// Correct the stored forms that differ from the file
+    /// | Mengoreksi formulir tersimpan yang berbeda dari berkas
     #[arg(long)]
     corrections: bool,
     /// The reason for these corrections; the public can read it
+    /// | Alasan koreksi ini; terbaca oleh publik
     #[arg(long, value_name = "TEXT", requires = "corrections", default_value = "koreksi dari impor", value_parser = parse_reason)]
     reason: String,
     /// Names of the file's columns (TOML)
+    /// | Nama kolom dalam berkas itu (TOML)
     #[arg(long, value_name = "FILE")]
     columns: Option<PathBuf>,
     /// What N in a column `suara_pN` means, where the two differ: number (on the ballot) or position (in the contest)
+    /// | Arti N di kolom `suara_pN`, bila keduanya berbeda: number (nomor urut) atau position (posisi dalam pemilihan)
     #[arg(long, value_name = "WHICH")]
     vote_columns: Option<Numbering>,
     /// Load an export although it is of another contest or of a rehearsal: other-contest, rehearsal
+    /// | Memuat ekspor meskipun dari pemilihan lain atau dari latihan: other-contest, rehearsal
     #[arg(long, value_name = "WHICH", value_delimiter = ',')]
     allow: Vec<Origin>,
     /// Add stations that are not registered: abroad
+    /// | Menambahkan TPS yang belum terdaftar: abroad (luar negeri)
     #[arg(long, value_name = "WHICH")]
     add_stations: Option<ExtraStations>,
     /// Register of stations abroad (CSV), for their names and kinds
+    /// | Daftar TPS luar negeri (CSV) untuk nama dan jenisnya
     #[arg(long, value_name = "FILE", requires = "add_stations")]
     register: Option<PathBuf>,
     /// Number of concurrent batches
+    /// | Batch yang dikirim sekaligus
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = parse_in_flight)]
     in_flight: usize,
 }

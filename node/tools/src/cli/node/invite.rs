@@ -27,19 +27,23 @@ const CALL_MAX: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     #[command(flatten)]
     operator: Operator,
     /// Directory of the certificate authority
+    /// | Direktori otoritas sertifikat
     #[arg(long, value_name = "DIR")]
     ca_dir: PathBuf,
     /// File for the invitation; take it to the new node and run `rakit join` there
+    /// | Berkas undangan; bawa ke simpul baru dan jalankan `rakit join` di sana
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     /// An edge node: reads only
+    /// | Simpul tepi: hanya membaca
     #[arg(long)]
     edge: bool,
     /// Minutes the invitation lasts
+    /// | Menit berlakunya undangan
     #[arg(long, value_name = "N", default_value_t = 60, value_parser = clap::value_parser!(u32).range(1..=1440))]
     minutes: u32,
 }

@@ -79,14 +79,17 @@ pub(super) fn replace(old: u64, new: u64, operator: &Operator, output: &Output) 
 
 /// The addresses to change. Omitted ones keep their value.
 #[derive(Debug, clap::Args)]
-pub(super) struct Addresses {
+pub(in crate::cli) struct Addresses {
     /// Where its peers reach it (HOST:PORT)
+    /// | Alamat bagi simpul lain (HOST:PORT)
     #[arg(long, value_name = "HOST:PORT")]
     peer: Option<String>,
     /// Where officers reach it
+    /// | Alamat bagi petugas
     #[arg(long, value_name = "URL")]
     officer: Option<String>,
     /// Where the public reaches it
+    /// | Alamat bagi publik
     #[arg(long, value_name = "URL")]
     public: Option<String>,
 }

@@ -9,43 +9,47 @@ use node_client::operator::Operator;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// List the members with their addresses
+    /// | Menampilkan anggota beserta alamatnya
     List(Operator),
     /// Invite one new node and wait until it has joined
+    /// | Mengundang satu simpul baru dan menunggu sampai ia bergabung
     Invite(invite::Arguments),
     /// Let a learner vote once it has caught up
+    /// | Memberi hak suara kepada simpul belajar yang sudah menyusul
     Promote(OneNode),
     /// Remove a node from the cluster permanently
+    /// | Mengeluarkan simpul dari klaster untuk selamanya
     Remove {
         #[command(flatten)]
         one: OneNode,
         /// Remove it even if fewer than three voters remain; needs --name
+        /// | Melakukannya walau tersisa kurang dari tiga pemilik suara; perlu --name
         #[arg(long, requires = "name")]
         force: bool,
         /// Name of the cluster
+        /// | Nama klaster
         #[arg(long, value_name = "NAME", requires = "force")]
         name: Option<String>,
     },
     /// Replace a node, dead or alive, with a learner that has caught up
+    /// | Memberi hak suara kepada simpul belajar di tempat simpul lain, mati atau hidup
     Replace {
         /// Number of the node to replace
+        /// | Nomor simpul yang diganti
         #[arg(value_name = "OLD", value_parser = clap::value_parser!(u64).range(1..))]
         old: u64,
         /// Number of the learner
+        /// | Nomor simpul belajar
         #[arg(value_name = "NEW", value_parser = clap::value_parser!(u64).range(1..))]
         new: u64,
         #[command(flatten)]
         operator: Operator,
     },
     /// Change a node's addresses in the cluster
+    /// | Mengubah alamat simpul di klaster
     // Here `--officer` and `--public` are the new addresses.
     #[command(mut_arg("officer_urls", |arg| arg.long("officer-listener").hide(true)))]
     #[command(mut_arg("public_urls", |arg| arg.long("public-listener").hide(true)))]
@@ -56,18 +60,23 @@ enum Verb {
         addresses: members::Addresses,
     },
     /// Drain a node: it transfers leadership and reports not ready
+    /// | Mengosongkan simpul: menyerahkan kepemimpinan dan menyatakan diri tidak siap
     Drain(OptionalNode),
     /// Use a drained node again
+    /// | Memakai lagi simpul yang diistirahatkan
     Resume(OptionalNode),
     /// Transfer leadership to a given node, or to the best one
+    /// | Menyerahkan kepemimpinan kepada satu simpul, atau yang terbaik
     Transfer(OptionalNode),
     /// Replace the key with which a node signs the log
+    /// | Mengganti kunci yang dipakai simpul untuk menandatangani log
     ReplaceKey(OptionalNode),
 }
 
 #[derive(Debug, Args)]
-struct OneNode {
+pub(super) struct OneNode {
     /// Number of the node
+    /// | Nomor simpul
     #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
     id: u64,
     #[command(flatten)]
@@ -76,16 +85,17 @@ struct OneNode {
 
 /// An optional node id and the connection flags. Without an id, the node is the one whose ops listener is given.
 #[derive(Debug, Args)]
-struct OptionalNode {
+pub(super) struct OptionalNode {
     /// Number of the node
+    /// | Nomor simpul
     #[arg(value_name = "ID", value_parser = clap::value_parser!(u64).range(1..))]
     id: Option<u64>,
     #[command(flatten)]
     operator: Operator,
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::List(operator) => list::run(operator, output),
         Verb::Invite(arguments) => invite::run(arguments, output),
         Verb::Promote(OneNode { id, operator }) => members::promote(*id, operator, output),

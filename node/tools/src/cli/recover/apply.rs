@@ -27,23 +27,29 @@ use super::plan::{cost, majority_lives, none_is_sound};
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     /// Data directory to recover from; it is only read
+    /// | Direktori data sumber pemulihan; hanya dibaca
     #[arg(long, value_name = "DIR")]
     from: PathBuf,
     /// Data directory of another survivor; may be repeated
+    /// | Direktori data simpul lain yang selamat; boleh berulang
     #[arg(long, value_name = "DIR")]
     survivor: Vec<PathBuf>,
     /// Number of a permanently lost voter; name all of them
+    /// | Nomor pemilih yang dilepas untuk selamanya; semua harus disebut
     #[arg(long, value_name = "ID")]
     unreachable: Vec<u64>,
     /// Name of the cluster, typed to confirm
+    /// | Nama klaster, diketik sebagai konfirmasi
     #[arg(long, value_name = "NAME")]
     name: String,
     /// Settings of the node; its data directory must be empty
+    /// | Pengaturan simpul itu; direktori datanya harus kosong
     #[arg(long, value_name = "FILE")]
     config: PathBuf,
     /// End every session and SMS secret, after a break-in; officers then need new codes
+    /// | Mengakhiri semua sesi dan rahasia SMS, setelah pembobolan; petugas lalu perlu kode baru
     #[arg(long)]
     end_sessions: bool,
 }

@@ -10,30 +10,27 @@ mod plan;
 
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Compare the data of all survivors, propose the best, and show what may be lost
+    /// | Melihat data semua simpul yang selamat, mengusulkan yang terbaik, menyebut apa yang mungkin hilang
     Plan {
         /// Data directory of a survivor that is stopped; may be repeated
+        /// | Direktori data simpul yang selamat dan sudah dihentikan; boleh berulang
         #[arg(value_name = "DIR", required = true)]
         dir: Vec<PathBuf>,
     },
     /// Create a single-node cluster from the best survivor
+    /// | Membuat klaster baru dengan satu simpul dari data yang terbaik
     Apply(apply::Arguments),
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::Plan { dir } => plan::run(dir, output),
         Verb::Apply(arguments) => apply::run(arguments, output),
     }

@@ -4,26 +4,22 @@ mod receipt;
 mod results;
 mod verdict;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 
-#[derive(Debug, Args)]
-pub struct Arguments {
-    #[command(subcommand)]
-    verb: Verb,
-}
-
 #[derive(Debug, Subcommand)]
-enum Verb {
+pub(super) enum Verb {
     /// Check the proof of a receipt or of a station's totals, offline
+    /// | Memeriksa bukti tanda terima atau total sebuah TPS, tanpa jaringan
     Receipt(receipt::Arguments),
     /// Count all forms of the log again and compare the published totals
+    /// | Menghitung ulang semua formulir dalam log dan membandingkan total yang diumumkan
     Results(results::Arguments),
 }
 
-pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
-    match &arguments.verb {
+pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
+    match verb {
         Verb::Receipt(arguments) => receipt::run(arguments, output),
         Verb::Results(arguments) => results::run(arguments, output),
     }

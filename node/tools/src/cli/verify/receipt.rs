@@ -27,17 +27,21 @@ use transparency::totals::{self, ProvenTotals, Sums, TotalsProof};
 use super::verdict::keys_required;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     /// The saved proof
+    /// | Berkas bukti yang disimpan
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Trusted key list; without it the signatures are not checked
+    /// | Daftar kunci tepercaya; tanpa ini tanda tangan tidak diperiksa
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
     /// Key of a witness that must have cosigned the proof; repeatable
+    /// | Kunci saksi yang harus ikut menandatangani bukti; boleh diulang
     #[arg(long = "witness", value_name = "KEY")]
     witnesses: Vec<String>,
     /// Exit with 0 only if the proof holds under --keys
+    /// | Keluar dengan 0 hanya bila buktinya sah menurut --keys
     #[arg(long)]
     strict: bool,
 }

@@ -32,26 +32,33 @@ use transparency::keys::KeyList;
 use super::verdict::Report;
 
 #[derive(Debug, Args)]
-pub(super) struct Arguments {
+pub(in crate::cli) struct Arguments {
     /// A directory of rakit publish, or the URL of the result site
+    /// | Direktori hasil rakit publish, atau URL situs hasil
     #[arg(value_name = "DIR|URL")]
     source: String,
     /// Trusted key list; default: the site's own
+    /// | Daftar kunci tepercaya; tanpa ini daftar situs itu sendiri
     #[arg(long, value_name = "FILE")]
     keys: Option<PathBuf>,
     /// Certificates of the authorities to trust (PEM); default: those of the system
+    /// | Sertifikat otoritas yang dipercaya (PEM); tanpa ini otoritas sistem
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
     /// Deepest pages to compare, each with the totals of the level below; default: the deepest that the site has
+    /// | Halaman terdalam yang dibandingkan, beserta total tingkat di bawahnya; tanpa ini yang terdalam di situs
     #[arg(long, value_name = "nation|province|regency|district|village", value_parser = Depth::parse)]
     depth: Option<Depth>,
     /// Seconds to wait for an answer, or for a checkpoint that covers the published totals
+    /// | Detik menunggu jawaban, atau checkpoint yang mencakup total yang diumumkan
     #[arg(long, value_name = "S", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_600))]
     patience: u32,
     /// Exit with 0 only if the results are verified under --keys
+    /// | Keluar dengan 0 hanya bila hasilnya terbukti menurut --keys
     #[arg(long)]
     strict: bool,
     /// A contest that is rightly retired or left out of its election's sums; may be repeated
+    /// | Kontes yang memang ditutup atau tidak dijumlahkan dalam pemilunya; boleh diulang
     #[arg(long, value_name = "CONTEST", value_parser = parse_contest)]
     excluded: Vec<ContestId>,
 }

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use api_contract::dto::roles::DiskState;
-use api_contract::dto::roles::NodeRole;
+use api_contract::dto::roles::{DiskState, NodeRole};
 use tally::Levels;
 use tally::ids::NodeId;
 
@@ -54,6 +53,7 @@ pub(super) fn levels(release: &str) -> Levels {
 }
 
 /// Simulated nodes. They change only when the driver calls them.
+#[derive(Default)]
 pub(super) struct SimulatedFleet {
     pub(super) nodes: BTreeMap<u64, Model>,
     pub(super) leader: u64,
@@ -97,24 +97,8 @@ impl SimulatedFleet {
         };
         let voting = (1..=voters).map(|id| (id, model(NodeRole::Voter)));
         let reading = (1..=edges).map(|edge| (voters + edge, model(NodeRole::Edge)));
-        Self {
-            nodes: voting.chain(reading).collect(),
-            leader: 1,
-            starts: BTreeMap::new(),
-            saved: None,
-            restarted: Vec::new(),
-            left: None,
-            reported: Vec::new(),
-            level: 1,
-            renews: false,
-            dies: None,
-            crashed: Vec::new(),
-            resume_fails: false,
-            saves_left: u32::MAX,
-            lost_reply: None,
-            unaware: None,
-            late: None,
-        }
+        let nodes = voting.chain(reading).collect();
+        Self { nodes, leader: 1, level: 1, saves_left: u32::MAX, ..Self::default() }
     }
 
     pub(super) fn change(&mut self, id: u64, change: impl FnOnce(&mut Model)) {
