@@ -181,8 +181,8 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
 
 type FailingDisk = StepDisk<MemoryDisk>;
 
-/// Runs an operation on a disk that stops at each durable step in turn, then crashes the disk and checks it. Returns
-/// the number of steps.
+/// Runs an operation on a disk that stops at each step in turn, unsynced writes included. Then crashes the disk and
+/// checks it. Returns the number of steps.
 fn stop_at_every_step(
     prepare: impl Fn(&MemoryDisk),
     action: impl Fn(&AttachmentFiles<FailingDisk>) -> Result<(), StoreError>,
@@ -192,17 +192,20 @@ fn stop_at_every_step(
     loop {
         let disk = MemoryDisk::new();
         prepare(&disk);
-        let failing = StepDisk::new(disk.clone());
+        let failing = StepDisk::new(disk.clone()).stopping_at_writes();
         let files = AttachmentFiles::open(failing.clone()).unwrap();
         failing.steps.arm(stops);
         let done = action(&files).is_ok();
+        let stopped = failing.steps.over();
+        // Nothing may reach the disk while the store is dropped.
+        failing.steps.arm(0);
         drop(files);
         disk.crash();
         let files = AttachmentFiles::open(disk.clone()).unwrap();
         assert!(disk.list("blobs/staging").unwrap().is_empty());
         verify(&files, done);
         check_totals(&files);
-        if !failing.steps.over() {
+        if !stopped {
             return stops;
         }
         stops += 1;
@@ -224,7 +227,8 @@ fn attachment_operations_are_atomic_across_crashes() {
         assert!(condition == Condition::Whole || (condition == Condition::Absent && !done), "{condition:?}");
         assert_eq!(files.check(other_id).unwrap(), Condition::Whole);
     });
-    assert!(stops > 6, "{stops} stops");
+    // Four directories, three writes, a sync, the totals and the rename.
+    assert!(stops >= 10, "{stops} stops");
     let remove = |files: &AttachmentFiles<FailingDisk>| files.remove(other_id).map(drop);
     stop_at_every_step(old, remove, |files, done| {
         let condition = files.check(other_id).unwrap();

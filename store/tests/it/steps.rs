@@ -35,6 +35,8 @@ pub(crate) struct Steps {
     gets: Arc<AtomicU64>,
     /// Listings, and reads and writes inside a file.
     accesses: Arc<AtomicU64>,
+    /// Whether an unsynced write to a file is a step too.
+    stops_at_writes: bool,
     mode: CrashMode,
     before_scan: Arc<Mutex<Option<Hook>>>,
 }
@@ -46,6 +48,7 @@ impl Steps {
             limit: Arc::default(),
             gets: Arc::default(),
             accesses: Arc::default(),
+            stops_at_writes: false,
             mode,
             before_scan: Arc::default(),
         };
@@ -117,6 +120,12 @@ impl<D: Disk> StepDisk<D> {
     /// A disk that does not fail until [`Steps::arm`] is called.
     pub(crate) fn new(inner: D) -> Self {
         Self { inner, steps: Steps::new(u64::MAX, CrashMode::Errors) }
+    }
+
+    /// Counts each unsynced write to a file as a step too, so that it can be the first call that fails.
+    pub(crate) fn stopping_at_writes(mut self) -> Self {
+        self.steps.stops_at_writes = true;
+        self
     }
 }
 
@@ -227,8 +236,12 @@ impl<D: Disk> Disk for StepDisk<D> {
     }
 
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        self.steps.alive()?;
-        self.steps.accesses.fetch_add(1, Ordering::SeqCst);
+        if self.steps.stops_at_writes {
+            self.steps.step()?;
+        } else {
+            self.steps.alive()?;
+            self.steps.accesses.fetch_add(1, Ordering::SeqCst);
+        }
         self.inner.write_at(path, offset, bytes)
     }
 
