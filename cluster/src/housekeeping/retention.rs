@@ -48,13 +48,15 @@ impl Marks {
         Self { bytes_kept, marks: VecDeque::new() }
     }
 
-    /// Records the cumulative `bytes` applied up to `index`. They never decrease.
+    /// Records the cumulative `bytes` applied up to `index`.
     pub(super) fn note(&mut self, index: u64, bytes: u64) {
         let step = (self.bytes_kept / MARKS).max(1);
-        if self.marks.back().is_none_or(|(_, last)| bytes - last >= step) {
+        if self.marks.back().is_none_or(|(_, last)| bytes.saturating_sub(*last) >= step) {
             self.marks.push_back((index, bytes));
         }
-        let beyond = |mark: Option<&(u64, u64)>| mark.is_some_and(|(_, at)| bytes - at >= self.bytes_kept);
+        let beyond = |mark: Option<&(u64, u64)>| {
+            mark.is_some_and(|(_, at)| bytes.saturating_sub(*at) >= self.bytes_kept)
+        };
         while beyond(self.marks.get(1)) {
             self.marks.pop_front();
         }
@@ -62,7 +64,7 @@ impl Marks {
 
     /// The last index that must be purged to keep the log within `bytes_kept`, or 0 if the log is within it.
     pub(super) fn surplus_through(&self, bytes: u64) -> u64 {
-        let oldest = self.marks.front().filter(|(_, at)| bytes - at >= self.bytes_kept);
+        let oldest = self.marks.front().filter(|(_, at)| bytes.saturating_sub(*at) >= self.bytes_kept);
         oldest.map_or(0, |(index, _)| *index)
     }
 }

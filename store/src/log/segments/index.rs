@@ -1,7 +1,6 @@
 //! Where each entry lies in the segments: 24 bytes of memory for an entry.
 //!
-//! Invariant: the indexed entries are contiguous, and their places ascend. Earlier entries are in the log database or
-//! purged.
+//! Invariant: the indexed entries are contiguous. Earlier entries are in the log database or purged.
 
 use std::collections::VecDeque;
 use std::ops::{ControlFlow, Range};
@@ -113,7 +112,8 @@ impl DiskRead {
             return in_database(if entries.start < first { first } else { entries.start });
         };
         let near = |found: &&Location| {
-            found.place.segment == begin.segment && found.place.offset - begin.offset < READ_BYTES_MAX
+            found.place.segment == begin.segment
+                && found.place.offset.saturating_sub(begin.offset) < READ_BYTES_MAX
         };
         let wanted = index.count_before(entries.start)..index.count_before(entries.end.max(entries.start));
         let locations: Vec<Location> = index.locations.range(wanted).take_while(near).copied().collect();
@@ -132,7 +132,8 @@ impl DiskRead {
             return Ok(database.scan(&lower, &upper, crate::engine::Direction::Forward, visit)?);
         };
         let within = |found: &Location| {
-            let begin = usize::try_from(found.place.offset - first.place.offset).unwrap_or(usize::MAX);
+            let begin =
+                usize::try_from(found.place.offset.saturating_sub(first.place.offset)).unwrap_or(usize::MAX);
             begin..begin + found.bytes
         };
         let file = path(first.place.segment);
