@@ -2,7 +2,6 @@
 
 use api_contract::dto::amendments;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::BULK_BYTES_MAX;
 use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
@@ -11,10 +10,9 @@ use tally::command::Command;
 use tally::outcome::Refusal;
 use tally::region::{RegionCode, StationCode};
 
-use super::master::{Commands, Part, allowed, define};
+use super::master::{Commands, Part, allowed, define, read_request};
 use super::params::Params;
 use super::reading::{contest_named, station_by_code};
-use super::requests::read_write;
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
 
@@ -23,7 +21,7 @@ pub(super) async fn amend(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let (reason, amendments) = amendments::AmendmentsBody::parse(&value)?;
     allowed(&caller)?;
     // A leader on an earlier release cannot decode the command, so it could not explain the refusal.
@@ -37,7 +35,7 @@ pub(super) async fn amend(
         offset,
     };
     let commands = Commands::of(amendments.into_iter().enumerate().map(part).collect());
-    define(&state, caller.principal(), identity, commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
 pub(super) async fn of_contest(

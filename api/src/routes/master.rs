@@ -13,6 +13,7 @@ use api_contract::limits::BULK_BYTES_MAX;
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
+use axum::http::request::Parts;
 use axum::response::Response;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -26,8 +27,7 @@ use tally::ids::RequestKey;
 use tally::outcome::{DefinitionProblem, Outcome, Refusal};
 
 use super::credentials::{Credentials, credentials};
-use super::requests::read_write;
-use super::{HandlerState, json, replayed};
+use super::{HandlerState, json, precheck, replayed};
 use crate::auth::Caller;
 
 /// Limits per command on definitions and on their text bytes: far below the size of a log entry.
@@ -56,6 +56,14 @@ impl Commands {
     }
 }
 
+/// Reads the key and the body. The fingerprint copies the whole body, so [`define`] computes it after the role check.
+pub(super) async fn read_request(request: Request) -> Result<(Parts, RequestKey, Value), Problem> {
+    let (parts, body) = request.into_parts();
+    let value = precheck::body(&parts.headers, body, BULK_BYTES_MAX).await?;
+    let key = precheck::key(&parts.headers)?;
+    Ok((parts, key, value))
+}
+
 pub(super) fn allowed(caller: &Caller) -> Result<(), Problem> {
     if caller.account.role == Role::SuperAdmin { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
 }
@@ -65,19 +73,19 @@ pub(super) async fn regions_by_account(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
     allowed(&caller)?;
-    define(&state, caller.principal(), identity, commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
 pub(super) async fn regions_by_operator(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(region_parts(master::RegionsBody::parse(&value)?));
-    define(&state, Principal::Operator, identity, commands).await
+    define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
 /// Parses the contests of a body. A contest that an earlier release stored with uncleaned names keeps those names, so
@@ -100,19 +108,19 @@ pub(super) async fn contests_by_account(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
     allowed(&caller)?;
-    define(&state, caller.principal(), identity, commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
 pub(super) async fn contests_by_operator(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let commands = Commands::of(contest_parts(definitions(&state, &value)?)?);
-    define(&state, Principal::Operator, identity, commands).await
+    define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
 pub(super) async fn seats_by_account(
@@ -120,11 +128,11 @@ pub(super) async fn seats_by_account(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     allowed(&caller)?;
     let command = Command::DefineSeats(SeatsBody::parse(&value, state.linearizable().await?.catalog())?);
     let commands = Commands::of(vec![Part { command, list: "seats", offset: 0 }]);
-    define(&state, caller.principal(), identity, commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
 pub(super) async fn earlier_by_account(
@@ -132,11 +140,11 @@ pub(super) async fn earlier_by_account(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     allowed(&caller)?;
     let command = api_reads::earlier::parse(&*state.linearizable().await?, &value)?;
     let commands = Commands::of(vec![Part { command, list: "regions", offset: 0 }]);
-    define(&state, caller.principal(), identity, commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
 pub(super) async fn accounts_by_account(
@@ -144,22 +152,22 @@ pub(super) async fn accounts_by_account(
     Extension(caller): Extension<Caller>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let requests = master::AccountsBody::parse(&value)?;
     allowed(&caller)?;
     let Credentials { accounts, kept } = credentials(&state, requests).await?;
     let commands = Commands { parts: account_parts(accounts), kept };
-    define(&state, caller.principal(), identity, commands).await
+    define(&state, caller.principal(), &parts, key, &value, commands).await
 }
 
 pub(super) async fn accounts_by_operator(
     State(state): State<HandlerState>,
     request: Request,
 ) -> Result<Response, Problem> {
-    let (identity, value) = read_write(request, BULK_BYTES_MAX).await?;
+    let (parts, key, value) = read_request(request).await?;
     let Credentials { accounts, kept } = credentials(&state, master::AccountsBody::parse(&value)?).await?;
     let commands = Commands { parts: account_parts(accounts), kept };
-    define(&state, Principal::Operator, identity, commands).await
+    define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
 /// Splits a list into chunks that each fit a command.
@@ -238,9 +246,12 @@ fn part_key(key: RequestKey, position: usize) -> RequestKey {
 pub(super) async fn define(
     state: &HandlerState,
     principal: Principal,
-    RequestIdentity { key, fingerprint }: RequestIdentity,
+    parts: &Parts,
+    key: RequestKey,
+    value: &Value,
     commands: Commands,
 ) -> Result<Response, Problem> {
+    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, value);
     let mut places = Vec::with_capacity(commands.parts.len());
     let mut items = Vec::with_capacity(commands.parts.len());
     for (position, part) in commands.parts.into_iter().enumerate() {
