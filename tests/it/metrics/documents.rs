@@ -1,8 +1,8 @@
 //! Rules, their tests, runbook and example settings, without a cluster.
 
-use tests::files::project;
-
 use std::collections::BTreeSet;
+
+use tests::files::project;
 
 use super::{PROMTOOL, installed, promtool, text};
 
