@@ -12,7 +12,7 @@ use tally::region::Level;
 use tally::units;
 use tokio::task::JoinSet;
 
-use super::count::{SEED, StationForm};
+use super::count::StationForm;
 use super::play::Play;
 use super::register::Register;
 use super::remote::Remote;
@@ -159,11 +159,11 @@ pub(super) fn entry(station: &StationForm) -> StationEntry {
 pub(super) async fn stations(
     remote: &Arc<Remote>,
     screen: &Screen,
-    register: &Register,
+    play: Play<'_>,
     from: u64,
     until: u64,
 ) -> Result<(), Failure> {
-    let mut entries: Vec<StationEntry> = Play::new(register, SEED)?
+    let mut entries: Vec<StationEntry> = play
         .take(usize::try_from(until).unwrap_or(usize::MAX))
         .skip(usize::try_from(from).unwrap_or(usize::MAX))
         .map(|station| entry(&station))

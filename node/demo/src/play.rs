@@ -23,14 +23,14 @@ const BEGIN_PERCENT: (u64, u64) = (15, 45);
 const END_PERCENT: (u64, u64) = (70, 100);
 
 /// The forms of all stations in the order of their arrival.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Play<'register> {
     provinces: Vec<Lane<'register>>,
     /// The provinces by when their next form is due.
     due: BinaryHeap<Reverse<(u64, usize)>>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Lane<'register> {
     count: ProvinceCount<'register>,
     code: u64,
@@ -53,6 +53,7 @@ impl Lane<'_> {
 }
 
 impl<'register> Play<'register> {
+    /// Makes two passes over all stations. Cloning a play is much cheaper than building another.
     pub(super) fn new(register: &'register Register, seed: u64) -> Result<Self, BrokenAsset> {
         let official = official::per_province(register)?;
         let lanes = register.provinces.iter().zip(official).map(|(province, totals)| Lane {

@@ -100,10 +100,10 @@ impl Playback<'_> {
         let Self { arguments, directory, screen, remote, leader, .. } = *self;
         let register = Register::shipped()?;
         let whole = wanted.min(register.stations());
-        self.load(&register, progress, whole).await?;
-        let play = || Play::new(&register, SEED);
-        let tour = Tour::prepare(directory, remote, play()?, self.specimen).await?;
-        let mut planned = incidents::plan(play()?.staggered(whole, SEED));
+        let play = Play::new(&register, SEED)?;
+        self.load(&register, &play, progress, whole).await?;
+        let tour = Tour::prepare(directory, remote, play.clone(), self.specimen).await?;
+        let mut planned = incidents::plan(play.clone().staggered(whole, SEED));
         self.upload_pictures(&mut planned).await;
         tour.print(directory, screen, *leader.borrow(), planned.first().map(|(station, _)| *station))?;
         remote.incidents.get_or_init(|| planned.into_iter().collect());
@@ -112,7 +112,7 @@ impl Playback<'_> {
         let shown = figure(whole);
         screen.line(&text!("memainkan {shown} TPS", "playing {shown} stations"));
         let player =
-            Player::new(Arc::clone(remote), play()?.staggered(whole, SEED), pace, whole, progress.played);
+            Player::new(Arc::clone(remote), play.staggered(whole, SEED), pace, whole, progress.played);
         let (sent, mut playing) = watch::channel(0);
         let forms = async {
             // Dropping the sender at the end of this block notifies the other two tasks that all forms are sent.
@@ -145,7 +145,13 @@ impl Playback<'_> {
         Ok(tokio::try_join!(forms, corrections, faults)?.0)
     }
 
-    async fn load(&self, register: &Register, progress: &mut Progress, whole: u64) -> Result<(), Failure> {
+    async fn load(
+        &self,
+        register: &Register,
+        play: &Play<'_>,
+        progress: &mut Progress,
+        whole: u64,
+    ) -> Result<(), Failure> {
         let Self { directory, screen, remote, .. } = *self;
         if !progress.loaded {
             loader::regions(remote, screen, register, &contest(false)?.0).await?;
@@ -161,7 +167,7 @@ impl Playback<'_> {
             progress.write(&directory.path)?;
         }
         if progress.stations < whole {
-            loader::stations(remote, screen, register, progress.stations, whole).await?;
+            loader::stations(remote, screen, play.clone(), progress.stations, whole).await?;
             progress.stations = whole;
             progress.write(&directory.path)?;
         }
