@@ -11,8 +11,6 @@ use futures_util::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-use super::socket::Socket;
-
 /// A bidirectional byte stream. `Any` lets the fast path recognise a cleartext socket and use `sendfile` on it.
 pub trait Stream: AsyncRead + AsyncWrite + Any + Send + Unpin {}
 
@@ -71,7 +69,7 @@ impl Accept for Plain {
         _remote: SocketAddr,
     ) -> BoxFuture<'static, io::Result<HttpStream>> {
         let accepted = HttpStream {
-            stream: Box::new(Socket::new(connection)),
+            stream: Box::new(connection),
             protocol: Protocol::Http1,
             peer: http::Extensions::new(),
         };

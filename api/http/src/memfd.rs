@@ -1,4 +1,5 @@
-//! Keeps popular response bodies in a memfd, so that `sendfile` can send them without a copy per client.
+//! Keeps popular response bodies in a memfd, so that `sendfile` can send them without a copy per client. A thread then
+//! sends a third more pages of 41 KiB, and 5 % more of 12 KiB (`docs/adr/0013-special-paths.md`).
 //!
 //! The file is append-only: an extent is never modified or reused. When the last reference to a body is dropped, a hole
 //! is punched in its extent. The kernel keeps pages that are still queued on a socket until they are delivered.

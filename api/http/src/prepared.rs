@@ -1,5 +1,4 @@
-//! Matches a request with its prepared response. Shared by a connection's task (`ready`) and the event loop
-//! (`keep_alive`).
+//! Matches a request with its prepared response.
 
 use std::mem::MaybeUninit;
 
@@ -8,8 +7,6 @@ use super::memfd::ReadyBody;
 
 /// Requests with more headers go to hyper.
 const HEADERS_MAX: usize = 48;
-/// Responses to pipelined requests are batched up to this size.
-pub(super) const BATCH_BYTES_MAX: usize = 32 * 1024;
 /// Larger bodies are sent from their own buffer instead of being copied into the batch.
 const COPIED_BYTES_MAX: usize = 4 * 1024;
 

@@ -17,15 +17,14 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, Sleep};
 
-use super::keep_alive::KeepAliveHandle;
-use super::prepared::{BATCH_BYTES_MAX, ParseStep, Ready, parse};
+use super::prepared::{ParseStep, Ready, parse};
 use super::writing::write;
 use super::{BoxedStream, Counters, Limits, ReadyBody};
 
 /// Buffer space reserved per read; enough for a browser's request.
 const READ_BYTES: usize = 2 * 1024;
-/// After this many responses a connection moves to the shared event loop, [`KeepAliveHandle`].
-const BUSY_RESPONSES_MIN: u64 = 16;
+/// Responses to pipelined requests are batched up to this size.
+const BATCH_BYTES_MAX: usize = 32 * 1024;
 /// Idle time is checked in quarters, so that responding never reads the clock. A connection that stays quiet for all
 /// four is closed.
 const IDLE_PARTS: u32 = 4;
@@ -38,21 +37,14 @@ pub(super) enum FastPathExit {
     Other(ReplayStream),
 }
 
-/// The listener state that the fast path uses.
-pub(super) struct FastPath<'s> {
-    pub(super) ready: &'s dyn Ready,
-    pub(super) keep_alive: Option<&'s KeepAliveHandle>,
-    pub(super) limits: &'s Limits,
-    pub(super) counters: &'s Counters,
-}
-
 /// Serves prepared responses until the connection ends or a request needs hyper.
 pub(super) async fn serve(
     mut stream: BoxedStream,
-    fast_path: FastPath<'_>,
+    ready: &dyn Ready,
+    limits: &Limits,
+    counters: &Counters,
     stopping: &mut watch::Receiver<bool>,
 ) -> FastPathExit {
-    let FastPath { ready, keep_alive, limits, counters } = fast_path;
     let mut io = IoBuffers::default();
     let stop_flag = stopping.clone();
     let stop = pin!(async { drop(stopping.wait_for(|stop| *stop).await) });
@@ -61,9 +53,8 @@ pub(super) async fn serve(
     let interrupts = Interrupts { timer, stop, stop_flag, armed: false };
     let header_timeout = limits.header_timeout;
     let mut timeouts = ReadTimeouts { interrupts, idle_part, header_timeout, idle_checks: 0, begun: None };
-    // `answered` counts responses since the last return from the shared event loop. `fresh` is true until the first
-    // response.
-    let (mut answered, mut fresh) = (0_u64, true);
+    // True until the first response.
+    let mut fresh = true;
     loop {
         let (ending, body, answers) = io.answer(ready);
         if answers > 0 {
@@ -73,7 +64,7 @@ pub(super) async fn serve(
             }
             io.out.clear();
             timeouts.renew();
-            (answered, fresh) = (answered + answers, false);
+            fresh = false;
         }
         match ending {
             BatchEnd::Full => continue,
@@ -82,18 +73,6 @@ pub(super) async fn serve(
                 return FastPathExit::Other(ReplayStream { read: io.read, stream });
             }
             BatchEnd::Partial => {}
-        }
-        if let Some(handle) = keep_alive.filter(|_| answered >= BUSY_RESPONSES_MIN && io.read.is_empty()) {
-            let Ok((returned, rest)) = handle.serve(stream).await else {
-                return FastPathExit::Ended;
-            };
-            (stream, answered) = (returned, 0);
-            io.read.extend_from_slice(&rest.read);
-            if write(&mut stream, &rest.unsent, rest.body.as_ref(), limits.write_timeout).await.is_err() {
-                return FastPathExit::Ended;
-            }
-            timeouts.renew();
-            continue;
         }
         match timeouts.wait(&mut stream, &mut io.read).await {
             InputEvent::Bytes => {}

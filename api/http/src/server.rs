@@ -17,7 +17,6 @@ use tower::Service;
 
 use super::connection::{self, ListenerState};
 use super::handshakes::Handshakes;
-use super::keep_alive::{IDLE_MAX, KeepAliveHandle, KeepAliveLoop};
 use super::per_address::{AddressCounters, per_address_limit};
 use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody};
 
@@ -80,17 +79,11 @@ impl Server {
         let by_address = AddressCounters::default();
         let (stopping, _) = watch::channel(false);
         let mut connections = JoinSet::new();
-        let event_loop = ready.as_ref().and_then(|ready| event_loop(ready, &counters));
-        let keep_alive = event_loop.map(|(keep_alive, event_loop)| {
-            connections.spawn(event_loop.run(stopping.subscribe()));
-            keep_alive
-        });
         let shared = Arc::new(ListenerState {
             accept,
             service,
             limits,
             ready,
-            keep_alive,
             proxies,
             counters: Arc::clone(&counters),
             handshakes,
@@ -142,12 +135,6 @@ impl Server {
         }
         Ok(())
     }
-}
-
-/// Creates the event loop for busy connections. If that fails, they stay on their own tasks.
-fn event_loop(ready: &Arc<dyn Ready>, counters: &Arc<Counters>) -> Option<(KeepAliveHandle, KeepAliveLoop)> {
-    let created = KeepAliveHandle::new(Arc::clone(ready), Arc::clone(counters), IDLE_MAX);
-    created.inspect_err(|error| tracing::warn!(%error, "cannot start the keep-alive event loop")).ok()
 }
 
 /// Counts a connection as open until dropped, so that an aborted task is counted as closed.

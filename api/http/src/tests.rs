@@ -23,7 +23,7 @@ use super::{
 
 mod backpressure;
 mod handshakes;
-mod keep_alive;
+mod pipelining;
 mod shares;
 mod stopping;
 

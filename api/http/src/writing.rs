@@ -5,16 +5,15 @@
 
 use std::any::Any;
 use std::io::{self, IoSlice};
-use std::net::TcpStream;
 use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use rustix::io::{Errno, retry_on_intr};
+use rustix::io::retry_on_intr;
 use rustix::net::{SendFlags, send};
-use tokio::io::AsyncWriteExt as _;
+use tokio::io::{AsyncWriteExt as _, Interest};
+use tokio::net::TcpStream;
 
-use super::socket::Socket;
 use super::{BoxedStream, ReadyBody};
 
 /// Writes a response. Fails if the client accepts no bytes for `limit`.
@@ -26,7 +25,7 @@ pub(super) async fn write(
 ) -> io::Result<()> {
     let Some(body) = body else { return write_all_timed(limit, stream, head).await };
     let any: &dyn Any = &**stream;
-    if let (Some(socket), Some(_)) = (any.downcast_ref::<Socket>(), body.in_memfd()) {
+    if let (Some(socket), Some(_)) = (any.downcast_ref::<TcpStream>(), body.in_memfd()) {
         return write_from_memfd(socket, head, body, limit).await;
     }
     let body = body.bytes();
@@ -46,20 +45,24 @@ pub(super) async fn write(
 
 /// Writes a response whose body is in the memfd, without copying the body.
 async fn write_from_memfd(
-    socket: &Socket,
+    socket: &TcpStream,
     mut head: &[u8],
     body: &ReadyBody,
     limit: Duration,
 ) -> io::Result<()> {
     while !head.is_empty() {
-        let wrote = timed(limit, socket.send_first(head)).await?;
+        // With `MSG_MORE`, the head and the body can share a packet.
+        let send_head = || Ok(retry_on_intr(|| send(socket, head, SendFlags::NOSIGNAL | SendFlags::MORE))?);
+        let wrote = timed(limit, socket.async_io(Interest::WRITABLE, send_head)).await?;
         head = head.get(wrote..).unwrap_or_default();
     }
     let Some((file, begin)) = body.in_memfd() else { return Ok(()) };
     let (length, mut sent) = (body.bytes().len(), 0_usize);
     while sent < length {
-        let from = begin + sent as u64;
-        let wrote = timed(limit, socket.send_file(file, from, length - sent)).await?;
+        let mut from = begin + sent as u64;
+        let send_body =
+            || Ok(retry_on_intr(|| rustix::fs::sendfile(socket, file, Some(&mut from), length - sent))?);
+        let wrote = timed(limit, socket.async_io(Interest::WRITABLE, send_body)).await?;
         if wrote == 0 {
             return Err(io::ErrorKind::WriteZero.into());
         }
@@ -90,33 +93,4 @@ async fn timed<T>(limit: Duration, work: impl Future<Output = io::Result<T>>) ->
             tokio::time::timeout(limit, work).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
         }
     }
-}
-
-/// Sends as much of a response as possible without blocking. Returns the number of bytes sent.
-pub(super) fn send_nonblocking(
-    socket: &TcpStream,
-    head: &[u8],
-    body: Option<&ReadyBody>,
-) -> io::Result<usize> {
-    let taken = |taken: rustix::io::Result<usize>| match taken {
-        Err(Errno::AGAIN) => Ok(0),
-        other => other,
-    };
-    let Some(body) = body else {
-        return Ok(taken(retry_on_intr(|| send(socket, head, SendFlags::NOSIGNAL)))?);
-    };
-    let bytes = body.bytes();
-    let Some((file, begin)) = body.in_memfd() else {
-        let slices = [IoSlice::new(head), IoSlice::new(bytes)];
-        return Ok(taken(retry_on_intr(|| rustix::io::writev(socket, &slices)))?);
-    };
-    let flags = SendFlags::NOSIGNAL | SendFlags::MORE;
-    let sent = taken(retry_on_intr(|| send(socket, head, flags)))?;
-    if sent < head.len() {
-        return Ok(sent);
-    }
-    let mut from = begin;
-    let sent_of_body =
-        taken(retry_on_intr(|| rustix::fs::sendfile(socket, file, Some(&mut from), bytes.len())))?;
-    Ok(sent + sent_of_body)
 }
