@@ -16,7 +16,7 @@ mod write_rate;
 
 use axum::Router;
 
-pub use routes::short_path::OfficerService;
+pub use routes::anonymous::OfficerService;
 pub use routes::{Api, ApiSettings};
 
 /// The JSON API and pages of the `public` listener. GET and HEAD only.
@@ -25,7 +25,7 @@ pub fn public_router(api: &Api) -> Router {
 }
 
 /// The API and pages of the `officer` listener. `api_contract::routes` says which calls need a bearer token; the pages
-/// do not. A node serves it through [`OfficerService`].
+/// do not.
 pub fn officer_router(api: &Api) -> Router {
     routes::officer::router(api)
 }

@@ -282,7 +282,7 @@ impl Listeners<'_> {
             let server = Server::new(officer, accept, limited)
                 .with_proxies(trusted_proxies)
                 .with_counters(counters.officer);
-            let routes = api::OfficerService::new(&api);
+            let routes = api::OfficerService::new(&api, api::officer_router(&api));
             runtimes.officer.spawn(server.run(routes, stopped(self.stop.clone())))
         });
         let public = public.into_iter().map(|end| {

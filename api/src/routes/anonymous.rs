@@ -3,16 +3,22 @@
 //! Invariant: a path runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
 //! response to a request without an account is paced.
 
-use std::net::IpAddr;
+use std::convert::Infallible;
+use std::task::{Context, Poll};
 
 use api_contract::error::{Code, Problem};
 use api_contract::routes::PublicCall;
-use api_http::Pacer;
+use api_http::address::client_address;
+use axum::body::{Body, Bytes, HttpBody};
+use axum::extract::Request;
+use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use http_body::Body as _;
+use axum::{BoxError, Router};
+use futures_util::future::BoxFuture;
 use tokio::task::JoinSet;
+use tower::Service;
 
-use super::{Api, health};
+use super::{Api, HandlerState, Listener, health, short_path};
 
 /// Marks the response to a request that had a valid session, or has opened one.
 #[derive(Clone, Copy)]
@@ -33,10 +39,7 @@ pub(super) fn is_public(path: &str) -> bool {
 }
 
 /// Runs a handler on the readers' thread. Dropping the future cancels it.
-pub(super) async fn on_readers(
-    api: &Api,
-    handler: impl Future<Output = Response> + Send + 'static,
-) -> Response {
+async fn on_readers(api: &Api, handler: impl Future<Output = Response> + Send + 'static) -> Response {
     let Some(readers) = &api.0.readers else { return handler.await };
     let mut task = JoinSet::new();
     task.spawn_on(handler, readers);
@@ -47,19 +50,60 @@ pub(super) async fn on_readers(
         .unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
 }
 
-/// The pacing queue for a request. Health checks have their own queue. Otherwise they would time out behind large
-/// pages, and a flood would take every node out of the officers' rotation.
-pub(super) fn pacer(api: &Api, is_check: bool) -> &Pacer {
-    if is_check { &api.0.health_checks } else { &api.0.anonymous }
+/// Wraps the router of the `officer` listener: moves public pages to the readers' thread, and paces responses.
+#[derive(Clone)]
+pub struct OfficerService {
+    state: HandlerState,
+    router: Router,
 }
 
-/// Delays a response unless its request had a valid session.
-pub(super) async fn paced(pacer: &Pacer, address: IpAddr, response: Response) -> Response {
-    if response.extensions().get::<Authenticated>().is_none() {
-        let bytes = response.body().size_hint().lower();
-        pacer.wait(address, bytes).await;
+impl OfficerService {
+    pub fn new(api: &Api, router: Router) -> Self {
+        Self { state: HandlerState::new(api, Listener::Officer), router }
     }
-    response
+}
+
+impl<B> Service<Request<B>> for OfficerService
+where
+    B: HttpBody<Data = Bytes> + Send + 'static,
+    B::Error: Into<BoxError>,
+{
+    type Response = Response;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+
+    fn poll_ready(&mut self, _context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: Request<B>) -> Self::Future {
+        let Self { state, mut router } = self.clone();
+        let request = request.map(Body::new);
+        let (address, path) = (client_address(request.extensions()), request.uri().path());
+        if let Some(names) = short_path::names(&request) {
+            return Box::pin(async move {
+                let response = short_path::put(&state, names, request).await;
+                if response.status() == StatusCode::UNAUTHORIZED {
+                    state.api.0.anonymous.wait(address, 0).await;
+                }
+                Ok(response)
+            });
+        }
+        let (is_public, is_check) = (is_public(path), path == health::READY);
+        let handler = async move { router.call(request).await.into_response() };
+        Box::pin(async move {
+            let api = &state.api;
+            let response = if is_public { on_readers(api, handler).await } else { handler.await };
+            if response.extensions().get::<Authenticated>().is_none() {
+                // Health checks have their own queue. Otherwise they would time out behind large pages, and a flood
+                // would take every node out of the officers' rotation.
+                let pacer = if is_check { &api.0.health_checks } else { &api.0.anonymous };
+                let bytes = response.body().size_hint().lower();
+                pacer.wait(address, bytes).await;
+            }
+            Ok(response)
+        })
+    }
 }
 
 #[cfg(test)]

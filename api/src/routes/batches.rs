@@ -26,7 +26,7 @@ use tally::ids::{RequestKey, hex};
 use tally::outcome::Answer;
 use tally::station::Submission;
 
-use super::precheck::{self, Parser, Precondition};
+use super::precheck::{self, Precondition};
 use super::reading::contest_named;
 use super::tallies::{self, Target};
 use super::{HandlerState, RequestId, json};
@@ -52,23 +52,13 @@ pub(super) async fn submit(
     Extension(id): Extension<RequestId>,
     request: Request,
 ) -> Result<Response, Problem> {
-    write(&state, &caller, &id, request, Parser::General).await
-}
-
-/// The work of [`submit`].
-pub(super) async fn write(
-    state: &HandlerState,
-    caller: &Caller,
-    id: &RequestId,
-    request: Request,
-    parser: Parser,
-) -> Result<Response, Problem> {
+    let (state, caller, id) = (&state, &caller, &id);
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
     let bytes = precheck::bytes(&parts.headers, body, BULK_BYTES_MAX).await?;
     let key =
         parts.headers.contains_key("idempotency-key").then(|| precheck::key(&parts.headers)).transpose();
-    let plain = (parser == Parser::PlainFirst && key.is_ok()).then(|| validate_plain(state, caller, &bytes));
+    let plain = key.is_ok().then(|| validate_plain(state, caller, &bytes));
     let (keys, validated) = if let Some(plain) = plain.flatten() {
         plain
     } else {

@@ -21,6 +21,7 @@ use futures_util::FutureExt as _;
 use tokio::time::Instant;
 use tracing::{Instrument as _, field};
 
+use super::anonymous::Authenticated;
 use super::meters::ResponseSample;
 use super::slow::SLOW;
 use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compression};
@@ -136,7 +137,7 @@ fn asks_to_wait(query: &str) -> bool {
 /// Writes a problem's body, and converts the router's own refusals to problems.
 fn with_problem_body(mut response: Response, id: &str) -> Response {
     if let Some(problem) = response.extensions_mut().remove::<Problem>() {
-        return problem.respond(id);
+        return replaced(&response, problem.respond(id));
     }
     let failed = response.status().is_client_error() || response.status().is_server_error();
     if !failed || response.extensions().get::<PlainTextError>().is_some() || has_own_body(response.headers())
@@ -147,7 +148,15 @@ fn with_problem_body(mut response: Response, id: &str) -> Response {
         Code::ALL.into_iter().find(|code| code.status() == response.status()).unwrap_or(Code::BadRequest);
     let allow = response.headers().get(ALLOW).and_then(|allow| allow.to_str().ok());
     let allow = allow.map(|allow| allow.split(',').map(str::trim).collect::<Vec<_>>().join(", "));
-    Problem { allow, ..Problem::new(code) }.respond(id)
+    replaced(&response, Problem { allow, ..Problem::new(code) }.respond(id))
+}
+
+/// Keeps the mark of a valid session, so that an officer's refusal does not wait behind a flood.
+fn replaced(old: &Response, mut new: Response) -> Response {
+    if let Some(&mark) = old.extensions().get::<Authenticated>() {
+        new.extensions_mut().insert(mark);
+    }
+    new
 }
 
 /// Whether a response has a handler's body. The router's own refusals have no body or plain text.

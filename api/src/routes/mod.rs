@@ -5,7 +5,7 @@
 
 mod accounts;
 mod amendments;
-mod anonymous;
+pub(crate) mod anonymous;
 mod attachments;
 mod audit;
 mod backup;
@@ -43,7 +43,7 @@ mod requests;
 mod responses;
 mod search;
 mod session;
-pub(crate) mod short_path;
+mod short_path;
 mod slow;
 mod sms;
 mod steps;

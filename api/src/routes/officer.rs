@@ -1,6 +1,5 @@
 //! The `officer` listener: all public reads, plus officers' writes.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use api_contract::error::{Code, Problem};
@@ -8,7 +7,7 @@ use api_contract::routes::{self, Access, Operation};
 use api_http::address::client_address;
 use axum::Router;
 use axum::extract::{MatchedPath, Request, State};
-use axum::http::{HeaderMap, Method};
+use axum::http::Method;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use tally::audit::RejectionKind;
@@ -49,7 +48,7 @@ fn required_access(route: Option<&str>, method: &Method, path: &str) -> Access {
 /// Authenticates first, so that a client without a session gets 401 and learns nothing about paths, methods or bodies.
 async fn authenticated(
     State(state): State<HandlerState>,
-    mut request: Request,
+    request: Request,
     next: Next,
 ) -> Result<Response, Problem> {
     let (route, path) = (request.extensions().get::<MatchedPath>(), request.uri().path());
@@ -68,31 +67,33 @@ async fn authenticated(
             Ok(response)
         }
         Access::Token | Access::Operator(_) => {
-            let caller = authenticate(&state, request.headers()).await?;
-            let (username, address) = (caller.account.username.clone(), client_address(request.extensions()));
-            request.extensions_mut().insert(caller);
-            let mut response = next.run(request).await;
-            audit_denial(&state, &response, &username, address);
+            let run = |caller: Caller, mut request: Request| {
+                request.extensions_mut().insert(caller);
+                next.run(request)
+            };
+            let mut response = with_session(&state, request, run).await?;
             response.extensions_mut().insert(anonymous::Authenticated);
             Ok(response)
         }
     }
 }
 
-/// Finds the caller, and keeps its session alive.
-pub(super) async fn authenticate(state: &HandlerState, headers: &HeaderMap) -> Result<Caller, Problem> {
-    let caller = auth::authenticate(state.ports().queries.as_ref(), headers).await?;
+/// Runs a handler for the caller. Keeps the session alive, and reports a 403 to the audit log.
+pub(super) async fn with_session<F: Future<Output = Response>>(
+    state: &HandlerState,
+    request: Request,
+    handler: impl FnOnce(Caller, Request) -> F,
+) -> Result<Response, Problem> {
+    let caller = auth::authenticate(state.ports().queries.as_ref(), request.headers()).await?;
     if caller.unseen {
         touch(state, &caller);
     }
-    Ok(caller)
-}
-
-/// Reports a 403 to the audit log.
-pub(super) fn audit_denial(state: &HandlerState, response: &Response, username: &str, address: IpAddr) {
+    let (username, address) = (caller.account.username.clone(), client_address(request.extensions()));
+    let response = handler(caller, request).await;
     if response.extensions().get::<Problem>().is_some_and(|problem| problem.code == Code::Forbidden) {
-        state.record_rejection(RejectionKind::Denied, username, address);
+        state.record_rejection(RejectionKind::Denied, &username, address);
     }
+    Ok(response)
 }
 
 /// Records that a session is in use. If that fails or too many updates are pending, its next use tries again.

@@ -24,15 +24,6 @@ use tally::units;
 
 use super::HandlerState;
 
-/// How the body of a form or batch is read.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Parser {
-    /// Parses the body into a tree of JSON values.
-    General,
-    /// Reads the body straight from its bytes. The general parser rereads any body that would be refused.
-    PlainFirst,
-}
-
 /// The revision that the caller expects the form to have.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Precondition {

@@ -22,7 +22,7 @@ use tally::contest::Contest;
 use tally::ids::{AccountId, Fingerprint, RequestKey};
 use tally::station::{Station, Submission};
 
-use super::precheck::{self, Parser, Precondition};
+use super::precheck::{self, Precondition};
 use super::reading::{contest_named, station_by_code};
 use super::{HandlerState, json, replayed};
 use crate::auth::Caller;
@@ -150,24 +150,14 @@ pub(super) async fn put(
     Path((contest, station)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, Problem> {
-    write(&state, &caller, (&contest, &station), request, Parser::General).await
-}
-
-/// The work of [`put`].
-pub(super) async fn write(
-    state: &HandlerState,
-    caller: &Caller,
-    names: (&str, &str),
-    request: Request,
-    parser: Parser,
-) -> Result<Response, Problem> {
+    let names = (contest.as_str(), station.as_str());
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
     let bytes = precheck::bytes(&parts.headers, body, JSON_BYTES_MAX).await?;
-    let plain = (parser == Parser::PlainFirst).then(|| check_plain(state, caller, names, &parts, &bytes));
-    let CheckedForm { request, expected, target, submission } = match plain.flatten() {
+    let plain = check_plain(&state, &caller, names, &parts, &bytes);
+    let CheckedForm { request, expected, target, submission } = match plain {
         Some(checked) => checked,
-        None => Box::pin(check(state, caller, names, parse_request(&parts, &bytes)?)).await?,
+        None => Box::pin(check(&state, &caller, names, parse_request(&parts, &bytes)?)).await?,
     };
     // Release the connection's read buffer before the long wait for the commit.
     drop((parts, bytes));

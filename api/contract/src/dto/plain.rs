@@ -1,4 +1,5 @@
-//! Reads the usual form straight from its bytes, without a tree of JSON values.
+//! Reads the usual form straight from its bytes, without a tree of JSON values. That saves 6 % of the processor time of a
+//! single write, and a fifth of a batch (`docs/adr/0013-special-paths.md`).
 //!
 //! Invariant: this reader never refuses. It returns `None` for anything wrong or unusual, such as an escape in a text,
 //! and the general parser then decides. For a body that it reads, both give the same submission and canonical text.

@@ -1,20 +1,9 @@
-//! The short path for forms and the router return the same responses and store the same rows.
-
-use std::process::Command;
+//! The short path with the plain reader, and the router with the general parser, answer alike and store the same rows.
 
 use api_contract::dto::plain::PlainBody;
 use serde_json::{Value, json};
 
-use super::world::{Reply, STATION, WITHOUT_SHORT_PATH, World, form, raw, uuid};
-
-#[test]
-fn write_tests_pass_without_the_short_path() {
-    let modules = ["bad_bodies::", "bad_input::", "batches::", "idempotency::", "statuses::"];
-    let mut tests = Command::new(std::env::current_exe().unwrap());
-    let output = tests.args(modules).env(WITHOUT_SHORT_PATH, "1").output().unwrap();
-    let printed = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && modules.iter().all(|module| printed.contains(module)), "{printed}");
-}
+use super::world::{Reply, STATION, World, form, raw, uuid};
 
 /// The places of all values in a JSON tree, as pointers.
 fn pointers(value: &Value, own: &str, found: &mut Vec<String>) {
@@ -98,15 +87,19 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
     ];
     let (mut plain, mut stored) = (0, 0);
     for text in variants(body) {
-        let [short, general] = [(); 2].map(|()| World::over(world.node.copy()));
-        let router = api::officer_router(&general.api);
-        let by_short_path = raw(&short.officer, method, path, &headers, text.clone().into()).await;
-        let by_router = raw(&router, method, path, &headers, text.clone().into()).await;
-        assert_eq!(comparable(&by_short_path), comparable(&by_router), "{text}");
+        // The plain reader takes no escapes. The padding keeps the columns in error messages equal.
+        let escaped = text.replace(r#""100025""#, r#""\u003100025""#);
+        let text = text.replace(r#""100025""#, r#""100025"     "#);
+        assert!(!is_plain(escaped.as_bytes()) || !text.contains("100025"), "{escaped}");
+        let [first, second] = [(); 2].map(|()| World::over(world.node.copy()));
+        let by_plain = raw(&first.officer, method, path, &headers, text.clone().into()).await;
+        let by_general =
+            raw(&api::officer_router(&second.api), method, path, &headers, escaped.clone().into()).await;
+        assert_eq!(comparable(&by_plain), comparable(&by_general), "{text}");
         // The rows include the fingerprint of the request.
-        assert!(short.node.rows() == general.node.rows(), "{text}");
-        plain += usize::from(is_plain(text.as_bytes()));
-        stored += short.node.remembered() - world.node.remembered();
+        assert!(first.node.rows() == second.node.rows(), "{text}");
+        plain += usize::from(escaped != text && is_plain(text.as_bytes()));
+        stored += first.node.remembered() - world.node.remembered();
     }
     assert!(plain > 50 && stored > 50, "{plain} plain bodies, {stored} stored");
 }
@@ -119,13 +112,13 @@ fn submission() -> Value {
 }
 
 #[tokio::test]
-async fn form_variants_get_same_response_on_both_paths() {
+async fn form_variants_get_same_response_from_both_readers() {
     let path = format!("/api/v1/tallies/ppwp/{STATION}");
     compare("PUT", &path, &submission(), |bytes| PlainBody::of_put(bytes).is_some()).await;
 }
 
 #[tokio::test]
-async fn batch_variants_get_same_response_on_both_paths() {
+async fn batch_variants_get_same_response_from_both_readers() {
     let mut item = submission();
     let target = json!({"key": uuid(), "contest": "ppwp", "station": STATION, "if_revision": 0});
     item.as_object_mut().unwrap().extend(target.as_object().unwrap().clone());

@@ -1,0 +1,25 @@
+//! The `officer` listener paces clients without an account, and no others.
+
+use tokio::time::Instant;
+
+use super::world::{STATION, World, raw};
+
+#[tokio::test]
+async fn refusal_is_paced_only_without_session() {
+    let world = World::new().await;
+    let form = format!("/api/v1/tallies/ppwp/{STATION}");
+    let sessions = [(world.token("petugas").await, 400, false), ("unknown".to_owned(), 401, true)];
+    tokio::time::pause();
+    for (token, status, paced) in sessions {
+        let bearer = format!("Bearer {token}");
+        let headers = [("authorization", &*bearer), ("content-type", "application/json")];
+        for (method, path) in [("PUT", &*form), ("POST", "/api/v1/batches")] {
+            let began = Instant::now();
+            // Twice the pacer's burst.
+            for _ in 0..200 {
+                assert_eq!(raw(&world.officer, method, path, &headers, "{".into()).await.status, status);
+            }
+            assert_eq!(!began.elapsed().is_zero(), paced, "{method} {status}");
+        }
+    }
+}
