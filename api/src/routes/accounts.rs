@@ -18,9 +18,9 @@ use tally::account::{Account, Role};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, RequestIdentity};
 use tally::outcome::{Answer, Outcome};
 
+use super::bodies::{identity, read_write};
 use super::credentials::check_role_level;
 use super::params::Params;
-use super::requests::{identity, read_write};
 use super::responses::{no_content, no_store};
 use super::{HandlerState, ViewStamp, json, listed, replayed};
 use crate::auth::Caller;

@@ -24,8 +24,8 @@ use axum::response::{IntoResponse as _, Response};
 use tally::account::Role;
 use tally::ids::{AttachmentId, hex};
 
+use super::bodies::json_body;
 use super::params::Params;
-use super::requests::json_body;
 use super::{HandlerState, ViewStamp, downloads, json};
 use crate::auth::Caller;
 

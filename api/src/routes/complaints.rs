@@ -25,9 +25,9 @@ use tally::ids::{AccountId, ContestId};
 use tally::outcome::{Answer, Refusal};
 use tally::region::StationCode;
 
+use super::bodies::read_write;
 use super::params::Params;
 use super::reading::{contest_named, station_by_code};
-use super::requests::read_write;
 use super::tallies::target;
 use super::{HandlerState, ViewStamp, json, listed, page, precheck, replayed};
 use crate::auth::Caller;

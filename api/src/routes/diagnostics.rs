@@ -9,8 +9,8 @@ use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 
+use super::bodies::json_body;
 use super::params::Params;
-use super::requests::json_body;
 use super::{HandlerState, json};
 
 const PROFILE_S_DEFAULT: u64 = 10;

@@ -21,7 +21,7 @@ use futures_util::FutureExt as _;
 use tokio::time::Instant;
 use tracing::{Instrument as _, field};
 
-use super::anonymous::Authenticated;
+use super::access::Authenticated;
 use super::meters::ResponseSample;
 use super::slow::SLOW;
 use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compression};

@@ -18,7 +18,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::response::{IntoResponse as _, Response};
 use tally::ids::{LogTime, NodeId};
 
-use super::requests::json_body;
+use super::bodies::json_body;
 use super::{HandlerState, json, precheck};
 
 pub(super) async fn invite(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {

@@ -10,8 +10,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use tally::ids::NodeId;
 
+use super::bodies::json_body;
 use super::params::{INTEGER_MAX, Params};
-use super::requests::json_body;
 use super::{HandlerState, ViewStamp, json, page};
 
 pub(super) async fn cluster(State(state): State<HandlerState>) -> Result<Response, Problem> {

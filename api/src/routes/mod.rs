@@ -3,6 +3,7 @@
 //! Invariant: a handler returns a value or a [`Problem`]. Only `envelope` adds common headers, problem bodies, 304 and
 //! counters.
 
+mod access;
 mod accounts;
 mod amendments;
 pub(crate) mod anonymous;
@@ -10,6 +11,7 @@ mod attachments;
 mod audit;
 mod backup;
 mod batches;
+mod bodies;
 mod catalog;
 mod complaints;
 mod compression;

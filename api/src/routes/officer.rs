@@ -14,7 +14,7 @@ use tally::audit::RejectionKind;
 use tally::command::{Command, Item};
 
 use super::envelope::envelope;
-use super::{Api, HandlerState, Listener, anonymous, dispatch, lapor};
+use super::{Api, HandlerState, Listener, access, dispatch, lapor};
 use crate::auth::{self, Caller};
 
 pub(crate) fn router(api: &Api) -> Router {
@@ -42,7 +42,7 @@ fn required_access(route: Option<&str>, method: &Method, path: &str) -> Access {
         let first = || routes::access_at(Listener::Officer, route).next().map(|(_, access)| access);
         routes::access(Listener::Officer, route, method).or_else(first)
     });
-    of_row.unwrap_or_else(|| if anonymous::is_guarded(path) { Access::Token } else { Access::Anonymous })
+    of_row.unwrap_or_else(|| if access::is_guarded(path) { Access::Token } else { Access::Anonymous })
 }
 
 /// Authenticates first, so that a client without a session gets 401 and learns nothing about paths, methods or bodies.
@@ -53,7 +53,7 @@ async fn authenticated(
 ) -> Result<Response, Problem> {
     let (route, path) = (request.extensions().get::<MatchedPath>(), request.uri().path());
     match required_access(route.map(MatchedPath::as_str), request.method(), path) {
-        Access::Anonymous if anonymous::is_public(path) => {
+        Access::Anonymous if access::is_public(path) => {
             super::public::limit_per_address(State(state), request, next).await
         }
         Access::Anonymous | Access::Invitation => Ok(next.run(request).await),
@@ -62,7 +62,7 @@ async fn authenticated(
             if response.status().is_success() {
                 // Exempt a successful sign-in from pacing: a district's officers may share their address with a
                 // flooding client.
-                response.extensions_mut().insert(anonymous::Authenticated);
+                response.extensions_mut().insert(access::Authenticated);
             }
             Ok(response)
         }
@@ -72,7 +72,7 @@ async fn authenticated(
                 next.run(request)
             };
             let mut response = with_session(&state, request, run).await?;
-            response.extensions_mut().insert(anonymous::Authenticated);
+            response.extensions_mut().insert(access::Authenticated);
             Ok(response)
         }
     }

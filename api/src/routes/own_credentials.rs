@@ -14,7 +14,7 @@ use axum::response::Response;
 use tally::account::{SECRET_BYTES_MAX, SECRET_BYTES_MIN, SecondFactor};
 use tally::command::{Command, Item, RequestIdentity};
 
-use super::requests::read_write;
+use super::bodies::read_write;
 use super::responses::{no_content, no_store};
 use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, second_factor};

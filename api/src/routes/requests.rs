@@ -1,50 +1,23 @@
-//! Reads the body and identity of a request, and looks up its stored outcome.
+//! Looks up the stored outcome of a request.
 //!
 //! Invariant: only the account that sent a request, and that account's administrators, can read its outcome.
 
 use api_contract::dto::batch::parse_key;
 use api_contract::dto::requests::RequestFound;
 use api_contract::error::{Code, Problem};
-use api_contract::limits::JSON_BYTES_MAX;
 use api_reads::ports::{ReadError, StateView};
 use axum::Extension;
-use axum::extract::{Path, Request, State};
-use axum::http::request::Parts;
+use axum::extract::{Path, State};
 use axum::response::Response;
-use serde_json::Value;
 use tally::amendment::Obstacle;
-use tally::command::RequestIdentity;
 use tally::ids::RequestKey;
 use tally::outcome::{Outcome, Refusal};
 use tally::row::RememberedAnswer;
 
 use super::accounts::{may_list, may_see};
 use super::params::Params;
-use super::{HandlerState, ViewStamp, page, precheck};
+use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
-
-/// Reads the JSON body of a request that has no idempotency key.
-pub(super) async fn json_body(request: Request) -> Result<Value, Problem> {
-    let (parts, body) = request.into_parts();
-    precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
-}
-
-/// Reads the JSON body of a write without a precondition, then its idempotency key.
-pub(super) async fn read_write(
-    request: Request,
-    bytes_max: usize,
-) -> Result<(RequestIdentity, Value), Problem> {
-    let (parts, body) = request.into_parts();
-    let body = precheck::body(&parts.headers, body, bytes_max).await?;
-    Ok((identity(&parts, &body)?, body))
-}
-
-/// The key and fingerprint of a write without a precondition. `body` is `Null` if the call has none.
-pub(super) fn identity(parts: &Parts, body: &Value) -> Result<RequestIdentity, Problem> {
-    let key = precheck::key(&parts.headers)?;
-    let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, body);
-    Ok(RequestIdentity { key, fingerprint })
-}
 
 /// The outcome of a request by the caller or by an account that the caller administers.
 pub(super) async fn find(

@@ -23,7 +23,7 @@ use tally::ids::{Fingerprint, RequestKey};
 use tally::outcome::{Outcome, Refusal};
 use tracing::Instrument as _;
 
-use super::requests::identity;
+use super::bodies::identity;
 use super::responses::{no_content, no_store};
 use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, second_factor, token};

@@ -18,8 +18,8 @@ use transparency::checkpoint::Statement;
 use transparency::keys::KeyList;
 use transparency::reader::has_history;
 
+use super::bodies::json_body;
 use super::log::in_pool;
-use super::requests::json_body;
 use super::{HandlerState, precheck};
 
 /// Longest verifier key of a witness, in bytes. Its name is repeated in every cosignature.

@@ -55,7 +55,7 @@ pub struct SearchResult {
 
 impl SearchResult {
     /// The `kind` of a region.
-    pub const REGION: &str = "region";
+    pub const REGION: &str = sets::REGION;
     /// The `kind` of a station.
-    pub const STATION: &str = "station";
+    pub const STATION: &str = sets::STATION;
 }

@@ -7,7 +7,6 @@ use tally::election::KINDS;
 use tally::region::Level;
 use tally::{account, amendment, complaint, epoch, rules, station};
 
-use super::search::SearchResult;
 use crate::media;
 
 /// Declares each set as a type that has only a schema. The comment becomes its description.
@@ -36,6 +35,9 @@ pub(super) const CERTIFICATION_LEVELS: [Level; 4] =
 pub(super) const COMPLAINT_OPEN: &str = "open";
 /// Why a region is out of the count.
 pub(super) const DISSOLVED: &str = "dissolved";
+/// The kinds of places.
+pub(super) const REGION: &str = "region";
+pub(super) const STATION: &str = "station";
 /// The states of an account's one-time code.
 pub(super) const CODE_STATES: [&str; 3] = ["none", "unused", "used"];
 
@@ -73,7 +75,7 @@ closed_sets! {
     /// An election that fills councils.
     CouncilElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id);
     /// The kind of a place in search results.
-    PlaceKind = [SearchResult::REGION, SearchResult::STATION];
+    PlaceKind = [REGION, STATION];
     /// The kind of an option in search results.
     OptionKind = ["party", "candidate"];
 

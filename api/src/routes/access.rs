@@ -1,0 +1,40 @@
+//! Tells requests with an account from anonymous ones on the `officer` listener.
+
+use api_contract::routes::PublicCall;
+
+use super::health;
+
+/// Marks the response to a request that had a valid session, or has opened one.
+#[derive(Clone, Copy)]
+pub(super) struct Authenticated;
+
+fn is_below(path: &str, root: &str) -> bool {
+    path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+/// Whether a path belongs to the API, where even an unknown path needs a token.
+pub(super) fn is_guarded(path: &str) -> bool {
+    path == const { PublicCall::GetOpenApi.route().path } || is_below(path, "/api/v1")
+}
+
+/// Whether a path is a public page: not the API, the entry app's files, the back office or the health check.
+pub(super) fn is_public(path: &str) -> bool {
+    !is_guarded(path) && !is_below(path, "/entri") && !is_below(path, "/meja") && path != health::READY
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn path_that_only_resembles_reserved_prefix_is_public() {
+        assert!(
+            ["/", "/entri2/0", "/mejaku/0", "/api/v10", "/log/keys", "/lapor/1/ppwp"]
+                .into_iter()
+                .all(is_public)
+        );
+        assert!(
+            !["/entri", "/entri/sw.js", "/meja/akun", "/api/v1", "/api/v1/me"].into_iter().any(is_public)
+        );
+    }
+}
