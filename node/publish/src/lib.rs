@@ -17,7 +17,7 @@
 //! the chosen depth, checks each page's sums, and lists every file with its hash in a manifest that also says whether
 //! the pages of each contest share one log index. Any file server can serve that tree with no node running
 //! (`docs/deploy/static-site.md`). Speed is not the reason: a node serves a cached page faster than nginx serves a
-//! file. `docs/start/performance.md` has both measurements.
+//! file (`docs/start/performance.md`).
 #![forbid(unsafe_code)]
 
 pub mod address;
