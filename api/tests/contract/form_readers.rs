@@ -1,9 +1,20 @@
 //! The short path with the plain reader, and the router with the general parser, answer alike and store the same rows.
 
+use std::process::Command;
+
 use api_contract::dto::plain::PlainBody;
 use serde_json::{Value, json};
 
-use super::world::{Reply, STATION, World, form, raw, uuid};
+use super::world::{Reply, STATION, WITHOUT_SHORT_PATH, World, form, raw, uuid};
+
+#[test]
+fn write_tests_pass_without_the_short_path() {
+    let modules = ["bad_bodies::", "bad_input::", "batches::", "idempotency::", "statuses::"];
+    let mut tests = Command::new(std::env::current_exe().unwrap());
+    let output = tests.args(modules).env(WITHOUT_SHORT_PATH, "1").output().unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && modules.iter().all(|module| printed.contains(module)), "{printed}");
+}
 
 /// The places of all values in a JSON tree, as pointers.
 fn pointers(value: &Value, own: &str, found: &mut Vec<String>) {

@@ -25,6 +25,8 @@ pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";
 pub(crate) const FAR: &str = "3201011001001";
 pub(crate) const PASSWORD: &str = "kata sandi yang panjang";
+/// If this variable is set, forms go through the router like all other requests.
+pub(crate) const WITHOUT_SHORT_PATH: &str = "RAKIT_TEST_WITHOUT_SHORT_PATH";
 
 /// A node with its three routers.
 pub(crate) struct World {
@@ -148,8 +150,11 @@ impl World {
         let api = Api::new(ports, publisher.clone(), settings);
         Self {
             public: api::public_router(&api),
-            officer: Router::new()
-                .fallback_service(api::OfficerService::new(&api, api::officer_router(&api))),
+            officer: if std::env::var_os(WITHOUT_SHORT_PATH).is_some() {
+                api::officer_router(&api)
+            } else {
+                Router::new().fallback_service(api::OfficerService::new(&api, api::officer_router(&api)))
+            },
             ops: api::ops_router(&api),
             api,
             publisher,
