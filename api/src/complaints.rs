@@ -1,8 +1,8 @@
 //! Rate limits for complaints, per address and per node.
 //!
-//! The table has a fixed size and stores no addresses, only hashes keyed with a per-process secret. On a collision the
-//! later address takes over the cell, so no client is refused for another's complaints. A complaint over a limit is
-//! refused immediately.
+//! The table of counters has a fixed size and stores no addresses, only hashes keyed with a per-process secret. On a
+//! collision the later address replaces the earlier one, so no client is refused for another's complaints. A complaint
+//! over a limit is refused immediately.
 
 use std::net::IpAddr;
 

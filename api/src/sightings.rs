@@ -1,4 +1,4 @@
-//! Batches this node's refusals (sightings), such as failed sign-ins, for the audit log.
+//! Batches sightings for the audit log. A sighting is a request that this node rejected, such as a failed sign-in.
 //!
 //! Equal sightings within a few seconds become one entry with a count. The table is bounded; when it is full, new
 //! sightings are counted without username and address. A batch with an unknown outcome is retried under the same
@@ -18,7 +18,7 @@ use tally::ids::{Fingerprint, RequestKey};
 
 /// Batching interval, in milliseconds.
 const GATHER_MS: u64 = 2_000;
-/// One table entry per kind of sighting is reserved for overflow.
+/// The table reserves one entry per kind of rejection, for the counts that do not fit once it is full.
 const KINDS: usize = RejectionKind::ALL.len();
 
 type SightingCounts = BTreeMap<(RejectionKind, String, Address), u32>;
@@ -30,7 +30,7 @@ struct Table {
     writer_running: bool,
 }
 
-/// The sightings of this node that are not in the audit log yet.
+/// The requests that this node rejected and that are not in the audit log yet.
 #[derive(Clone, Default)]
 pub(crate) struct Sightings(Arc<Mutex<Table>>);
 
@@ -43,7 +43,7 @@ pub(crate) fn address(address: IpAddr) -> Address {
 }
 
 impl Sightings {
-    /// Counts a sighting; it is in the audit log a few seconds later.
+    /// Counts a rejected request. It reaches the audit log a few seconds later.
     pub(crate) fn record_rejection(
         &self,
         commands: &Arc<dyn Commands>,
@@ -77,7 +77,8 @@ impl Sightings {
         }
     }
 
-    /// Takes the pending batch and gives it a new key. `None` ends the flush task; the next sighting starts a new one.
+    /// Takes the pending batch and gives it a new idempotency key. `None` ends the flush task; the next rejected
+    /// request starts a new task.
     fn take(&self) -> Option<Item> {
         let mut table = self.0.lock();
         if table.counts.is_empty() {
@@ -164,7 +165,7 @@ mod tests {
         record_rejection("a");
         record_rejection("a");
         tokio::time::sleep(Duration::from_millis(GATHER_MS + GATHER_MS / 2)).await;
-        // A new sighting goes into the next batch, not into the one being retried.
+        // A new rejection goes into the next batch, not into the one being retried.
         record_rejection("b");
         tokio::time::sleep(Duration::from_millis(10 * GATHER_MS)).await;
         let sent = cluster.sent.lock().clone();
@@ -173,14 +174,14 @@ mod tests {
         assert_eq!(written, [first.clone(), first.clone(), first, next]);
         assert!(sent[0].request.is_some() && sent[0] == sent[1] && sent[1] == sent[2]);
         assert_ne!(sent[2].request, sent[3].request);
-        // A sighting after the flush task has ended starts a new task.
+        // A rejection after the flush task has ended starts a new task.
         record_rejection("c");
         tokio::time::sleep(Duration::from_millis(2 * GATHER_MS)).await;
         assert_eq!(cluster.sent.lock().len(), 5);
     }
 
     #[test]
-    fn full_table_still_counts_every_sighting() {
+    fn full_table_still_counts_every_rejected_request() {
         let mut table = Table::default();
         for number in 0..1_000_u32 {
             table.count(RejectionKind::SignInFailed, number.to_string(), Address::default());

@@ -50,7 +50,7 @@ impl Window {
 /// is keyed with a secret, so clients cannot choose collisions.
 pub(crate) struct Windows {
     secret: [u8; 16],
-    /// Each window with its owner's tag, which is another part of the hash.
+    /// Each window with a tag that identifies its key. The tag is taken from other bits of the hash than the index.
     cells: Vec<(u64, Window)>,
 }
 
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn success_clears_the_account_but_not_the_address() {
+    fn successful_sign_in_does_not_unblock_a_blocked_address() {
         let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         for name in 0..FAILURES_PER_ADDRESS_MAX {

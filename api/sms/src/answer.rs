@@ -39,14 +39,14 @@ pub enum Rejection {
     OtherGateway,
     /// The message names none of the station's ballots. Holds the words that the sender can choose from.
     Ballot(Vec<&'static str>),
-    /// Too few or too many numbers.
+    /// A typed message has too few or too many vote counts.
     Count {
-        /// The options of the ballot.
+        /// How many options the ballot has.
         options: usize,
-        /// The numbers after the code.
+        /// How many numbers follow the printed code.
         found: usize,
     },
-    /// A number does not fit into a box.
+    /// A number is too large for a box of the form.
     TooLarge {
         digits: String,
         /// The largest one allowed.
@@ -104,13 +104,13 @@ fn invalid_votes(invalid: Option<u32>) -> String {
     invalid.map(|invalid| format!(", tidak sah {invalid}")).unwrap_or_default()
 }
 
-/// Explains how to replace a revision. The wording is conditional, because a delayed message gets this hint too.
+/// Explains how to replace a revision. It says "if that is wrong", because the rejected SMS may be an old, delayed one.
 fn replace_hint(revision: u32) -> String {
     let word = if revision == 1 { "RALAT".to_owned() } else { format!("RALAT{revision} (tanpa spasi)") };
     format!("Jika itu salah, kirim ulang dengan kata {word} setelah kode.")
 }
 
-/// Whether a text is one SMS, in characters that the GSM default alphabet and ASCII share.
+/// Whether a text fits one SMS and uses only characters that the GSM default alphabet and ASCII share.
 pub fn is_one_message(text: &str) -> bool {
     let is_shared = |byte: u8| byte.is_ascii_alphanumeric() || b" !\"#%&'()*+,-./:;<=>?".contains(&byte);
     text.len() <= MESSAGE_CHARACTERS_MAX && text.bytes().all(is_shared)
@@ -200,7 +200,7 @@ impl Rejection {
     }
 }
 
-/// The reply for a form from the entry app whose parts `numbers` have not arrived.
+/// The reply to an incomplete multi-part form from the entry app. `numbers` lists the missing parts, out of `count`.
 pub fn parts_missing(numbers: &[usize], count: usize) -> String {
     let numbers = numbers.iter().map(usize::to_string).collect::<Vec<_>>().join(" dan ");
     format!(

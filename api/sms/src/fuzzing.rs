@@ -8,7 +8,7 @@ use crate::typed::TypedMessage;
 /// Reads the bytes as each kind of message.
 ///
 /// # Panics
-/// If a reader panics, or if an answer is not one SMS.
+/// If a parser panics, or if a reply does not fit one SMS.
 pub fn texts(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let joined = Part::parse(&text).ok().and_then(|part| part::join(vec![part]));

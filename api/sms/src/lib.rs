@@ -1,4 +1,4 @@
-//! The texts of forms that travel by SMS, and of their answers. `docs/reference/sms.md` has the formats.
+//! Encodes and parses forms that are sent by SMS, and words the replies. `docs/reference/sms.md` has the formats.
 //!
 //! Invariant: a message of version 1 and a printed code keep their meaning permanently, because phones and sheets
 //! outlive a release. This crate knows no clock, no network and no state.
@@ -19,7 +19,7 @@ pub const MESSAGE_CHARACTERS_MAX: usize = 160;
 /// Longest text that is read, in bytes. A phone may join ten SMS into one message.
 pub const TEXT_BYTES_MAX: usize = 1_600;
 
-/// A text for operators and logs: at most one SMS long, and without the secret of a printed code.
+/// Makes a message safe to log or show to operators: masks the secret of a printed code, and truncates to one SMS.
 pub fn masked(text: &str) -> String {
     let shown = match part::Part::parse(text) {
         Err(part::PartError::OtherText) => typed::masked(text),

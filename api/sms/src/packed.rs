@@ -59,7 +59,7 @@ fn mac(secret: &[u8; 32], fields: &str, options: &[&str]) -> Option<String> {
     Some(bits::prefix(&hmac(secret, &parts)?, MAC_CHARACTERS))
 }
 
-/// The rules with their bit in `confirm`.
+/// Each rule with the position of its bit in the encoded `confirm` field.
 fn rule_bits() -> impl Iterator<Item = (RuleId, u32)> {
     (1..=u8::MAX).filter_map(RuleId::new).zip((0..RULE_BITS).rev())
 }

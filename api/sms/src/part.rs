@@ -12,14 +12,14 @@ use crate::bits;
 pub(crate) const VERSION: &str = "RK1";
 /// Maximum number of parts of one form.
 pub const PARTS_MAX: usize = 4;
-/// Characters of the MAC: 66 bits. Each guess costs an SMS.
+/// Length of the MAC in characters: 66 bits. That is enough, because each guess costs an attacker one SMS.
 pub(crate) const MAC_CHARACTERS: usize = 11;
 const GROUP_CHARACTERS: usize = 4;
 const CHECKSUM_CHARACTERS: usize = 3;
 /// Maximum content characters in a single-part message, and in each part of a multi-part message.
 const SINGLE_PIECE_MAX: usize = 152;
 const PIECE_MAX: usize = SINGLE_PIECE_MAX - GROUP_CHARACTERS;
-/// No typed message has this many letters in one word.
+/// A word with more letters is not typed by hand, so its text counts as a damaged message from the entry app.
 const WORD_LETTERS_MAX: usize = 30;
 
 /// A message with a valid checksum.
@@ -74,7 +74,7 @@ impl Part {
     }
 }
 
-/// The content of one whole group, from its parts in any order.
+/// Joins the parts of one form, given in any order. `None` if a part is missing or belongs to another form.
 pub fn join(mut parts: Vec<Part>) -> Option<String> {
     parts.sort_by_key(|part| part.number);
     parts.dedup();

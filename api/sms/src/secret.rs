@@ -1,6 +1,6 @@
 //! The two credentials of an officer for SMS: the entry app's secret, and the code on the printed sheet.
 //!
-//! Invariant: both are derived from the account's row, and an account reset invalidates both.
+//! Invariant: both are derived from the stored account, and an account reset invalidates both.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
@@ -49,8 +49,8 @@ fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
     if level >= SMS_KEY_LEVEL {
         return account.current_sms_key().map(Vec::from);
     }
-    // The one-time code's digest cannot be the key, because the printed sheet reveals it. A password's salt and a
-    // session's id exist only in the replicated state.
+    // The one-time code's digest cannot be the key, because the printed sheet reveals it. Use the salted password hash,
+    // or else the ID of the session that used the code: both exist only in the replicated state.
     let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
     account.password_hash.clone().map(String::into_bytes).or(session)
 }

@@ -10,7 +10,7 @@ use tally::ids::AccountId;
 use crate::answer::Rejection;
 use crate::secret::{ACCOUNT_DIGITS, CODE_DIGITS, damm};
 
-/// The kinds of contest that can be typed, and their words. Answers use the first word.
+/// The kinds of contest that a typed SMS can report, each with the words that name it. Replies use the first word.
 pub const BALLOTS: [(&str, &[&str]); 4] = [
     ("ppwp", &["PRESIDEN", "PRES", "PILPRES", "PPWP"]),
     ("pdpd", &["DPD"]),
@@ -20,7 +20,7 @@ pub const BALLOTS: [(&str, &[&str]); 4] = [
 /// A text with fewer digits is not meant as a form.
 const DIGITS_MIN: usize = 12;
 
-/// The word for a kind of contest, if it can be typed.
+/// The word that replies use for a kind of contest. `None` if a typed SMS cannot report that kind.
 pub fn ballot_word(kind: &str) -> Option<&'static str> {
     BALLOTS.iter().find(|(known, _)| *known == kind)?.1.first().copied()
 }
@@ -41,7 +41,7 @@ pub struct TypedMessage {
     /// The first word that is unknown or contradicts another.
     pub wrong_word: Option<String>,
     numbers: Vec<String>,
-    /// Whether the code's last digit is inside a group of digits.
+    /// Whether more digits follow the code's 16th digit without a separator.
     code_overruns: bool,
 }
 
@@ -91,7 +91,7 @@ impl TypedMessage {
         }
     }
 
-    /// Takes a word, with the digits that follow it without a space. Returns whether it is known.
+    /// Consumes a keyword and any digits attached to it, as in `TPS87`. Returns whether the keyword is valid here.
     fn word(&mut self, token: &str) -> bool {
         let word = token.trim_end_matches(|character: char| character.is_ascii_digit());
         let digits = token.strip_prefix(word).unwrap_or_default();

@@ -1,8 +1,8 @@
 //! A position in the list of sessions that does not reveal a session's id.
 //!
 //! Invariant: neither a cursor nor the page that follows any cursor shows more than four bytes of an id. If a cursor
-//! held a whole id, a client could find the other bytes by bisection. Below feature level 9, an officer's SMS secret
-//! can be derived from the id.
+//! could start the scan at any id, a client could find the other bytes by bisection. Ids must stay secret, because
+//! below feature level 9 an officer's SMS secret can be derived from one.
 
 use tally::ids::SessionId;
 
@@ -22,8 +22,8 @@ impl SessionCursor {
         Self(bytes)
     }
 
-    /// Whether the page ended with this session. If that session is gone, other sessions with the same id prefix may be
-    /// listed twice.
+    /// Whether `id` is the last session of the previous page. If that session is gone, other sessions with the same id
+    /// prefix may be listed twice.
     pub fn names(self, id: SessionId) -> bool {
         self.0.starts_with(&id.0[..PREFIX_BYTES]) && self == Self::of(id)
     }
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sessions_with_one_prefix_have_one_start_and_distinct_cursors() {
+    fn ids_with_equal_prefix_share_a_scan_start_but_have_distinct_cursors() {
         let [first, second] = [1, 2].map(|last| SessionId((u128::MAX - last).to_be_bytes()));
         let cursor = SessionCursor::of(first);
         assert_eq!(cursor.scan_start(), SessionCursor(second.0).scan_start());

@@ -1,6 +1,6 @@
 //! Authentication on the `officer` listener.
 //!
-//! Invariant: a token never reaches a row, a log line or another node; only part of its hash is stored. The check here
+//! Invariant: a token is never stored, logged or sent to another node; only part of its hash is stored. The check here
 //! only allows an early refusal. The authoritative check runs when the command is applied.
 
 pub mod cursor;

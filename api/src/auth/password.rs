@@ -42,7 +42,7 @@ impl PasswordQueue {
         Ok(real && matched)
     }
 
-    /// Hashes passwords in order. A password that matches its existing hash keeps that hash, so the row is unchanged.
+    /// Hashes passwords in order. A password that matches its existing hash keeps it, so its account is unchanged.
     pub async fn hash_all(&self, passwords: Vec<(String, Option<String>)>) -> Result<Vec<String>, Problem> {
         let _place = self.place()?;
         let mut hashes = Vec::with_capacity(passwords.len());

@@ -1,4 +1,4 @@
-//! Tells requests with an account from anonymous ones on the `officer` listener.
+//! Distinguishes authenticated requests from anonymous ones on the `officer` listener.
 
 use api_contract::routes::PublicCall;
 

@@ -1,7 +1,7 @@
 //! Keeps requests without an account from delaying forms on the `officer` listener (P8 in `docs/start/promises.md`).
 //!
 //! Invariant: a path runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
-//! response to a request without an account is paced.
+//! response to a request without an account is paced: it is delayed if such responses exceed a rate limit.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -20,7 +20,7 @@ use tower::Service;
 use super::access::{Authenticated, is_public};
 use super::{Api, HandlerState, Listener, health, short_path};
 
-/// Runs a handler on the readers' thread. Dropping the future cancels it.
+/// Runs a handler on the readers' thread, which serves the public pages. Dropping the future cancels the handler.
 async fn on_readers(api: &Api, handler: impl Future<Output = Response> + Send + 'static) -> Response {
     let Some(readers) = &api.0.readers else { return handler.await };
     let mut task = JoinSet::new();
@@ -78,7 +78,7 @@ where
             let response = if is_public { on_readers(api, handler).await } else { handler.await };
             if response.extensions().get::<Authenticated>().is_none() {
                 // Health checks have their own queue. Otherwise they would time out behind large pages, and a flood
-                // would take every node out of the officers' rotation.
+                // would make the officers' load balancer drop every node.
                 let pacer = if is_check { &api.0.health_checks } else { &api.0.anonymous };
                 let bytes = response.body().size_hint().lower();
                 pacer.wait(address, bytes).await;

@@ -1,6 +1,6 @@
 //! Serves a backup: first its manifest, then its objects by hash, in byte ranges.
 //!
-//! Invariant: no response exceeds [`BACKUP_BYTES_MAX`], so any transfer uses little memory and can resume at the next
+//! Invariant: no response exceeds [`BACKUP_BYTES_MAX`], so a download uses little memory and can resume at the next
 //! byte after a lost connection.
 
 use api_contract::dto::epochs::Epochs;

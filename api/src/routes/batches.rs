@@ -176,8 +176,8 @@ fn validate(view: &dyn StateView, caller: &Caller, raw: &RawItem<'_>) -> Result<
     Ok(valid_item(request, target, named.if_revision, submission))
 }
 
-/// Validates a batch with the plain parser. `None` unless that parser reads every item and each passes every check in
-/// the local view.
+/// Validates a batch with the fast parser, `PlainBody`. `None` unless that parser reads every item and each item passes
+/// every check in the local view. The caller then falls back to `validate_all`.
 fn validate_plain(state: &HandlerState, caller: &Caller, bytes: &[u8]) -> Option<Validated> {
     let view = state.ports().queries.local().ok()?;
     let validate = |(named, body): &(PlainTarget<'_>, PlainBody<'_>)| {

@@ -29,7 +29,7 @@ use super::{HandlerState, ViewStamp, downloads, listed, page};
 #[derive(Default)]
 pub(super) struct FullList(Arc<Mutex<Option<(u64, TaggedBody)>>>);
 
-/// Writes `dto::contests::Contests` without a second copy of every contest.
+/// Serializes to the same JSON as `dto::contests::Contests`, without holding a second copy of all contests.
 #[derive(Serialize)]
 struct AllContests {
     #[serde(serialize_with = "one_by_one")]

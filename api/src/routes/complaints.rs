@@ -102,7 +102,7 @@ pub(super) async fn file_complaint(
     identity: RequestIdentity,
     address: IpAddr,
 ) -> Result<(ComplaintTaken, bool), Problem> {
-    // A local view is enough. The slots for reads that wait for the cluster are reserved for officers.
+    // Use a local view. A linearizable one would take a slot for waiting reads, and those are kept for officers.
     let view = state.ports().queries.local()?;
     // A retry after a lost response uses neither a log entry nor the address's rate limit.
     if let Some(answer) = precheck::remembered(view.as_ref(), AccountId::PUBLIC, identity)? {
@@ -121,7 +121,7 @@ pub(super) async fn file_complaint(
     taken
 }
 
-/// Proposes a complaint if the limits admit one from this address now.
+/// Proposes a complaint, unless its address or this node is at its rate limit for complaints.
 async fn propose(
     state: &HandlerState,
     item: Item,

@@ -17,8 +17,8 @@ pub(super) struct Credentials {
     pub(super) kept: BTreeSet<String>,
 }
 
-/// Refuses a role above the feature level. A leader on an earlier release cannot decode it, so it could not explain the
-/// refusal.
+/// Refuses a role that needs a higher feature level. The check runs before the proposal, because a leader on an earlier
+/// release cannot decode the role, and so could not explain the refusal.
 pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result<(), Problem> {
     if role != Role::SmsGateway {
         return Ok(());

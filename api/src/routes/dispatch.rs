@@ -1,7 +1,7 @@
 //! The handler of each operation in the table of routes (`api_contract::routes`).
 //!
-//! Invariant: the matches are exhaustive, so a row without a handler does not compile. Paths and methods come only from
-//! the table.
+//! Invariant: the matches are exhaustive, so a route without a handler does not compile. Paths and methods come only
+//! from the table.
 
 use api_contract::routes::{Listener, OfficerCall, Operation, OpsCall, PublicCall, Verb};
 use axum::Router;

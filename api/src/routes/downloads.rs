@@ -92,12 +92,12 @@ pub(super) fn in_slot(
     Ok(response)
 }
 
-/// The slot of a response, for a layer that replaces its body.
+/// A response's download slot. A layer that replaces the body, such as compression, attaches it to the new body.
 #[derive(Clone)]
 pub(super) struct DownloadSlot(pub(super) Arc<SlotPermit>);
 
-/// Keeps `kept` alive until the client has read the last chunk. A body passed on in one piece would release it at once,
-/// however slowly the client reads.
+/// Holds the guard `kept` until the client has read the last chunk. The body is split into chunks, because sending it
+/// in one piece would drop the guard at once, however slowly the client reads.
 pub(super) fn with_guard(body: Body, kept: impl Send + Unpin + 'static) -> Body {
     Body::new(GuardedBody { body, rest: Bytes::new(), _kept: kept })
 }

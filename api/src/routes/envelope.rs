@@ -151,7 +151,7 @@ fn with_problem_body(mut response: Response, id: &str) -> Response {
     replaced(&response, Problem { allow, ..Problem::new(code) }.respond(id))
 }
 
-/// Keeps the mark of a valid session, so that an officer's refusal does not wait behind a flood.
+/// Copies the `Authenticated` mark to `new`, so that an error response to an officer is not paced as anonymous traffic.
 fn replaced(old: &Response, mut new: Response) -> Response {
     if let Some(&mark) = old.extensions().get::<Authenticated>() {
         new.extensions_mut().insert(mark);
@@ -201,7 +201,7 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     headers.insert(const { HeaderName::from_static("rakit-node") }, HeaderValue::from(freshness.node.0));
     headers.insert(const { HeaderName::from_static("rakit-index") }, HeaderValue::from(index));
     headers.insert(const { HeaderName::from_static("rakit-leader-age-ms") }, HeaderValue::from(age_ms));
-    // Operators address a specific node, so they are not sent elsewhere.
+    // This header makes clients fail over. Omit it on `ops`, because operators address one specific node.
     if freshness.draining && state.listener != Listener::Ops {
         headers.insert(const { HeaderName::from_static("rakit-draining") }, HeaderValue::from_static("true"));
     }

@@ -37,8 +37,8 @@ const COMMENT: &[u8] = b":\n\n";
 /// The shortest `retry:` for a refused browser, in milliseconds. The longest is twice that.
 const BUSY_RETRY_MS: u32 = 15_000;
 
-/// A browser's `EventSource` stops reconnecting after any status but 200, so it is
-/// refused with an empty stream and a long `retry:`.
+/// Opens an event stream. A browser's `EventSource` stops reconnecting after any status but 200. So instead of a 429 or
+/// 503, it gets an empty stream with a long `retry:`.
 pub(super) async fn events(
     State(state): State<HandlerState>,
     params: Params,

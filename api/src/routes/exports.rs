@@ -70,7 +70,7 @@ pub(super) async fn download(
     let mut response = Response::new(Body::empty());
     describe(response.headers_mut(), &export, order);
     let (index, confirmed) = export.moment();
-    // For the same index, the request may hold a more recent confirmation.
+    // If the file has the same log index as this request's view, use the view's confirmation time, which may be later.
     let confirmed = if index == stamp.index { stamp.confirmed } else { confirmed };
     response.extensions_mut().insert(ViewStamp { index, confirmed });
     *response.body_mut() = downloads::body(export, place);
@@ -125,7 +125,7 @@ fn problem(failure: Failure, index: u64) -> Problem {
         Failure::Overloaded => overloaded(texts::exports_busy()),
         Failure::Unread => overloaded(texts::exports_unread()),
         Failure::NotYet if index == 0 => overloaded(texts::export_pending()),
-        // Name the index for the retry. Asking for the newest again would never succeed while writes continue.
+        // Tell the client which log index to retry with. While writes continue, no file is ever at the newest index.
         Failure::NotYet => overloaded(texts::export_pending_at(index)),
         Failure::DiskFull => Problem::new(Code::DiskFull),
         Failure::Failed => Problem::new(Code::Internal),

@@ -1,4 +1,4 @@
-//! The change feed: served from history, complete from 0.
+//! The change feed. It is served from the stored history, which is complete from log index 0.
 //!
 //! Invariant: history is read off the request threads, with limited concurrency. Each long-polling client takes one of
 //! a limited number of slots, and a single poll serves all waiting clients.
@@ -122,7 +122,7 @@ impl Feed {
         }
     }
 
-    /// Polls for new events after each applied entry, while the request that holds the permit waits.
+    /// Takes the `poller` permit, then polls for new events after entries are applied, until the request stops waiting.
     async fn poll_for_events(&self, queries: &Arc<dyn Queries>) -> Result<(), ReadError> {
         let _poller = self.poller.acquire().await;
         let mut applied = queries.applied();

@@ -1,6 +1,6 @@
 //! Lists of forms, filtered by state and flags.
 //!
-//! Invariant: a page's cost is bounded by one walk (`api_reads::walk`). `next` points to the rest.
+//! Invariant: a page costs at most one bounded scan of stations (`api_reads::walk`). The `next` cursor resumes it.
 
 use api_contract::dto::forms::{FormEntry, Forms};
 use api_contract::dto::text::{station_name, time};
@@ -134,7 +134,8 @@ pub(super) async fn list(
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| Forms { contest, region, forms, next })
 }
 
-/// Whether the account has read the form's revision. A reading that settled a dispute is stored as a correction.
+/// Whether the account has reviewed the form's current revision. A review that settled a dispute is stored as a
+/// correction, so corrections count too.
 fn has_read(
     view: &dyn StateView,
     contest: ContestId,

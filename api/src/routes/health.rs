@@ -1,4 +1,4 @@
-//! Health checks and metrics. Only `/livez` waits, for Raft. Health checks do not touch the disk.
+//! Health checks and metrics. Only `/livez` waits for an answer from Raft. Health checks do not touch the disk.
 
 use api_contract::routes::PublicCall;
 use api_reads::exposition::Exposition;
@@ -42,7 +42,7 @@ pub(super) async fn live(State(state): State<HandlerState>) -> Response {
     }
 }
 
-/// Ready for the public and, where they are served, for officers.
+/// `GET /readyz` of `ops`: the public listener's checks, plus the officer listener's if this node has one.
 pub(super) async fn ready(State(state): State<HandlerState>) -> Response {
     let operations = &state.ports().operations;
     let mut checks = operations.ready_public();

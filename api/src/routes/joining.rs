@@ -58,7 +58,7 @@ pub(super) async fn answer(
     json(StatusCode::OK, &invitation)
 }
 
-/// When the invitation has expired, removes a member whose join never finished and that has never answered.
+/// Waits until the invitation expires. Then removes the new member if it did not finish joining and was never reached.
 async fn remove_unfinished(
     operations: Arc<dyn Operations>,
     id: NodeId,

@@ -56,7 +56,8 @@ impl Commands {
     }
 }
 
-/// Reads the key and the body. The fingerprint copies the whole body, so [`define`] computes it after the role check.
+/// Reads the idempotency key and the body. Computing the fingerprint copies the whole body, so that is left to
+/// [`define`], which runs only after the caller's role is checked.
 pub(super) async fn read_request(request: Request) -> Result<(Parts, RequestKey, Value), Problem> {
     let (parts, body) = request.into_parts();
     let value = precheck::body(&parts.headers, body, BULK_BYTES_MAX).await?;
@@ -88,8 +89,8 @@ pub(super) async fn regions_by_operator(
     define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
-/// Parses the contests of a body. A contest that an earlier release stored with uncleaned names keeps those names, so
-/// that resending the same body changes nothing.
+/// Parses the contests of a body. Parsing normalises names, but earlier releases stored them as sent. A stored contest
+/// that differs only in this way is kept, so that resending the same body changes nothing.
 fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Problem> {
     let mut definitions = contests::Contests::parse(value)?;
     let Ok(view) = state.ports().queries.local() else { return Ok(definitions) };
@@ -290,7 +291,7 @@ pub(super) fn refused(refusal: &Refusal, list: &str, offset: usize) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     let Refusal::DefinitionConflict(conflict) = refusal else { return problem };
     let at = |position: u32| {
-        // A command holds one contest. The position of a malformed option is not an index into the body's list.
+        // A command holds a single contest or amendment, so `position` points inside it, not into the body's list.
         let position = if matches!(list, "contests" | "amendments") { 0 } else { position as usize };
         format!("/{list}/{}", offset + position)
     };

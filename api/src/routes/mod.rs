@@ -94,8 +94,8 @@ use crate::throttle::FailureTable;
 use crate::write_rate::WriteRateLimiter;
 use api_site::web::console::History;
 
-/// Timeout for a write in milliseconds. It exceeds the port's own deadline, so it fires only if the port misses that
-/// deadline.
+/// Fallback timeout for a write, in milliseconds. `Commands::submit` has its own, shorter deadline, so this one fires
+/// only if that deadline is missed.
 const SUBMIT_MS_MAX: u64 = 6_000;
 
 /// Operator settings of the HTTP layer.
@@ -250,7 +250,7 @@ impl HandlerState {
         }
     }
 
-    /// A view as fresh as requested. Reads that must wait for the cluster are limited in number; the others never wait.
+    /// A view as fresh as requested. A local read returns at once. Any other takes one of a limited number of slots.
     async fn view(&self, options: ReadOptions) -> Result<Arc<dyn StateView>, Problem> {
         let queries = &self.ports().queries;
         if options.consistency == Consistency::Local && options.min_index.is_none() {
@@ -284,8 +284,8 @@ impl HandlerState {
         self.api.0.sightings.record_rejection(&self.ports().commands, sighting, username, from);
     }
 
-    /// Refuses a write above the account's rate limit (R30) and reports it to the audit log. A request that is already
-    /// stored is still replayed.
+    /// Refuses a write above the account's rate limit (R30) and reports it to the audit log. A retry of a stored
+    /// request passes, so that its outcome is replayed.
     fn limit_write_rate(
         &self,
         account: &Account,
@@ -340,7 +340,7 @@ impl ViewStamp {
         Self { index: view.index(), confirmed: view.confirmed() }
     }
 
-    /// Runs a lookup on current data and pins the index that its result reports.
+    /// Runs `read` on current data. Returns a stamp with the log index that `index` finds in the value, and the value.
     fn now<T>(state: &HandlerState, read: impl FnOnce() -> T, index: impl FnOnce(&T) -> u64) -> (Self, T) {
         let confirmed = ConfirmationTime::by(|| state.ports().queries.freshness().leader_age_ms);
         let value = read();

@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_filing_a_complaint_is_anonymous() {
+    fn complaints_path_allows_only_post_without_a_token() {
         let route = Some(OfficerCall::FileComplaint.route().path);
         let path = "/api/v1/stations/3175091001087/complaints";
         assert_eq!(required_access(route, &Method::POST, path), Access::Anonymous);

@@ -54,7 +54,7 @@ async fn enforce_role(request: Request, next: Next) -> Response {
     let (method, path) = (request.method(), request.uri().path());
     let matched = request.extensions().get::<MatchedPath>();
     let access = matched.and_then(|matched| routes::access(Listener::Ops, matched.as_str(), method));
-    // Pages, and paths or methods that do not exist, have no row in the table of routes.
+    // The table of routes lacks pages and unknown paths or methods, so their role is derived from method and path.
     let needed =
         if let Some(Access::Operator(role)) = access { role } else { OperatorRole::needed_for(method, path) };
     if account.role < needed {
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_localhost_and_ip_addresses_name_this_machine() {
+    fn host_check_accepts_only_localhost_and_ip_addresses() {
         for (host, own) in [
             ("127.0.0.1:8083", true),
             ("[::1]:8083", true),

@@ -57,7 +57,7 @@ pub(super) async fn password(
     no_content(&state.submit_one(caller.principal(), item).await?)
 }
 
-/// Offers a secret without enabling it.
+/// Generates a TOTP secret for the caller. It is not stored or enabled until the caller confirms it with a code.
 pub(super) async fn offer(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

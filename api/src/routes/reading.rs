@@ -22,20 +22,20 @@ fn not_found() -> Problem {
     Problem::new(Code::NotFound)
 }
 
-/// A contest by the text of its identifier, or 404.
+/// The contest whose identifier is `text`, or 404.
 pub(super) fn contest_named(view: &dyn StateView, text: &str) -> Result<Arc<Contest>, Problem> {
     let id = ContestId::parse(text);
     let contest = id.map(|id| view.contest(&id)).transpose()?.flatten();
     contest.ok_or_else(|| Problem::with_detail(Code::NotFound, texts::contest_unknown()))
 }
 
-/// A contest or an election's summary by the text of its identifier, or 404. For reads of sums.
+/// The contest or election summary whose identifier is `text`, or 404. For endpoints that read sums.
 pub(super) fn contest_or_election(view: &dyn StateView, text: &str) -> Result<Arc<Contest>, Problem> {
     let found = ContestId::parse(text).map(|id| elections::find(view, &id)).transpose()?.flatten();
     found.map_or_else(|| contest_named(view, text), Ok)
 }
 
-/// A station by the text of its code, or 404.
+/// The station whose code is `text`, or 404.
 pub(super) fn station_by_code(view: &dyn StateView, text: &str) -> Result<Station, Problem> {
     let code = StationCode::parse(text);
     let station = code.map(|code| view.station(code)).transpose()?.flatten();

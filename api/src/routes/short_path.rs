@@ -1,7 +1,7 @@
 //! Calls the handler of `PUT /tallies` without the router, its layers and its span.
 //!
-//! That saves a tenth of the processor time of a write (`docs/adr/0013-special-paths.md`). Invariant: envelope,
-//! authentication and handler are the router's own, so both answer alike.
+//! That saves a tenth of the processor time of a write (`docs/adr/0013-special-paths.md`). Invariant: this path calls
+//! the same envelope, authentication and handler as the router, so both give the same responses.
 
 use api_contract::routes::OfficerCall;
 use axum::Extension;
@@ -16,8 +16,8 @@ use super::{HandlerState, RequestId, envelope, officer, tallies};
 const METHOD: Method = OfficerCall::PutTally.route().verb.method();
 const PREFIX: &str = OfficerCall::PutTally.route().prefix();
 
-/// The contest and the station, if the request is a form with a well-formed path. While debug logs or traces are on,
-/// every request takes the router, which has the span that they need.
+/// The contest and the station, if the request is a `PUT /tallies` with a well-formed path. Always `None` while debug
+/// logs or traces are on, because they need the span that only the router creates.
 pub(super) fn names(request: &Request) -> Option<(String, String)> {
     if request.method() != METHOD || tracing::enabled!(tracing::Level::DEBUG) {
         return None;

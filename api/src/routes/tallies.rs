@@ -105,8 +105,8 @@ struct CheckedForm {
     submission: Submission,
 }
 
-/// Checks a request with the plain parser. `None` unless that parser reads the body and it passes every check in the
-/// local view.
+/// Checks a request with the fast parser, `PlainBody`. `None` unless that parser reads the body and the request passes
+/// every check in the local view. The caller then falls back to `check`.
 fn check_plain(
     state: &HandlerState,
     caller: &Caller,

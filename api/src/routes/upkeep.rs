@@ -1,4 +1,4 @@
-//! Maintenance of the addressed node by admins: re-render its pages, rescan its attachments.
+//! Maintenance by admins on the node that receives the request: re-render its pages, rescan its attachments.
 //!
 //! Invariant: nothing here changes the replicated state. Only this node acts, and the response names it.
 

@@ -1,7 +1,7 @@
 //! Writes about the transparency log: operators register witnesses and replace keys, witnesses send cosignatures.
 //!
-//! Invariant: a cosignature reaches the Raft log only if a registered witness has signed a newer checkpoint of this
-//! history. So an anonymous client cannot cause a write.
+//! Invariant: a cosignature reaches the Raft log only if it is from a registered witness, and for a checkpoint of this
+//! log that is newer than the last one which that witness cosigned. So an anonymous client cannot cause a write.
 
 use api_contract::dto::witnesses::WitnessBody;
 use api_contract::error::{Code, Problem};

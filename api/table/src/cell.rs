@@ -99,8 +99,8 @@ pub fn is_unknown(text: &str) -> bool {
 
 /// A whole number; `None` if it is not known.
 ///
-/// A single dot or comma before three digits is ambiguous, so the cell separator decides. Spreadsheets separate cells
-/// with semicolons where the comma is decimal, and with commas where the dot is.
+/// `1.234` and `1,234` could be thousands or a fraction, so the cell separator decides. Locales with a decimal comma
+/// separate cells with semicolons, and locales with a decimal dot separate them with commas.
 pub fn count(text: &str, separator: u8) -> Result<Option<u64>, Cause> {
     if is_digits(text) {
         return Ok(Some(text.parse().unwrap_or(u64::MAX)));
@@ -166,7 +166,7 @@ pub fn dotted(code: &str) -> Cow<'_, str> {
     Cow::Owned(parts.join("."))
 }
 
-/// Whether a spreadsheet could take this for a formula, now or once an apostrophe is removed.
+/// Whether a spreadsheet could take this for a formula, as it is or after it removes a leading apostrophe.
 fn needs_apostrophe(part: &str) -> bool {
     part.trim_start_matches(['\'', '"', ' ']).starts_with(FORMULA_STARTS)
 }

@@ -9,7 +9,7 @@ use crate::fault::shortened;
 use crate::records::Records;
 use crate::{Fault, Input, cause};
 
-/// The first columns of a file of rejects. The columns of the refused file follow.
+/// The first columns of a file of rejects, which lists the refused rows of an import. The original columns follow.
 pub const REJECT_COLUMNS: [&str; 2] = ["reject_line", "reject_cause"];
 /// The header must start within these first lines.
 const HEADER_LINE_MAX: u64 = 30;
@@ -23,7 +23,7 @@ pub fn normalised(text: &str) -> String {
     words.collect::<Vec<_>>().join("_").to_lowercase()
 }
 
-/// A column that a reader wants.
+/// A column that the caller wants to read.
 #[derive(Clone, Debug)]
 pub struct Column {
     /// The column's accepted names. Messages and [`crate::Row::cell`] use the first. If a file has two of them, the
@@ -106,7 +106,7 @@ impl Spellings {
         self.0.iter().map(position).collect()
     }
 
-    /// The names of all columns, in the shape or in a header.
+    /// Every normalised column name that occurs in the shape or in `header`.
     pub(crate) fn known_names(&self, header: &Header) -> BTreeSet<String> {
         self.0.iter().flatten().cloned().chain(header.names.iter().map(|name| normalised(name))).collect()
     }
@@ -177,7 +177,7 @@ impl Header {
         unused.map(|(_, name)| name.as_str())
     }
 
-    /// A fault of the header at one of its names.
+    /// A fault in the header line, about the column `name`.
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
         let (name, crate::Cause { indonesian, english }) = (shortened(name), cause);
         Fault::of_line(self.line, cause!("kolom {name:?} {indonesian}", "column {name:?} {english}"))

@@ -26,7 +26,7 @@ pub struct Input {
     bytes_max: u64,
     packed: bool,
     encoding: &'static Encoding,
-    /// The rows come from a workbook or from JSON: cells cannot shift, and empty ones at the end are left out.
+    /// Whether the rows come from a workbook or JSON. Their cells cannot shift, but trailing empty ones may be missing.
     pub(crate) converted: bool,
     /// Notes for the user about content that was not read.
     pub notes: Vec<Cause>,
@@ -112,7 +112,7 @@ impl Input {
             || match start.as_slice() {
                 [1..=127, 0, 1..=127, 0, ..] => UTF_16LE,
                 [0, 1..=127, 0, 1..=127, ..] => UTF_16BE,
-                // A mixed file is read as UTF-8: its broken characters can be seen, and are refused in names.
+                // A file that is only partly UTF-8 is read as UTF-8. Bad bytes become U+FFFD and are refused in names.
                 _ if invalid && !multibyte => WINDOWS_1252,
                 _ => UTF_8,
             },

@@ -70,8 +70,8 @@ pub(crate) fn looks_like_json(text: impl BufRead) -> bool {
     [b"{\"", b"[{"].iter().any(|known| start == *known)
 }
 
-/// `text` is called twice: the first pass finds the columns, and the second writes the rows. Returns the
-/// facts next to the list.
+/// Writes a JSON list as rows. `text` is called twice: the first pass finds the columns, and the second writes the
+/// rows. Returns the metadata under the `FACTS` keys.
 pub(crate) fn convert<R: io::Read>(
     text: impl Fn() -> R,
     limit: &EntryLimit,

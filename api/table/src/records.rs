@@ -90,7 +90,7 @@ impl Records {
         line.split(|byte| *byte == self.separator).count() >= self.width
     }
 
-    /// The record whose quoted cell continues on the next lines. `None` if those lines are separate rows.
+    /// Completes `text`, which ends inside a quote, with the next lines. `None` if those lines are separate rows.
     fn continued(&mut self, mut text: Vec<u8>) -> Result<Option<StringRecord>, Fault> {
         let full = self.is_full_row(&text);
         for position in 0..CELL_LINES_MAX {

@@ -8,7 +8,7 @@ use crate::header::Spellings;
 use crate::records::{Record, Records};
 use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause, cell, normalised};
 
-/// Limit on lines, which bounds the per-row data of callers. The largest real table has 1.6 million.
+/// Limit on lines, because callers keep some data in memory for each row. The largest real table has 1.6 million.
 const LINE_MAX: u64 = 20_000_000;
 
 /// Yields the rows that hold data. An error ends the table; a faulty row does not, see [`Row::check`].
@@ -56,8 +56,8 @@ impl Table {
         Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
     }
 
-    /// Whether a row is a header: most of its cells are column names, or it has the key column's name where keys are
-    /// numbers.
+    /// Whether a row is a header. It is if most of its cells are column names. In a table with numeric keys, the key
+    /// column's name alone is enough.
     fn is_header(&self, row: &Row) -> bool {
         if is_number(row.cell(0)) {
             return false;

@@ -79,7 +79,8 @@ fn ods(content: BufReader<Content>, grid: &mut Grid<'_>) -> io::Result<Vec<Strin
     Ok(sheets.collect())
 }
 
-/// An `.ods` writes equal cells and rows once, with a count. A few bytes can stand for gigabytes.
+/// Refuses an `.ods` that expands to more than `bytes_max`. The format stores equal cells and rows once, with a repeat
+/// count, so a few bytes can expand to gigabytes.
 #[warn(clippy::arithmetic_side_effects)]
 fn check_ods(xml: impl io::BufRead, bytes_max: u64) -> io::Result<()> {
     let attribute = |tag: &BytesStart<'_>, name: &str| {

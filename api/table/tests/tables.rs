@@ -105,7 +105,7 @@ fn all_file_formats_give_same_rows() {
 }
 
 #[test]
-fn faulty_row_reports_its_line_and_spares_other_rows() {
+fn faulty_row_reports_its_line_and_other_rows_are_still_read() {
     for (row, message) in [
         ("31,\"DKI,1", "line 3: a quote opens in this line"),
         ("31,DKI", "line 3: 2 cells, but the header has 3"),

@@ -40,7 +40,7 @@ fn token(reply: &Reply) -> String {
 }
 
 #[tokio::test]
-async fn one_time_code_is_reusable_only_with_same_key() {
+async fn one_time_code_is_reusable_only_with_same_idempotency_key() {
     let world = World::new().await;
     let made = created(&world, "admin", "kpps-1", "officer", STATION).await;
     assert_eq!(made.status, 201, "{made:?}");
@@ -307,7 +307,7 @@ async fn session_expires_only_when_idle() {
     let admin = world.token("admin").await;
     // Advance half an hour at a time for twelve hours; the idle timeout is four hours.
     for _ in 0..24 {
-        // Log time catches up with the clock by one minute per entry.
+        // Log time advances by at most one minute per entry, so apply one entry for each minute.
         for _ in 0..31 {
             world.node.clock_ms.fetch_add(60_000, Ordering::Relaxed);
             world.node.apply(Principal::System, vec![Item { request: None, command: Command::Mark }]);

@@ -37,7 +37,7 @@ async fn assert_address_limit(world: &World, path: &str, limit: usize) {
 }
 
 #[tokio::test]
-async fn slow_reader_is_limited_per_address() {
+async fn unread_responses_are_limited_per_address() {
     let world = World::new().await;
     assert_address_limit(&world, "/api/v1/exports/ppwp/0.csv", 64).await;
     assert_address_limit(&world, "/api/v1/contests", 256).await;
@@ -59,7 +59,7 @@ async fn waiting_reads_are_limited_per_address() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn change_feed_long_polls_share_one_view_per_entry() {
+async fn change_feed_long_polls_share_one_read_per_log_entry() {
     const WAITING: usize = 50;
     let world = Arc::new(World::new().await);
     let token = world.token("petugas").await;
@@ -104,7 +104,7 @@ async fn search_page_is_uncached_503_until_index_is_built() {
 }
 
 #[tokio::test]
-async fn malformed_code_is_404_without_a_leader() {
+async fn malformed_region_or_station_code_is_404_even_without_a_leader() {
     let world = World::new().await;
     *world.node.read_fault.lock().unwrap() = Some(api_reads::ports::ReadError::NoLeader);
     for path in ["results/ppwp/123", "results/ppwp/x", "regions/3", "stations/12", "stations/x/ppwp"] {

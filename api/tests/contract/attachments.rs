@@ -90,7 +90,7 @@ async fn attachment_is_served_once_a_form_names_it() {
 }
 
 #[tokio::test]
-async fn refused_upload_has_its_code_and_leaves_no_file() {
+async fn refused_upload_gets_the_right_error_code_and_leaves_no_file() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let jpeg = || image_as(ImageFormat::Jpeg, 7);

@@ -103,7 +103,7 @@ async fn backup_objects_are_fetched_by_byte_range() {
 }
 
 #[tokio::test]
-async fn epochs_list_cause_and_origin() {
+async fn epoch_list_shows_cause_and_origin_of_each_epoch() {
     let world = World::founded();
     let epochs = call(&world.ops, "GET", "/api/v1/cluster/epochs", &[], None).await;
     let epoch = &epochs.body["epochs"][0];

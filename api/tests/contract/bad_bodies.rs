@@ -21,7 +21,7 @@ fn lines(problem: &Value) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn bad_bodies_get_the_errors_in_the_table() {
+async fn malformed_bodies_get_the_errors_listed_in_bad_bodies_txt() {
     let world = World::new().await;
     let pdpr = serde_json::from_str(include_str!("../../../docs/contests/pdpr.json")).expect("JSON");
     world.define("contests", &pdpr).await;

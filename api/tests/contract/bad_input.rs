@@ -80,7 +80,7 @@ async fn form_out_of_bounds_or_incomplete_is_422() {
 }
 
 #[tokio::test]
-async fn malformed_json_or_duplicate_key_is_400() {
+async fn malformed_json_or_duplicate_json_key_is_400() {
     let world = World::new().await;
     let bearer = format!("Bearer {}", world.token("petugas").await);
     let twice = tally(&form()).to_string().replace("\"100025\":41", "\"100025\":41,\"100025\":41");

@@ -50,7 +50,7 @@ impl Transport for FakeTransport {
 
     fn pause(&self, milliseconds: u64) -> BoxFuture<'static, ()> {
         let now_ms = Arc::clone(&self.now_ms);
-        // The long pause is the attempt timeout and must not end at once. Shorter pauses only advance the clock.
+        // A pause above 4 s is the client's timeout for one attempt, so it never ends. Shorter ones advance the clock.
         if milliseconds > 4_000 {
             return std::future::pending().boxed();
         }
@@ -171,7 +171,7 @@ async fn client_reports_last_error_at_deadline() {
 }
 
 #[tokio::test]
-async fn client_honours_retry_after_and_keeps_its_key() {
+async fn client_honours_retry_after_and_keeps_its_idempotency_key() {
     let world = World::new().await;
     let (client, transport) = client(&world.officer);
     client.sign_in("petugas", PASSWORD).await.expect("a session");

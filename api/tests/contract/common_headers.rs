@@ -102,7 +102,7 @@ async fn handler_panic_fails_only_its_request() {
 }
 
 #[tokio::test]
-async fn head_preflight_and_401_have_the_headers_of_their_standards() {
+async fn head_cors_preflight_and_401_responses_have_their_standard_headers() {
     let world = World::new().await;
     let head = call(&world.public, "HEAD", "/api/v1/regions/0", &[], None).await;
     let length = world.get("/api/v1/regions/0").await.body.to_string().len();

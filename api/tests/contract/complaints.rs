@@ -14,7 +14,7 @@ fn complaint(text: &str) -> Value {
     json!({"contest": "ppwp", "revision": 1, "kind": "wrong_number", "field": "/votes/100025", "read": 91, "text": text})
 }
 
-/// Files a complaint under `key`, from the client with that number.
+/// Files a complaint with the idempotency key `key`. Each value of `client` gives another IP address.
 async fn complain_as(world: &World, client: u32, key: &str, body: &Value) -> Reply {
     let address = IpAddr::V4(Ipv4Addr::from_bits(0xc000_0200 + client));
     let headers = [("idempotency-key", key), ("content-type", "application/json")];
@@ -155,7 +155,7 @@ async fn invalid_or_stale_complaint_is_refused() {
         let reply = complain_as(&world, 1, &uuid(), &body).await;
         refused(&reply, 400, "bad-request");
     }
-    // Above this station's limit for a box, which only the rules check.
+    // 1,000 is too large for a box at this station. The body parses, so the state machine must refuse it.
     refused(&complain_as(&world, 1, &uuid(), &with("read", json!(1_000))).await, 400, "bad-request");
     refused(&complain_as(&world, 1, &uuid(), &with("contest", json!("tiada"))).await, 404, "not-found");
     refused(&complain_as(&world, 1, &uuid(), &with("contest", json!("pdpr-3201"))).await, 404, "not-found");

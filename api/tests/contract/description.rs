@@ -37,7 +37,7 @@ fn router(world: &World, listener: Listener) -> &Router {
     }
 }
 
-/// A row's method and example path. Without query, headers and body it opens no stream and ends no session.
+/// A request with only a route's method and example path, so that it opens no stream and ends no session.
 fn bare(route: &Route) -> Builder {
     let target = route.example_target();
     Request::builder().method(route.verb.method()).uri(target.split('?').next().unwrap())
@@ -58,7 +58,7 @@ async fn echo_match(request: Request, next: Next) -> Response {
 }
 
 #[tokio::test]
-async fn each_row_is_served_on_its_listeners_only() {
+async fn each_route_is_served_only_on_the_listeners_that_it_declares() {
     let world = World::new().await;
     let bearer = format!("Bearer {}", world.token("admin").await);
     let routers = [api::public_router, api::officer_router, api::ops_router].map(|build| build(&world.api));
@@ -74,7 +74,7 @@ async fn each_row_is_served_on_its_listeners_only() {
 }
 
 #[tokio::test]
-async fn only_rows_with_a_bearer_answer_401_without_one() {
+async fn missing_bearer_token_is_401_only_on_routes_that_require_one() {
     let world = World::new().await;
     for route in rows() {
         for (listener, access) in route.listeners {
@@ -108,7 +108,7 @@ async fn unknown_method_or_path_needs_token_except_at_session_and_join() {
 }
 
 #[tokio::test]
-async fn ops_rows_refuse_certificates_below_their_role() {
+async fn ops_routes_refuse_a_certificate_whose_role_is_too_low() {
     let world = World::new().await;
     for route in rows() {
         let Some(Access::Operator(needed)) = route.access(Listener::Ops) else { continue };
@@ -220,7 +220,8 @@ fn openapi_references_all_resolve() {
     }
 }
 
-/// Regenerating `api/openapi.json` with `cargo run -p api --example openapi` changes the contract.
+/// A difference means that the API contract changed. If that is intended, regenerate `api/openapi.json` with
+/// `cargo run -p api --example openapi`.
 #[test]
 fn openapi_document_matches_snapshot() {
     let snapshot: Value = serde_json::from_str(include_str!("../../openapi.json")).expect("JSON");

@@ -52,7 +52,7 @@ impl Publisher {
         })
     }
 
-    /// Whether the top pages are rendered. `/readyz/public` depends on this.
+    /// Whether the top pages (nation and provinces) are rendered. `/readyz/public` depends on this.
     pub fn ready(&self) -> bool {
         self.ready.load(Ordering::Acquire)
     }

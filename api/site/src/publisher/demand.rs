@@ -18,7 +18,7 @@ use super::snapshot::{BYTES_MAX, CachedPage, Pages};
 const RENDERERS_MAX: usize = 2;
 /// Maximum requests waiting for a rendering.
 const WAITING_MAX: usize = 512;
-/// The same limit per address. Rendering takes milliseconds, so this suffices for many clients behind one NAT.
+/// Maximum waiting requests per client address. Rendering takes milliseconds, so this suffices for a busy NAT.
 const WAITING_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum paths in the negative cache, which each round clears.
 const MISSING_MAX: usize = 1_024;
@@ -120,7 +120,7 @@ impl Demand {
         self.waiting.take_all()
     }
 
-    /// Caches a page or its absence, unless a new round has started since `round`.
+    /// Caches a page, or the fact that it does not exist, unless a new round has started since `round`.
     pub(super) fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
         let mut pending = self.pending.lock();
         let Some(cached) = rendered else {

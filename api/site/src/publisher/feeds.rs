@@ -33,7 +33,7 @@ pub struct Event {
     state_from: usize,
 }
 
-/// The subject of a subscription.
+/// The contest and region that a client subscribes to.
 type Key = (ContestId, RegionCode);
 
 /// A subscription to a region's latest state. `None` only before the first event.
@@ -155,7 +155,7 @@ fn put(sender: &watch::Sender<Option<Event>>, event: Event) {
             before.seen_at = event.seen_at;
             return false;
         }
-        // Changes to stations or names do not advance the form index, so use the view's index as the ID.
+        // Only form changes advance `event.id`. For a change to stations or names, use the view's log index as the ID.
         let id = if event.id > before.id { event.id } else { event.seen_at };
         *before = event.under(id);
         true

@@ -85,7 +85,7 @@ where
             let for_people = matches!(source, Source::Html(_));
             let path = request.uri().path();
             let demanded = publisher.demand.get(path, address, || render(&publisher, path, source)).await;
-            // Answer misses here too. The routes would repeat the lookup on the thread that serves cache hits.
+            // Send the 404s from here too. The routes would repeat the lookup on the thread that serves cache hits.
             Ok(match demanded {
                 RenderOutcome::Page(cached) => publisher.answer(&cached.page, cached.moment, &request),
                 RenderOutcome::Missing if for_people => {

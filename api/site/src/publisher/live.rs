@@ -1,4 +1,4 @@
-//! Per-response headers: node, log index, leader age and request ID.
+//! Per-response headers: node, log index, time since the Raft leader confirmed the state, and request ID.
 //!
 //! Building them takes no lock and only writes digits into fixed-size buffers.
 

@@ -24,7 +24,7 @@ pub(super) struct RoundState {
     pub(super) top: Top,
 }
 
-/// The pages that are rendered even without readers, by path.
+/// The top pages, by path. They are rendered even if no client requests them.
 pub(super) type Top = BTreeMap<Box<str>, Source>;
 
 /// Dirty marks: the regions whose pages may have changed.

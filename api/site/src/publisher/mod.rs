@@ -2,10 +2,10 @@
 //!
 //! A cache hit touches only an atomic pointer, a map and reference counts: no lock, store, Raft or formatting. A cached
 //! page matches the state at the log index in its response headers. Several times a second, a round checks the pages
-//! whose rows were marked dirty in this round or the previous one and renders them again, most popular first.
+//! whose data was marked dirty in this round or the previous one and renders them again, most popular first.
 //!
 //! The top pages (nation and provinces) are always rendered. Any other page is rendered on demand and kept current
-//! while it has readers. Without readers it is evicted at its next change, so an idle node does almost no rendering.
+//! while clients request it. Otherwise it is evicted at its next change, so an idle node does almost no rendering.
 
 mod cache;
 mod demand;

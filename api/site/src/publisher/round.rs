@@ -25,14 +25,14 @@ use crate::web::{Conditions, Subject, Target};
 
 /// Shortest time between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-/// Time budget of a round; remaining pages wait for the next one. A change that just misses a round is visible after
-/// two rounds and one pause, which is half a second.
+/// Time budget of a round; remaining pages wait for the next one. A change that just misses a round becomes visible
+/// after that round, a pause and the next round: half a second in all.
 const ROUND_MAX: Duration = Duration::from_millis(100);
 /// The pause after a slow round, as a multiple of its duration. Keeps rendering below a quarter of one core.
 const REST_FACTOR: u32 = 3;
 /// Rounds for which a page is kept current after its last read: about a minute.
 const WARM_ROUNDS: u64 = 240;
-/// Maximum contests whose top pages are rendered even without readers.
+/// Maximum contests whose top pages are rendered even if no client requests them.
 const EAGER_CONTESTS_MAX: usize = 8;
 
 impl Publisher {
@@ -57,7 +57,7 @@ impl Publisher {
             if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }
-            // A long first round must not freeze the pages of a node that has just become ready.
+            // Do not lengthen the pause after the long first round, or the pages of a newly ready node would go stale.
             let worked = if whole { Duration::ZERO } else { began.elapsed() };
             let rest = (worked * REST_FACTOR).max(ROUND_INTERVAL);
             tokio::select! {
@@ -71,8 +71,8 @@ impl Publisher {
         }
     }
 
-    /// Runs one round: renders changed pages that have readers, evicts the other changed ones, and publishes the result
-    /// atomically.
+    /// Runs one round: renders the changed pages that are top pages or were read recently, evicts the other changed
+    /// ones, and publishes the result atomically.
     ///
     /// # Errors
     /// Fails if the state cannot be read. The cached pages stay, and the next round retries.
@@ -118,7 +118,7 @@ fn run_round(
     let demanded = publisher.demand.begin_round();
     let view = publisher.queries.local()?;
     let dirty = publisher.queries.take_dirty();
-    // A mark can precede the view that contains its change, so notify in two consecutive rounds.
+    // A change is marked before it is visible, so this view may lack it. Notify in the next round too.
     if dirty == DirtyPages::All || state.before.all {
         publisher.master_data.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -174,7 +174,7 @@ fn top(view: &dyn StateView) -> Result<Top, ReadError> {
 /// Why a page needs rendering, most urgent first.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 enum Urgency {
-    /// Its rows changed.
+    /// The stored data that it shows changed.
     Changed,
     /// It is a top page and is not cached.
     Missing,
@@ -240,7 +240,8 @@ impl Round<'_> {
             if time {
                 self.render(&mut pages, due)?;
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
-                // No round has checked a page rendered on demand, so it is known to be valid only for its own view.
+                // A page that the previous round checked was valid for that round's view. A page rendered on demand
+                // since then is known to be valid only for the view that it was rendered from.
                 let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
                 cached.fall_behind(if checked { current.moment } else { cached.moment });
             }
@@ -249,7 +250,7 @@ impl Round<'_> {
         Ok((Arc::new(pages), bytes))
     }
 
-    /// Whether a page that was last read in that round counts as having readers.
+    /// Whether a page last read in round `read` was read recently enough to be kept current.
     const fn is_warm(&self, read: u64) -> bool {
         read + WARM_ROUNDS >= self.number
     }
@@ -276,7 +277,7 @@ impl Round<'_> {
     }
 
     fn changed(&self, cached: &CachedPage) -> Result<bool, ReadError> {
-        // After `All`, names may have changed too, and versions do not track names.
+        // When all pages are marked dirty, names may have changed. Versions do not track names, so compare log indexes.
         if self.marks.all || self.before.all {
             return Ok(cached.moment.index != self.view.index());
         }
@@ -288,7 +289,7 @@ impl Round<'_> {
         let RenderJob { path, source, read, .. } = due;
         match source.render(self.view, self.conditions)? {
             Some(output) => {
-                // A page without readers is compressed on its first request.
+                // Compress in advance only if the page is in use. Otherwise its first request compresses it.
                 if self.is_warm(read) && pages.get(&path).is_some_and(|before| before.page.is_compressed()) {
                     output.page.compress();
                 }

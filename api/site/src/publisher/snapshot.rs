@@ -43,7 +43,7 @@ pub(super) struct CachedPage {
     pub(super) moment: Moment,
     /// Round in which it was last read.
     read: AtomicU64,
-    /// Set when its rows changed and no round had time to render it: the last view for which it was valid.
+    /// The last view for which the page was valid. Set only if its data changed and no round had time to render it.
     behind: OnceLock<Moment>,
 }
 
@@ -130,7 +130,7 @@ pub(super) fn shrink(pages: &mut Pages, stays: impl Fn(&str) -> bool, bytes_max:
             break;
         }
         if let Some(cached) = pages.remove(&path) {
-            // A request may have compressed the page since the sum, which changes its size.
+            // Saturate: a request may have compressed the page, and so changed its size, after `bytes` was summed.
             bytes = bytes.saturating_sub(cached.page.size());
         }
     }

@@ -176,7 +176,7 @@ fn json(
     Ok(Some(SourceOutput { subject, version: results.as_of.version, page }))
 }
 
-/// A counter of changes to the rows behind `subject`. An equal version means an unchanged page.
+/// A counter of changes to the stored data of `subject`. An equal version means an unchanged page.
 pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, ReadError> {
     match subject {
         Subject::Nothing | Subject::MasterData => Ok(0),

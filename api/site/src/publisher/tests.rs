@@ -80,7 +80,7 @@ impl Fixture {
         self.send("GET", path, &[]).await
     }
 
-    /// The response head on the fast path, if that serves `path`.
+    /// The response head from the HTTP fast path. `None` if the fast path does not serve `path`.
     fn fast_head(&self, path: &str) -> Option<String> {
         let mut head = Vec::new();
         self.publisher.answer(&ReadyRequest { head: false, path, query: None, headers: &[] }, &mut head)?;
@@ -89,7 +89,7 @@ impl Fixture {
 }
 
 #[tokio::test]
-async fn prerendered_top_pages_are_served_without_a_view() {
+async fn prerendered_top_pages_are_served_without_reading_state() {
     let fixture = rendered();
     let views = fixture.country.views();
     for path in ["/", "/ppwp/0", "/ppwp/94", "/api/v1/results/ppwp/0", "/api/v1/results/ppwp/11"] {
@@ -113,7 +113,7 @@ async fn prerendered_top_pages_are_served_without_a_view() {
 }
 
 #[tokio::test]
-async fn cached_results_equal_the_route_bytes() {
+async fn cached_results_are_byte_identical_to_the_route_response() {
     let fixture = rendered();
     let view = fixture.country.local().unwrap();
     let contest = view.contest(&ppwp()).unwrap().unwrap();
@@ -299,7 +299,7 @@ async fn change_marked_before_it_is_visible_is_rendered() {
 }
 
 #[tokio::test]
-async fn stale_warning_follows_leader_contact() {
+async fn stale_warning_is_shown_only_while_leader_contact_is_lost() {
     let fixture = rendered();
     let fresh = fixture.get("/").await.body;
     fixture.country.leader_age_ms.store(-1, Ordering::Relaxed);

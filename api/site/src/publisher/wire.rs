@@ -1,4 +1,4 @@
-//! Serves cached pages and static assets on the HTTP fast path  ([`Ready`]).
+//! Serves cached pages and static assets on the HTTP fast path ([`Ready`]).
 //!
 //! Responses equal those of [`super::Front`] byte for byte, except for header order. A hit takes no lock and only
 //! writes digits into existing buffers.

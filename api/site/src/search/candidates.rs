@@ -34,7 +34,7 @@ impl Candidates {
             api_contract::dto::catalog::default_rank(contest.region(), &contest.kind)
         });
         let ballots = contests.into_iter().map(|contest| {
-            // A party is found once in its election, not in each constituency.
+            // Index a party only under its election, so that a search does not return it once per constituency.
             let constituency = catalog.election_of(&contest.id).is_some();
             let mut names = String::new();
             for option in &contest.options {

@@ -26,7 +26,7 @@ pub(super) struct Gazetteer {
     pub(super) words: Lexicon,
     /// Whole names, joined into one word.
     pub(super) names: Lexicon,
-    /// Short names. They are too similar to each other for typo tolerance.
+    /// Aliases, such as "jaksel". They must match exactly, because they are too similar for typo tolerance.
     pub(super) aliases: Lexicon,
 }
 

@@ -118,8 +118,8 @@ impl Default for Search {
 }
 
 impl Search {
-    /// Searches on a blocking thread, since a search can take milliseconds. It counts against the client address's
-    /// limit.
+    /// Searches on a blocking thread, since a search can take milliseconds. Concurrent searches are limited, in total
+    /// and per client `address`.
     pub async fn find(
         &self,
         view: Arc<dyn StateView>,

@@ -1,10 +1,10 @@
 //! Ranks regions against a query.
 //!
 //! The order depends only on the names and the query. Ties are broken by level (larger region first), name length, then
-//! code. Each name appears once before any repeats, so a mistyped query shows several possible names instead of many
-//! namesakes.
+//! code. Among equal scores, each name appears once before any name repeats, so a mistyped query shows several possible
+//! names instead of many regions with the same name.
 //!
-//! A region is a candidate if its own name matches one query word, or several joined ("kali deres"). Each word scores
+//! A region is ranked if its own name matches one query word, or several joined ("kali deres"). Each word scores
 //! for its best match, in the region's own name or an ancestor's. Ancestor matches distinguish the many villages that
 //! share a name.
 
@@ -58,7 +58,7 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     turns.into_iter().map(|(.., code)| code).collect()
 }
 
-/// The regions whose whole name is the last words of a query that ends in a number, best first.
+/// For a query that ends in a number ("ramunia 2"): the regions whose whole name equals its last words, best first.
 pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<RegionCode> {
     let ends =
         (2..=JOINED_MAX).filter_map(|length| query.words.get(query.words.len().checked_sub(length)?..));
@@ -81,7 +81,7 @@ impl Scores {
     fn of(gazetteer: &Gazetteer, query: &Query) -> Self {
         let mut scores = Self::default();
         let words = &query.words;
-        // Whole names first, so that the limit cuts off the weakest matches.
+        // Score whole names first, so that `RECORDS_MAX` cuts off only the weakest matches.
         for length in (1..=JOINED_MAX.min(words.len())).rev() {
             for (first, run) in words.windows(length).enumerate() {
                 scores.record_similar(&gazetteer.names, &run.concat(), first, length, WHOLE);

@@ -27,20 +27,20 @@ const SERIES_MAX: usize = 8_192;
 const BATCH_EVENTS: usize = 2_000;
 const FILE_HEADER: &[u8] = b"rakit/trends@v1\n";
 
-/// All contests that have series of their own or are part of one.
+/// All contests whose forms go into a series: the constituencies of elections, and the stand-alone contests.
 fn contests(view: &dyn StateView) -> impl Iterator<Item = &Arc<Contest>> {
     let parts =
         view.catalog().elections().flat_map(|election| election.constituencies_in(RegionCode::NATION));
     parts.map(|part| &part.contest).chain(view.catalog().singles())
 }
 
-/// Hashes every input of the series except the feed. When it changes, the feed is read again from its start.
+/// Hashes every input of the series except the feed. When the hash changes, the feed is read again from its start.
 fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
     let ledger = view.ledger()?;
     let mut hash = Sha256::new_with_prefix(ledger.cluster);
     hash.update(ledger.epoch.to_be_bytes());
     hash.update(ledger.master_data.rehearsal.map_or(0, |rehearsal| rehearsal.index).to_be_bytes());
-    // No identifier holds a control character.
+    // The `kind` byte also separates the identifiers, because no identifier contains a control character.
     let mut add =
         |kind: u8, id: &str| [&[kind], id.as_bytes()].into_iter().for_each(|part| hash.update(part));
     for election in view.catalog().elections() {
@@ -65,8 +65,8 @@ fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'
     view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
 }
 
-/// The contest whose series include this contest's forms: its election if that sums by party, or else the contest
-/// itself.
+/// The subject of `contest`, which is the contest whose series count its forms. That is its election if the election
+/// sums votes by party, and otherwise `contest` itself.
 pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
     party_election(view, &contest.id).map_or(contest, Election::summary)
 }
@@ -182,10 +182,10 @@ impl History {
         }
     }
 
-    /// Whether the top region of a retired contest differs from that of its series. `basis` covers the other contests.
+    /// Whether a retired contest has another top region than its series have. `basis` detects this for active contests.
     fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut last = None;
-        // A subject's first key has its top region. At `SERIES_MAX` that series may be missing, so skip the check.
+        // A subject's first series is that of its top region. A full map may lack that series, so it is not checked.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
                 && view
@@ -216,7 +216,7 @@ impl History {
         Ok(true)
     }
 
-    /// The bytes of the file.
+    /// Encodes all series for the file that they are saved in.
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut bytes = [FILE_HEADER, &self.basis, &self.index.to_be_bytes()].concat();
         for ((subject, region), series) in &self.series {

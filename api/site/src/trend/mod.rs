@@ -110,7 +110,7 @@ impl Trends {
         std::mem::take(&mut history.is_unsaved).then(|| history.encode())
     }
 
-    /// Reads the feed up to a log index. Returns whether it finished in time.
+    /// Reads the feed up to a log index. Returns whether that index was reached within `WAIT`.
     pub async fn reach(self: &Arc<Self>, queries: &Arc<dyn Queries>, index: u64) -> bool {
         let mut read = self.index.subscribe();
         let reading = async {
@@ -168,7 +168,7 @@ impl Trends {
         Ok(Some(Trend { contest: page.contest, region: page.region, as_of: page.as_of, stations, points }))
     }
 
-    /// The points of a region, oldest first. May wait for one batch.
+    /// The points of a region, oldest first. May block while one batch of the feed is read.
     pub(crate) fn points(&self, subject: ContestId, region: RegionCode) -> Vec<Point> {
         self.history.lock().series.get(&(subject, region)).map(Series::points).unwrap_or_default()
     }

@@ -40,8 +40,8 @@ impl Point {
     }
 }
 
-/// A time series with one point per `2^halvings` changes. Points follow form arrivals, not the clock, and their number
-/// is bounded however long the count takes.
+/// A time series with one point per `2^halvings` changes. Points are spaced by changes to forms, not by time, and their
+/// number is bounded however long the count takes.
 #[derive(Debug, Default, Eq, PartialEq)]
 pub(super) struct Series {
     /// The points in encoded form, which takes a third of the memory.

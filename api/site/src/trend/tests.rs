@@ -24,7 +24,7 @@ impl DerivedFiles for Disk {
     }
 }
 
-/// A country with one form for each of these first votes.
+/// A country with one form per element of `votes`, which gives that form's votes for the first option.
 fn country(votes: &[u32]) -> Arc<Country> {
     let country = Country::new();
     station_codes()
@@ -74,7 +74,7 @@ async fn start_reuses_saved_series_only_if_sums_match() {
     damaged[70] ^= 1;
     let from_feed = [100, 210, 330];
     let cases = [
-        // This file has the right sums from forms in another order. Its first point shows that the file was used.
+        // This file has the right sums, but from forms in another order. A first point of 110 proves that it was used.
         (file_of(&country(&[110, 100])), [110, 210, 330]),
         (damaged, from_feed),
         (file_of(&country(&[110, 101])), from_feed),
@@ -87,7 +87,7 @@ async fn start_reuses_saved_series_only_if_sums_match() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn file_ahead_of_a_recovering_state_is_kept_but_not_served() {
+async fn saved_series_ahead_of_the_state_are_served_once_the_state_catches_up() {
     let recovering = country(&[100]);
     recovering.leader_age_ms.store(-1, Ordering::Relaxed);
     let (trends, _disk) = started(&recovering, Some(file_of(&country(&[110, 100]))));
@@ -109,7 +109,7 @@ async fn quarantine_discards_the_series() {
 }
 
 #[test]
-fn file_matches_golden_bytes_and_refuses_every_cut_and_flipped_bit() {
+fn file_matches_golden_bytes_and_is_refused_if_truncated_or_bit_flipped() {
     let file = file_of(&country(&[100]));
     assert_eq!(tally::ids::hex(&file), include_str!("trends.hex").split_whitespace().collect::<String>());
     assert_eq!(History::decode(&file).unwrap().encode(), file);
@@ -122,7 +122,7 @@ fn file_matches_golden_bytes_and_refuses_every_cut_and_flipped_bit() {
 
 /// Restarts after every eighth entry of histories with amendments, rehearsals and elections.
 #[test]
-fn restarts_in_generated_histories_give_the_series_of_the_whole_feed() {
+fn series_resumed_after_restarts_equal_series_read_from_the_whole_feed() {
     let mut points = 0;
     for seed in 0..64_u32 {
         let block = |number: u32| Sha256::digest([seed, number].map(u32::to_be_bytes).concat());

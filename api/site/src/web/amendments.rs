@@ -59,7 +59,8 @@ pub(super) fn notices(
     Ok(notices)
 }
 
-/// A notice for each disqualified option, with the reason and the effect on its votes. An election names only parties.
+/// A notice for each disqualified option, with the reason and the effect on its votes. For a whole election, only
+/// disqualified parties get a notice, not candidates.
 pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut texts = Vec::new();
     for (option, reason, to_party) in disqualified_options(contest) {

@@ -71,7 +71,7 @@ pub(super) static STYLE: LazyLock<Asset> =
 pub(super) static DESK_STYLE: LazyLock<Asset> =
     LazyLock::new(|| Asset::style("/aset/meja.css", include_bytes!("../../assets/meja.css")));
 
-/// The script that refreshes numbers in place. Pages work without it.
+/// The script that refreshes results without a page reload. Pages work without it.
 pub(super) static SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/rakit.js", include_bytes!("../../assets/rakit.js")));
 
@@ -91,7 +91,7 @@ pub(super) static RECEIPT_SCRIPT: LazyLock<Asset> =
 pub(super) static PROOF_SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/periksa.js", include_bytes!("../../assets/periksa.js")));
 
-/// The verifier of the transparency log, which the entry app has too.
+/// The script that verifies transparency log proofs. The entry app uses the same file.
 pub(super) static VERIFIER: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/verifier.js", include_bytes!("entry/verifier.js")));
 

@@ -20,7 +20,7 @@ pub(super) const QUIET: Rgb<u8> = Rgb([0x55, 0x62, 0x6a]);
 pub(super) const TRACK: Rgb<u8> = Rgb([0xec, 0xea, 0xe4]);
 pub(super) const DEMO: Rgb<u8> = Rgb([0x6b, 0x21, 0x8c]);
 
-/// How a text is written.
+/// A text style: font, size, colour and alignment.
 #[derive(Clone, Copy)]
 pub(super) struct Pen {
     font: &'static [u8],
@@ -50,7 +50,7 @@ pub(super) fn rgb(color: &str) -> Rgb<u8> {
     number.map(u32::to_be_bytes).map_or(QUIET, |[_, red, green, blue]| Rgb([red, green, blue]))
 }
 
-/// Whether white text on this colour has more contrast than black. Squares stand in for the gamma of sRGB.
+/// Whether white text on this colour has more contrast than black. Squaring each channel approximates sRGB's gamma.
 pub(super) fn is_dark(color: &str) -> bool {
     let channels = rgb(color).0.map(u32::from).into_iter().zip([2_126, 7_152, 722]);
     channels.map(|(value, weight)| value * value * weight).sum::<u32>() < 255 * 255 * 2_100
@@ -99,7 +99,7 @@ impl Canvas {
         }
     }
 
-    /// Sixteen steps of opacity look smooth, and keep the file small.
+    /// Blends `color` into a pixel. The opacity is rounded to 16 steps, which looks smooth and keeps the PNG small.
     fn blend(&mut self, (x, y): (u32, u32), color: Rgb<u8>, cover: f32) {
         let Some(pixel) = self.0.get_pixel_mut_checked(x, y) else { return };
         let cover = ((cover * 16.0 + 0.5) as u16).min(16);

@@ -24,7 +24,7 @@ pub(super) struct Child {
     pub(super) name: String,
     pub(super) address: String,
     pub(super) cells: Vec<Cell>,
-    /// The leader's name and share, for ballots with too many options for a column each.
+    /// The leading option's name and share. Set if the ballot has too many options to give each a column.
     pub(super) leader: Option<Cell>,
     pub(super) votes: String,
     /// A region's progress or a station's state.
@@ -39,7 +39,7 @@ pub(super) struct Child {
 /// One option's votes in a row.
 #[derive(Default)]
 pub(super) struct Cell {
-    /// The votes, or the leader's name.
+    /// The votes, or the leading option's name.
     pub(super) detail: String,
     /// The length and colour of a small bar.
     pub(super) bar: Option<(String, String)>,

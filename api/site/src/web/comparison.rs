@@ -25,7 +25,7 @@ pub(super) struct ComparisonLine {
     pub(super) now: Option<(String, String, String)>,
 }
 
-/// The comparison loaded for the contest, or else for its election.
+/// Compares with the earlier result that is stored for the contest, or else for the contest's election.
 pub(super) fn read(
     view: &dyn StateView,
     contest: &Contest,

@@ -16,7 +16,7 @@ use super::paper;
 /// Complaints shown; older ones are in the JSON.
 const SHOWN_MAX: usize = 30;
 
-/// Pointer suffixes and labels of a line with men, women and a total.
+/// The JSON pointer suffix and the label of each box in a form line that counts men, women and their total.
 const PARTS: [(&str, &str); 3] = [("/male", "laki-laki"), ("/female", "perempuan"), ("/total", "jumlah")];
 
 /// A complaint on the page of its station.

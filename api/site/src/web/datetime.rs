@@ -41,7 +41,7 @@ pub(super) fn format_minute(time: LogTime, zone: Zone) -> String {
     formatted(time, zone, "%H.%M")
 }
 
-/// Only the fields of a `strftime` pattern.
+/// Formats a time with a `strftime` pattern, without adding the date or the zone's name.
 pub(super) fn clock(time: LogTime, zone: Zone, pattern: &str) -> String {
     local(time, zone).map_or_else(|| "\u{2013}".to_owned(), |local| local.strftime(pattern).to_string())
 }
@@ -51,8 +51,8 @@ pub(super) const fn elapsed_ms(begin: LogTime, end: LogTime) -> u64 {
     end.0.saturating_sub(begin.0)
 }
 
-/// Round times between two moments for an axis, at most `count_max`, each with its label. `separator` stands between
-/// hours and minutes.
+/// At most `count_max` labelled ticks for a time axis from `begin` to `end`. They fall on round local times, such as
+/// full hours. `separator` stands between hours and minutes.
 pub(super) fn ticks(
     (begin, end): (LogTime, LogTime),
     zone: Zone,
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn ticks_are_round_local_times() {
+    fn axis_ticks_fall_on_round_local_times() {
         let labels = |span_s: u64| {
             let ticks =
                 ticks((ELECTION_NIGHT, LogTime(ELECTION_NIGHT.0 + span_s * 1_000)), Zone::West, 4, '.');

@@ -46,7 +46,7 @@ pub(super) struct FormPage {
     state_class: &'static str,
     state_meaning: &'static str,
     partial: bool,
-    /// The kind of its last irregular count.
+    /// The label of the form's last irregular count, such as a recount.
     count_kind: Option<&'static str>,
     flags: Vec<FlagLine>,
     form: Option<Paper>,
@@ -109,7 +109,7 @@ struct EventLine {
     reason: Option<String>,
 }
 
-/// Renders a station's form in a contest; `None` when there is no such station or it does not hold the contest.
+/// Renders a station's form in a contest. `None` if there is no such station, or the contest is not held there.
 pub(super) fn render(
     view: &dyn StateView,
     contest: &Contest,
@@ -273,7 +273,7 @@ fn history(events: &[Event], contest: &Contest, zone: Zone) -> Vec<EventLine> {
     events.iter().rev().take(HISTORY_MAX).map(line).collect()
 }
 
-/// The votes of a form in ballot order: old and new revisions stay readable side by side.
+/// A form's votes on one line, in ballot order, so that revisions are easy to compare.
 fn votes_line(form: &Form, contest: &Contest) -> String {
     let votes = ballot(&contest.options).into_iter().map(|choice| {
         format!("{}: {}", choice.number(), format_count(form.votes.get(choice.position).copied()))

@@ -68,7 +68,7 @@ pub(super) struct Frame {
 }
 
 impl Frame {
-    /// The warnings shown with results that appear outside their page.
+    /// The warnings to show with results that appear outside their page, such as in a link preview.
     pub(super) fn caveat(&self) -> String {
         let late = self.stale.then_some("Data tertunda.");
         let warnings = [self.demo, self.notices.first().map(|notice| notice.text.as_str())];

@@ -1,6 +1,6 @@
-//! The headline and axis of a region's bars: the leader, and the line that a contestant must pass.
+//! The headline and axis of a region's bar chart: the leading contestant, and the majority or threshold line.
 //!
-//! Invariant: the same words serve every contestant. They state a lead, and never call a winner.
+//! Invariant: the wording is the same for every contestant. It states a lead, and never declares a winner.
 
 use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
 use api_contract::dto::text::grouped;
@@ -10,7 +10,7 @@ use super::options::{List, leaders};
 
 /// The region code of the votes abroad. They do not count as a province.
 pub(super) const ABROAD: &str = "99";
-/// A long ballot's scale is a multiple of this many percent.
+/// For a ballot with many options, a full bar stands for a multiple of this many percent.
 const SCALE_STEP: u64 = 5;
 
 /// One sentence: `{leaders} {middle} {runner_up}{end}`.
@@ -21,7 +21,7 @@ pub(super) struct Headline {
     pub(super) end: String,
 }
 
-/// A line across the bars.
+/// The share that a contestant must pass, drawn as a line across the bars.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Goal {
     /// More than half of the votes for a president.
@@ -40,7 +40,7 @@ pub(super) struct Axis {
     pub(super) notes: Vec<String>,
 }
 
-/// `None` before the first vote. `progress` is the share of stations that reported.
+/// Describes the lead; `None` before the first vote. `progress` is the share of stations that reported.
 pub(super) fn headline(lists: &[List<'_>], totals: &Totals, progress: &str) -> Option<Headline> {
     let (first, whole) = (leaders(lists, totals), totals.counted().sum());
     let most = first.first()?.votes(totals);
@@ -67,7 +67,7 @@ pub(super) fn headline(lists: &[List<'_>], totals: &Totals, progress: &str) -> O
     })
 }
 
-/// With `fitted`, the longest bar nearly fills its track.
+/// Chooses the scale of the bars. With `fitted`, the longest bar nearly fills the width; otherwise the scale is 100 %.
 pub(super) fn axis(lists: &[List<'_>], page: &ResultsPage, goal: Option<Goal>, fitted: bool) -> Axis {
     let line = goal.map(|goal| match goal {
         Goal::Majority => Share::from_basis_points(5_000),
@@ -88,8 +88,8 @@ pub(super) fn axis(lists: &[List<'_>], page: &ResultsPage, goal: Option<Goal>, f
     Axis { scale, line: line.map(|line| line.on_scale(scale).length()), notes }
 }
 
-/// Notes on the rule for a first-round win (UUD 1945, article 6A(3)), and on whether the leader meets it. With two
-/// pairs only the majority counts (Constitutional Court, 50/PUU-XII/2014).
+/// Notes on the rule for a first-round win (UUD 1945, article 6A(3)), and on whether the leading candidate pair meets
+/// it. If only two pairs run, a majority is enough (Constitutional Court, 50/PUU-XII/2014).
 fn first_round(lists: &[List<'_>], page: &ResultsPage) -> Vec<String> {
     if lists.len() < 3 {
         return vec!["Untuk menang perlu lebih dari 50% suara (garis tegak).".to_owned()];

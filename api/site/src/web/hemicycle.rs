@@ -1,6 +1,6 @@
 //! Lays out the seats of a council in a half circle, one dot each.
 //!
-//! A dot is a radius and an angle, which SVG turns into a place. So integers are enough.
+//! Each dot is given as a radius and an angle, and the SVG does the rotation. So this code needs only integers.
 
 /// The outer radius, and the radial depth of all rows together, in SVG units.
 const RADIUS: u64 = 1_000;

@@ -1,4 +1,4 @@
-//! The public complaint page: the user picks the wrong box of a form and describes the problem.
+//! The public complaint page: the user selects the box of a form that has an error, and describes the problem.
 //!
 //! It asks for no personal data and works without JavaScript. It must not be cached, because it carries a CSRF token.
 
@@ -18,7 +18,7 @@ use super::{assets, navigation};
 #[derive(Clone, Debug, Default)]
 pub struct ComplaintInput {
     pub kind: String,
-    /// The box of the form that it is about.
+    /// The form's box that the complaint is about.
     pub field: String,
     /// The number that the sender reads on the photo.
     pub read: String,
@@ -60,7 +60,7 @@ struct LaporPage {
     state: ComplaintPageState,
 }
 
-/// Renders the page; `None` when there is no such station or it does not hold the contest.
+/// Renders the page. `None` if there is no such station, or the contest is not held there.
 pub fn page(
     view: &dyn StateView,
     contest: &Contest,

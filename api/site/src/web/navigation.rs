@@ -54,7 +54,7 @@ pub(super) fn default_contest(view: &dyn StateView, region: RegionCode) -> Optio
     contests.min_by_key(|contest: &&Contest| default_rank(contest.region(), &contest.kind))
 }
 
-/// One contest to choose.
+/// One entry of the contest selector.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Choice {
     pub(super) name: String,

@@ -21,7 +21,7 @@ impl Share {
     /// `part` of `whole` as progress: 100 % only when complete, and 0 % only when `part` is zero.
     pub(super) fn of_progress(part: u64, whole: u64) -> Option<Self> {
         let rounded = Self::of(part, whole)?;
-        // A trend may have counted stations that were withdrawn later.
+        // `part` can exceed `whole`, because a trend may have counted stations that were withdrawn later.
         let basis_points = rounded.basis_points.min(if part < whole { 9_999 } else { WHOLE });
         let basis_points = if part > 0 { basis_points.max(1) } else { basis_points };
         Some(Self { basis_points })

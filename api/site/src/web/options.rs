@@ -25,7 +25,7 @@ pub(super) struct OptionLine {
     pub(super) color: String,
     /// The classes with which the style sheet orders the bars by votes.
     pub(super) rank: String,
-    /// The votes of a party that name no candidate.
+    /// Votes cast for the party itself, not for one of its candidates.
     pub(super) own_votes: String,
     pub(super) candidates: Vec<CandidateLine>,
 }
@@ -98,7 +98,7 @@ pub(super) fn leaders<'l, 'c>(lists: &'l [List<'c>], totals: &Totals) -> Vec<&'l
     lists.iter().filter(|list| Some(list.votes(totals)) == most).collect()
 }
 
-/// `scale` is the percentage that a whole bar stands for.
+/// Formats each list for display. `scale` is the percentage that a whole bar stands for.
 pub(super) fn lines(lists: &[List<'_>], totals: &Totals, scale: u32) -> Vec<OptionLine> {
     let whole = votes_sum(totals);
     let all: Vec<u64> = lists.iter().map(|list| list.votes(totals)).collect();

@@ -153,7 +153,7 @@ async fn receipt_page(
     receipt(pages, code.map_or_else(|_| "?".to_owned(), |Path(code)| code), request).await
 }
 
-/// A code that matches nothing gets a 404, which proxies do not cache: the form may arrive at this node a moment later.
+/// Checks a receipt code. A mismatch is a 404, which proxies do not cache, because the form may still reach this node.
 async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     let page = pages.walk(client_address(request.extensions()), move |view, conditions| {
         let page = ReceiptPage::of(view, &text, conditions)?;

@@ -39,7 +39,7 @@ pub(super) fn png(page: &RegionPage) -> Result<Bytes, ReadError> {
     let mut canvas = Canvas::new(WIDTH, HEIGHT);
     canvas.fill((0, 0), (WIDTH, HEADER_HEIGHT), BRAND);
     let mut right = RIGHT;
-    // At the top too, so that the mark survives a cropped footer.
+    // Mark a demo in the header too, in case an app crops the footer.
     if page.frame.demo.is_some() {
         right -= 150;
         canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), DEMO);

@@ -12,7 +12,7 @@ pub(super) fn previewed(options: &[OptionLine]) -> Vec<&OptionLine> {
     options::most_voted(options.iter().collect(), PREVIEW_OPTIONS_MAX, |option| option.count)
 }
 
-/// A text of at most `chars_max` characters; dots mark a cut.
+/// Truncates `text` to `chars_max` characters. A truncated text ends in "...".
 fn shortened(text: &str, chars_max: usize) -> String {
     if text.chars().count() <= chars_max {
         return text.to_owned();

@@ -74,11 +74,11 @@ struct TotalsChain {
 struct TotalsStep {
     level: &'static str,
     name: String,
-    /// Forms, valid votes, then the votes of a short ballot. `periksa.js` relies on this order.
+    /// Reported forms, valid votes, then each option's votes if there are few options. `periksa.js` needs this order.
     numbers: Vec<(String, String)>,
 }
 
-/// `None` when there is no such station or it does not hold the contest.
+/// Renders the page. `None` if there is no such station, or the contest is not held there.
 pub(super) fn render(
     view: &dyn StateView,
     code: StationCode,
@@ -151,7 +151,7 @@ fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>,
     })
 }
 
-/// The signed totals above a station, if they include its last entry.
+/// The signed totals of the regions that contain a station, if they already include its last log entry.
 fn totals(
     view: &dyn StateView,
     contest: &Contest,

@@ -48,7 +48,7 @@ impl ReceiptCode {
 #[template(path = "receipt.html")]
 pub(super) struct ReceiptPage {
     frame: Frame,
-    /// The input, for the form.
+    /// The user's input, shown again in the input field.
     text: String,
     /// The station's code, and its name with its regions.
     station: Option<(StationCode, String)>,
@@ -109,7 +109,7 @@ fn matching(
 }
 
 impl ReceiptPage {
-    /// Compares a code with the state. An empty text gives the form alone.
+    /// Compares the receipt code in `text` with the state. If `text` is empty, the page shows only the input field.
     pub(super) fn of(view: &dyn StateView, text: &str, conditions: Conditions) -> Result<Self, ReadError> {
         let frame = Frame::new("Periksa tanda terima SMS \u{2013} Rakit".to_owned(), conditions);
         let text: String = text.trim().chars().take(TEXT_CHARACTERS_MAX).collect();

@@ -31,7 +31,7 @@ use super::{labels, preview, seats};
 use api_contract::labels::labels;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 
-/// Maximum constituencies listed; the DPR has 84. Where there are more, readers choose a smaller region first.
+/// Maximum constituencies listed; the DPR has 84. A region with more lists none, so visitors pick a smaller region.
 const CONSTITUENCIES_MAX: usize = 100;
 
 #[derive(Template)]
@@ -109,7 +109,7 @@ struct Column {
     name: String,
 }
 
-/// Renders the page of a region in a contest; `None` when there is no such region or it cannot hold the contest.
+/// Renders the page of a region in a contest. `None` if there is no such region, or the contest is not held there.
 pub(super) fn render(
     view: &dyn StateView,
     contest: &Contest,
@@ -191,7 +191,7 @@ fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Opt
     Ok(threshold.filter(|threshold| *threshold > 0).map(Goal::Threshold))
 }
 
-/// A contest's lists. For an election, only those that run in one of the given constituencies.
+/// A contest's parties or candidates. For an election, only the parties that run in one of the constituencies `parts`.
 fn running_lists<'c>(contest: &'c Contest, parts: Option<&[Arc<Constituency>]>) -> Vec<List<'c>> {
     let mut lists = options::lists(contest);
     if let Some(parts) = parts {

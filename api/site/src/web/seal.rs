@@ -9,11 +9,11 @@ use transparency::{reader, witnesses};
 
 use super::datetime::{self, Zone};
 
-/// Why there is no proof below the log's feature level, or before its first checkpoint.
+/// Shown instead of a proof until the feature level enables the transparency log and its first checkpoint exists.
 pub(super) const NO_LOG: &str = "Penyelenggara belum menerbitkan catatan publik di situs ini. Angka, foto, dan riwayat \
     tiap formulir tetap dapat dibaca di halaman TPS.";
 
-/// A checkpoint in words.
+/// A checkpoint, formatted for display.
 pub(super) struct Seal {
     pub(super) origin: String,
     pub(super) rehearsal: bool,
@@ -35,7 +35,7 @@ pub(super) fn newest(view: &dyn StateView, zone: Zone) -> Result<Option<Seal>, R
     reader::checkpoint(view)?.map_or(Ok(None), |note| of(view, &note, zone))
 }
 
-/// A checkpoint of this view; `None` if the note is not one.
+/// Formats the checkpoint in `note`, with this view's signers and witnesses. `None` if `note` is not a checkpoint.
 pub(super) fn of(view: &dyn StateView, note: &Note, zone: Zone) -> Result<Option<Seal>, ReadError> {
     let Some(statement) = Statement::parse(&note.text) else { return Ok(None) };
     let (signatures, agreement) = (view.signatures()?, witnesses::agreement(view)?);

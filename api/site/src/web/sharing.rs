@@ -1,4 +1,4 @@
-//! A region's result for other sites: a page for frames, and one for television.
+//! A region's result for use elsewhere: a page for an iframe on another site, and one for television.
 
 use askama::Template;
 use tally::region::RegionCode;
@@ -11,7 +11,7 @@ use super::region::RegionPage;
 /// Maximum options on a television screen.
 const SCREEN_OPTIONS_MAX: usize = 8;
 
-/// The page that other sites put into a frame.
+/// The page that other sites embed in an iframe.
 #[derive(Template)]
 #[template(path = "embed.html")]
 pub(super) struct EmbedPage {

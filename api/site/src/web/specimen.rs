@@ -18,7 +18,7 @@ const ROW_HEIGHT: u32 = 38;
 const BOX_WIDTH: u32 = 64;
 const BALLPOINT: Rgb<u8> = Rgb([0x1a, 0x3a, 0x9c]);
 
-/// A line of the paper with the numbers in its boxes. A heading has none.
+/// One line of the paper form: its label and the numbers in its boxes. A heading has no numbers.
 type Line = (String, Vec<String>);
 
 /// The form of the named station as a PNG, marked as a demo.

@@ -39,7 +39,7 @@ impl File {
 
     async fn respond(&'static self, request: Request) -> Response {
         let (head, _) = request.into_parts();
-        // The task outlives a reader who hangs up, so repeated requests cannot start the work again and again.
+        // Unpack in a spawned task, which survives a disconnect. Otherwise each cancelled request would restart it.
         let unpack =
             move || async move { tokio::task::spawn_blocking(move || self.unpack()).await.ok().flatten() };
         let page = match self.page.get() {
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn archive_holds_script_and_style_sheet() {
+    fn swagger_ui_archive_contains_script_and_style_sheet() {
         for (file, word) in FILES.iter().zip(["SwaggerUIBundle", ".swagger-ui"]) {
             let page = file.unpack().expect(file.name);
             assert!(String::from_utf8_lossy(page.body()).contains(word), "{}", file.name);

@@ -17,7 +17,7 @@ pub enum Target {
     Home,
     /// `/{contest}/{region}`.
     Region(ContestId, RegionCode),
-    /// `/tps/{station}`: the form of the station in the first contest it holds.
+    /// `/tps/{station}`: the station's form in the first contest that is held there.
     Station(StationCode),
     /// `/tps/{station}/{contest}`.
     Form(StationCode, ContestId),

@@ -1,7 +1,7 @@
 //! A tile map of the nation: one square per province, near its geographic position, and one for votes abroad.
 //!
-//! All squares have the same size. Each has the leader's ballot number and colour, and the progress of the count. A
-//! province without a tile still appears in the table.
+//! All squares have the same size. Each shows the leading contestant's ballot number and colour, and the progress of
+//! the count. A province without a tile still appears in the table.
 
 use std::ops::Range;
 
@@ -66,7 +66,7 @@ const PLACES: [(&str, &str, u32, u32); 39] = [
 
 pub(super) struct TileMap {
     pub(super) halves: Vec<Half>,
-    /// Whether the tiles show the leaders.
+    /// Whether the tiles show the leading contestants.
     pub(super) has_leaders: bool,
     pub(super) legend: Vec<LegendLine>,
 }
@@ -82,14 +82,14 @@ pub(super) struct Tile {
     pub(super) address: String,
     /// Each line of its name: the text, its baseline, and whether it is squeezed.
     pub(super) name: Vec<(&'static str, u32, bool)>,
-    /// Name, progress and leader in words.
+    /// Name, progress and leading contestant in words.
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,
     /// Height of the filled part, which shows the share reported, and that share in whole percent.
     pub(super) filled: u64,
     pub(super) progress: u64,
-    /// The leader's ballot number, or a word for a tie.
+    /// The leading contestant's ballot number, or a word for a tie.
     pub(super) mark: String,
     pub(super) color: Option<String>,
     pub(super) is_dark: bool,
@@ -103,8 +103,8 @@ pub(super) struct LegendLine {
     pub(super) places: String,
 }
 
-/// The map for a page whose children are provinces; `None` if fewer than two have a tile. Without lists it shows only
-/// the progress.
+/// The map for a page whose children are provinces; `None` if fewer than two have a tile. If `lists` is empty, the map
+/// shows only the progress.
 pub(super) fn map(page: &ResultsPage, lists: &[List<'_>]) -> Option<TileMap> {
     let placed = page.children.iter().filter_map(|child| {
         let ResultChild::Region(line) = child else { return None };

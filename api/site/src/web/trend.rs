@@ -64,7 +64,7 @@ struct TableRow {
     lead: String,
 }
 
-/// A party or candidate with the positions of its votes.
+/// A party or candidate. `positions` are the indexes of its votes in `Point::votes`.
 struct Contender {
     number: String,
     name: String,

@@ -106,7 +106,7 @@ fn large_ballot_fits_two_messages_unless_reason_is_long() {
 }
 
 #[test]
-fn votes_follow_option_ids_and_mac_covers_ballot() {
+fn votes_are_matched_by_option_id_and_other_ids_or_secrets_fail_the_mac() {
     let reordered = read(&[ONE], &["100027", "100025", "100026"]).unwrap();
     assert_eq!(reordered.submission.form.votes, [7, 202, 38]);
     assert_eq!(read(&[ONE], &["100025", "100026", "100028"]), None);

@@ -42,7 +42,7 @@ fn form_of(text: &str) -> Result<Form, Rejection> {
 }
 
 #[test]
-fn credentials_match_golden_values_only_for_active_officers() {
+fn credentials_match_golden_values_and_exist_only_for_active_officers() {
     let (officer, digits) = (officer(), CODE.replace(' ', ""));
     assert_eq!(printed_code(officer.id, &officer.code.as_ref().unwrap().digest).unwrap(), CODE);
     assert_eq!(printed_code(AccountId(10_000_000), &[0; 32]), None);
@@ -70,7 +70,7 @@ fn credentials_match_golden_values_only_for_active_officers() {
 }
 
 #[test]
-fn app_secret_comes_from_sms_key_from_level_9() {
+fn app_secret_is_derived_from_the_sms_key_at_feature_level_9() {
     let mut account = Account { password_hash: Some("$argon2id$kpps".into()), ..officer() };
     assert_eq!(of_app(&account, Day(19_800), 9), None);
     account.sms_key = Some(tally::account::SmsKey { bytes: [7; 32], sessions_after: account.sessions_after });
@@ -108,7 +108,7 @@ fn spelling_variants_parse_to_same_form() {
 }
 
 #[test]
-fn votes_are_typed_by_ballot_number() {
+fn typed_votes_are_read_in_ballot_number_order() {
     let mut contest = contest();
     contest.options.rotate_left(1);
     let (_, message) = TypedMessage::parse(&format!("{CODE} 1 2 3 0 6")).unwrap();
@@ -116,7 +116,7 @@ fn votes_are_typed_by_ballot_number() {
 }
 
 #[test]
-fn single_typo_never_gives_another_form() {
+fn single_typo_is_rejected_or_leaves_the_form_unchanged() {
     let text = format!("{CODE} 201 41 10 6 258");
     let right = form_of(&text).unwrap();
     for position in 0..text.len() {
@@ -169,7 +169,7 @@ fn every_rejection_fits_one_message() {
 }
 
 #[test]
-fn shortened_acceptance_keeps_receipt_code() {
+fn acceptance_shortened_to_fit_one_sms_keeps_receipt_code() {
     let receipt = Receipt {
         contest: ppwp(),
         station: station("3175091001087"),

@@ -48,7 +48,7 @@ impl SmsState {
         Self { numbers, rates: windows(), senders: windows(), reports: gateways::Reports::default() }
     }
 
-    /// The gateways' numbers; none while SMS is off.
+    /// The gateways' phone numbers. Empty while the feature level is too low for SMS.
     fn numbers(&self, view: &dyn StateView) -> Result<&[String], ReadError> {
         Ok(if view.ledger()?.level >= SMS_LEVEL { &self.numbers } else { &[] })
     }
@@ -94,7 +94,7 @@ fn only_gateways(caller: &Caller) -> Result<(), Problem> {
     if caller.account.role == Role::SmsGateway { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
 }
 
-/// Stores a random key at the first request for a secret, so that existing accounts need no migration.
+/// Stores a random SMS key for the caller. It is created on first use, so that existing accounts need no migration.
 async fn set_key(state: &HandlerState, caller: &Caller) -> Result<(), Problem> {
     let item = Item { request: None, command: Command::SetSmsKey(token::random()?) };
     let outcome = state.submit_one(caller.principal(), item).await?.outcome;

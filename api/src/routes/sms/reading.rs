@@ -33,13 +33,13 @@ const WINDOW_MS: u64 = 10 * 60 * 1_000;
 /// Limit on wrong codes per window for one account from one sender. At this rate, guessing the eight secret digits
 /// takes 95 years on average.
 const SENDER_WRONG_CODES_MAX: u32 = 10;
-/// Limit on wrong codes per window for one account from all senders, because a sender's number can be forged. At this
-/// rate, guessing takes a year on average.
+/// Limit on wrong codes per window for one account from all senders, because a sender's phone number can be forged. At
+/// this rate, guessing takes a year on average.
 const WRONG_CODES_MAX: u32 = 1_000;
 /// Limits on authenticated messages per window, for a station's account and for a regional account.
 const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
-/// The reason of a typed form. The public history shows it.
+/// The `reason` that is stored with every typed form. The form's public history shows it.
 const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS. Formulir lengkap menyusul.";
 
 /// An authenticated write.
@@ -50,8 +50,8 @@ pub(super) struct SmsWrite {
     /// The revision that this write replaces; 0 for a first form.
     pub(super) revision: u32,
     pub(super) submission: Submission,
-    /// The idempotency key and fingerprint. `None` for a typed form: the revision check alone makes it take effect
-    /// once, and its refusal is not stored.
+    /// The idempotency key and fingerprint. `None` for a typed form: the revision check keeps a duplicate from taking
+    /// effect, and a refusal is not stored.
     pub(super) request: Option<RequestIdentity>,
 }
 
@@ -61,7 +61,7 @@ pub(super) struct Reader<'a> {
     pub(super) view: &'a dyn StateView,
     pub(super) now: LogTime,
     pub(super) sent_at: Option<LogTime>,
-    /// The sender's number; empty if the gateway does not name it.
+    /// The sender's phone number; empty if the gateway does not report it.
     pub(super) sender: &'a str,
 }
 
@@ -87,7 +87,7 @@ fn identity(write: &PackedWrite, contest: &Contest) -> Result<RequestIdentity, P
     })
 }
 
-/// The station that a typed message means.
+/// The station of a typed message, from the account's scope and the `digits` after `TPS`.
 fn typed_station(scope: Scope, digits: Option<&str>) -> Result<StationCode, Rejection> {
     let village = match (scope, digits) {
         (Scope::Station(own), None) => return Ok(own),
@@ -120,7 +120,7 @@ impl Reader<'_> {
         Ok(write)
     }
 
-    /// Counts a message of an account, or fails with 429 at the limit.
+    /// Counts a message of an account in `table`. Fails with 429 if the current window already has `count_max`.
     fn count(
         &self,
         (table, kind): (&Mutex<Windows>, &str),
@@ -198,7 +198,7 @@ impl Reader<'_> {
         }
         match contests.as_slice() {
             [contest] => Ok(Arc::clone(contest)),
-            // No ballot word selects a single contest of this kind, so offer none.
+            // The kind's keyword would still not select exactly one contest, so the reply suggests no keywords.
             _ if ballot_word(kind).is_some_and(|word| words.contains(&word)) => {
                 Err(Rejection::Ballot(Vec::new()))
             }

@@ -1,7 +1,7 @@
 //! Stores an officer's write that came by SMS, and builds the reply.
 //!
-//! Invariant: a message replaces only the revision that it names. If the following revision has the message's numbers,
-//! the message has already taken effect. It then gets that revision's receipt, however late it arrives.
+//! Invariant: a message replaces only the revision that it names. If the next revision has the same form as the
+//! message, the message is a duplicate. It then gets that revision's receipt, however late it arrives.
 
 use std::sync::Arc;
 
@@ -102,7 +102,7 @@ impl SmsWrite {
     }
 }
 
-/// The rejection for a refusal; `None` if the gateway should retry.
+/// Maps the state machine's refusal to the rejection for the sender. `None` if the gateway should retry.
 fn rejection(refusal: &Refusal) -> Option<Rejection> {
     if let Refusal::ConfirmationRequired { flags, .. } = refusal {
         let broken = flags.iter().filter(|flag| flag.severity == Severity::Confirm);

@@ -1,4 +1,4 @@
-//! What the back office offers: counted queues, places by name, only steps that succeed, and pages of the audit log.
+//! The back office shows queue sizes, finds places by name, offers only steps that succeed, and pages the audit log.
 
 use serde_json::json;
 
@@ -15,7 +15,7 @@ async fn reported() -> World {
     world
 }
 
-/// The text of a page's rows, without markup.
+/// The text of each table row in a page, without markup.
 fn rows(page: &str) -> Vec<String> {
     let text = |row: &str| {
         let parts = row.split('<').filter_map(|part| Some(part.split_once('>')?.1.trim()));
@@ -55,7 +55,7 @@ async fn reviewer_is_offered_only_unread_forms_in_scope() {
 }
 
 #[tokio::test]
-async fn certifier_is_offered_only_remaining_levels() {
+async fn certifier_is_offered_only_certification_levels_in_scope_and_not_yet_reached() {
     let world = reported().await;
     let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
     let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": form()}));

@@ -101,7 +101,7 @@ fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation)
     let causes =
         cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
     for (line, cause) in cluster.not_ready.iter().zip(causes).filter(|_| !memory.is_planned(id, *now)) {
-        // Skip the causes that the members' alarms or the verdict already report.
+        // Skip the causes that `of_members` or the sentence at the top of the console already report.
         if ["draining:", "disk:"].iter().any(|check| line.starts_with(check))
             || line.starts_with("leader:") && !advice::has_majority(cluster)
         {

@@ -103,7 +103,7 @@ fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Optio
     Some((format!("{url}/status"), say!(locale, "Status menurut simpul {id}", "Status as node {id} sees it")))
 }
 
-/// The steps of the last rollout. They are worded here, because the report is in the rollout command's language.
+/// The steps of the last rollout. The report's own text is not used, because it may be in another language.
 pub(super) fn progress(Situation { locale, now, cluster, memory, .. }: &Situation) -> Option<Progress> {
     let rollout = memory.rollout.as_ref()?;
     let report = &rollout.report;

@@ -16,7 +16,7 @@ use crate::web::datetime::elapsed_ms;
 const SAMPLE_MS: u64 = 5_000;
 pub(super) const WINDOW_MS: u64 = 300_000;
 const EVENTS_MAX: usize = 30;
-/// After this many milliseconds without a report, an outage counts as unplanned: the rollout command may have died.
+/// A rollout that sends no report for this many milliseconds may have died, so outages count as unplanned again.
 const ROLLOUT_SILENCE_MS_MAX: u64 = 300_000;
 
 /// Counters that only grow.
@@ -148,7 +148,7 @@ impl History {
         self.0.lock().clone()
     }
 
-    /// Compares the cluster with the last call. Call it once a second. `counters` is read only when a sample is due.
+    /// Records what changed since the last call. Call it once a second. `counters` is read only when a sample is due.
     pub fn observe(
         &self,
         now: LogTime,

@@ -1,6 +1,6 @@
 //! The operators' console: whether forms are accepted, alarms, members, a rollout, charts and events.
 //!
-//! Invariant: it shows only what this node knows, says since when, and changes nothing. Each page is in one language.
+//! Invariant: it is read-only, and shows only this node's view and the time of that view. Each page is in one language.
 
 mod alarms;
 mod cards;
@@ -79,7 +79,7 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let (name, here) = (cluster.name.clone(), locale.node(cluster.node));
     let (alarms, (tone, sentence)) =
         (alarms::alarms(&situation), verdict(&situation, freshness.leader_age_ms));
-    // With a red alarm the verdict is at least a warning, so that its colour does not distract from the alarm.
+    // While a red alarm is shown, the verdict is at least a warning: a green verdict would distract from the alarm.
     let tone =
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
     let title = say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}");

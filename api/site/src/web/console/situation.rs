@@ -7,7 +7,7 @@ use tally::ids::LogTime;
 use super::history::Memory;
 use super::locale::Locale;
 
-/// What this node knows now.
+/// This node's current view of the cluster, with its recent history and the request's language.
 pub(super) struct Situation {
     pub(super) locale: Locale,
     pub(super) now: LogTime,

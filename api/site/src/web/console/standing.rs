@@ -1,6 +1,6 @@
 //! Whether the cluster accepts forms, and how far each member lags, from one node's status.
 //!
-//! Invariant: it says "accepted" only while a leader with a majority was just heard.
+//! Invariant: forms count as accepted only if this node recently heard from a leader that has a majority.
 
 use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::roles::{DiskState, NodeRole};
@@ -55,8 +55,8 @@ impl Standing {
     }
 }
 
-/// Entries that a reachable member lacks. A follower hears of the others only every two seconds, so it compares them
-/// with the leader's index of the same round.
+/// The number of log entries that a reachable member lacks. A follower learns the other members' indexes only every two
+/// seconds. So they are compared with the leader's index from the same update, not with this node's newer index.
 pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
     if member.id == cluster.node {
         return Some(cluster.committed.saturating_sub(cluster.index));

@@ -14,13 +14,13 @@ const SIDE: u64 = 1_000;
 const TICKS_MAX: u64 = 3;
 const EVENTS_SHOWN_MAX: usize = 20;
 
-/// One figure over time.
+/// A chart of one metric over time.
 pub(super) struct Chart {
     pub(super) heading: &'static str,
     pub(super) newest: String,
-    /// The distance from the top in percent, and the label.
+    /// For each grid line: its distance from the top in percent, and its label.
     pub(super) grid: [(u64, String); 3],
-    /// The distance from the left in percent, and the label.
+    /// For each tick on the time axis: its distance from the left in percent, and its label.
     pub(super) ticks: Vec<(u64, String)>,
     /// An SVG path, with gaps where there is no value.
     pub(super) path: String,
@@ -51,7 +51,7 @@ fn chart(
     let mut is_drawing = false;
     let steps = memory.samples.iter().filter_map(|sample| {
         let verb = if std::mem::replace(&mut is_drawing, value(sample).is_some()) { 'L' } else { 'M' };
-        // A line of no length shows a single value as a dot.
+        // `h0` adds a segment of zero length, so that an isolated value is drawn as a dot.
         Some(format!("{verb}{} {}h0", x(sample.at, SIDE), SIDE - value(sample)? * SIDE / top))
     });
     let end = LogTime(now.0.saturating_sub(1_000));

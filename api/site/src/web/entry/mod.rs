@@ -103,8 +103,8 @@ fn version() -> String {
     embedded::version(fixed.into_iter().chain(SOURCES.iter().map(|source| (source.name, source.bytes))))
 }
 
-/// A file as served. Comment lines and indentation are a seventh of the download, so they are removed. Line numbers
-/// stay. The third-party library is untouched and keeps its licence.
+/// The bytes to serve for a file. Scripts lose their comment lines and indentation, which are a seventh of the
+/// download, but keep their line numbers. The third-party library is served unchanged, so that it keeps its licence.
 fn body(source: &Source) -> Bytes {
     let is_own_script = source.media_type == SCRIPT && source.name != "lean-qr.mjs";
     let script = str::from_utf8(source.bytes).ok().filter(|_| is_own_script);
@@ -127,7 +127,7 @@ fn without_comment_lines(script: &str) -> String {
 }
 
 /// Whether a first visit loads a file. Home screen icons are fetched on installation, and the verifier with the first
-/// proof, which needs the network anyway. `sms.js` is fetched with the first key for SMS.
+/// proof, which needs the network anyway. `sms.js` is fetched when the app first gets an SMS key.
 fn loads_first(source: &Source) -> bool {
     source.media_type != "image/png" && !["verifier.js", "sms.js"].contains(&source.name)
 }
@@ -207,7 +207,7 @@ async fn file(Path((version, name)): Path<(String, String)>, request: Request) -
     asset.map_or_else(not_found, |(_, page)| answer(page, &request, Caching::Immutable))
 }
 
-/// The files of the entry app, GET and HEAD. It waits for [`prepare`], so that no request has to.
+/// GET and HEAD routes for the entry app's files. Blocks on [`prepare`], so that no request has to wait for it.
 pub fn routes() -> Router {
     prepare();
     Router::new()

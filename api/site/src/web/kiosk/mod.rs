@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn kiosk_bundle_has_every_source_file_and_import() {
         let names: Vec<&str> = files().into_iter().map(|(name, ..)| name).collect();
-        // Read at run time: clones share the target directory, so another one may have compiled this test.
+        // Read the path at run time. Git clones share the target directory, so `env!` could name another clone.
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
         let folder = std::path::Path::new(&package).join("src/web/kiosk");
         for entry in std::fs::read_dir(folder).unwrap() {
