@@ -1,5 +1,5 @@
-//! Measures the processor time of applying a first form: RocksDB, the newest feature level, stations in random order,
-//! one form for each entry, 16 entries for each round, and a flush after 20,000 forms.
+//! Measures the processor time of applying a station's first form. Setup: RocksDB, the newest feature level, stations
+//! in random order, one form per log entry, 16 entries per call of `apply`, and a flush every 20,000 forms.
 //!
 //! `cargo run --profile production --example apply_cost -- FORMS OPTIONS`
 #![allow(
@@ -24,7 +24,7 @@ use tally::sample::{ADMIN, CLUSTER, Country, item, ppwp, proposal};
 use tally::station::Submission;
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
-/// As in a node.
+/// The same allocator as a node uses.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

@@ -1,7 +1,7 @@
 //! Measures the disk's flush latency at startup.
 //!
-//! Invariant: ends soon after [`TIME_MAX`]. Only a crash leaves a file behind, of one block, which the next probe
-//! reuses. A full disk is not measured and does not prevent the start, since the node can still vote.
+//! Invariant: the probe ends soon after [`TIME_MAX`]. Only a crash leaves its one-block file behind, and the next probe
+//! reuses that file. A full disk is not measured and does not prevent the start, since the node can still vote.
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -18,8 +18,8 @@ const FLUSHES: usize = 5;
 /// Time limit of the probe, not counting a flush in progress.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
-/// The slowest flush of the best of a few rounds, which approximates an otherwise idle disk. Stops after the first
-/// round with no flush slower than `enough`. `None` if the disk has no space for one block.
+/// Times a few rounds of flushes and returns the slowest flush of the best round, which approximates an otherwise idle
+/// disk. Stops after the first round with no flush slower than `enough`. `None` if the disk has no space for one block.
 ///
 /// # Errors
 /// Any other I/O error.

@@ -1,7 +1,7 @@
 //! Fuzz targets for every stored format. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
 //! Invariant: a panic here means a broken promise, whatever the input. Every decoded value must survive a round trip.
-//! Checksums are fixed first, or they would reject nearly all input. Not part of any release.
+//! The input gets a valid checksum first, or the decoders would reject nearly all of it. Not part of any release.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use std::fmt::Debug;
@@ -138,7 +138,7 @@ fn pointer(body: &[u8]) {
     }
 }
 
-/// Fuzzes proposals, which are also applied to an empty history, and answers.
+/// Fuzzes the encodings of proposals and of answers. A proposal that decodes is also applied to an empty state.
 pub fn proposals(data: &[u8]) {
     let Some((kind, body)) = data.split_first() else { return };
     if *kind == b'a' {

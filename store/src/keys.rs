@@ -21,11 +21,11 @@ pub(crate) const COMMITTED: [u8; 2] = [0x00, 0x04];
 pub(crate) const PURGED: [u8; 2] = [0x00, 0x05];
 /// State: last entry applied, membership, running hash.
 pub(crate) const APPLIED: [u8; 2] = [0x00, 0x06];
-/// State: prefix of the sums at a hash point. The index follows (8 bytes).
+/// State: prefix of the state hashes saved at a hash point, where nodes compare them. The log index follows (8 bytes).
 pub(crate) const HASH_POINT: [u8; 2] = [0x00, 0x07];
 /// State: exclusive upper bound of the hash points.
 pub(crate) const HASH_POINT_END: [u8; 2] = SUMS;
-/// State: running sums by bucket.
+/// State: the running hash sums of the rows, one per bucket.
 pub(crate) const SUMS: [u8; 2] = [0x00, 0x08];
 /// Log: prefix of the entries. The index follows (8 bytes).
 const ENTRY: u8 = 0x01;
@@ -35,7 +35,7 @@ pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
 /// Exclusive upper bound of the hashed rows.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
-/// The families that the Bloom filter covers, in order. A station's first form looks up absent rows in them.
+/// The families in the state machine's own Bloom filter, in order. A station's first form reads absent rows of each.
 pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];

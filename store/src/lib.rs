@@ -1,7 +1,7 @@
 //! A node's storage: the Raft log, the state, and its snapshots. The only crate that uses `RocksDB`.
 //!
-//! Promises: a write that a [`Log`] callback reports as flushed survives any crash. [`Machine::apply`] returns what
-//! [`tally`] decides on the current rows. Two machines that applied the same entries have the same hash. `keys` and
+//! Promises: a write that a [`Log`] callback reports as flushed survives any crash. [`Machine::apply`] runs the rules
+//! of [`tally`] on the current state. Two state machines that applied the same entries have the same hash. `keys` and
 //! `docs/developing/data-format.md` define the keys on disk, and [`codec`] the values.
 #![forbid(unsafe_code)]
 

@@ -47,7 +47,7 @@ pub fn open_on<D: Disk>(
     options: Options,
 ) -> Result<Pair<D::Engine>, StoreError> {
     check_format(disk)?;
-    // Opening writes to the disk, so release the reserve if the disk is full.
+    // Opening writes to the disk. If the disk is full, first free the space that the `RESERVE` file holds.
     reserve::release_when_needed(disk)
         .map_err(StoreError::file(format!("checking free space in {}", place(disk))))?;
     open_locked(disk, expected, options, lock(disk)?)
@@ -171,7 +171,7 @@ pub fn clear(directory: &Path) -> Result<(), StoreError> {
 /// Prevents any node from running on a directory until the result is dropped.
 ///
 /// # Errors
-/// [`StoreError::Locked`] while one runs.
+/// [`StoreError::Locked`] while a node runs on it.
 #[cfg(feature = "rocks")]
 pub fn hold(directory: &Path) -> Result<impl Sized + use<>, StoreError> {
     lock(&RocksDisk::new(directory))

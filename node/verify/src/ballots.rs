@@ -1,7 +1,7 @@
 //! The contests and elections that a site publishes totals for.
 //!
-//! Invariant: the list is not signed. It gives the names, the party of each option, and disqualifications. The log
-//! says which contests must be in it.
+//! Invariant: the site's list of contests is not signed. It gives the names, the party of each option, and
+//! disqualifications. The log determines which contests the list must contain.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -26,7 +26,7 @@ use super::site::{Presence, Site, SiteResponse};
 
 pub(crate) const CONTESTS: &str = "/api/v1/contests";
 
-/// Contests stay unparsed here, so that only one at a time is a tree of values.
+/// Contests stay raw JSON here and are parsed one at a time, to save memory.
 #[derive(Deserialize)]
 struct ContestList<'j> {
     #[serde(borrow)]
@@ -67,8 +67,8 @@ fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contes
     for raw in list.contests {
         let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
         let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
-        // If two contests overlap, the one defined first is the constituency. The list lacks that order, so rank the
-        // contests with an election's identifier first.
+        // Of two overlapping contests, only the one defined first is part of the election. The list lacks that order,
+        // so assume that contests whose identifier names an election, such as `pdpr-3201`, came first.
         contest.index = election_in(contest.id).is_none().into();
         if listed.insert(contest.id, Arc::new(contest)).is_some() {
             return Err(ambiguous().into());
@@ -134,8 +134,8 @@ impl Ballots {
         summary.or_else(|| self.listed.get(&id).map(AsRef::as_ref)).or_else(|| self.unlisted.get(&id))
     }
 
-    /// The contest that a region's HTML page shows. For an election without parties, that is its constituency in the
-    /// region, if there is only one.
+    /// The contest that the HTML page of `id` shows for a region. Usually `id` itself, but an election without parties
+    /// shows its constituency if the region has only one.
     pub(crate) fn shown_at(&self, id: ContestId, region: RegionCode) -> ContestId {
         let election = self.catalog.election(&id).filter(|election| election.summary().options.is_empty());
         election.and_then(|election| election.only_contest_in(region)).map_or(id, |contest| contest.id)

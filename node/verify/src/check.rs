@@ -1,4 +1,4 @@
-//! The check of one site's pages: collect them, compare each as the recount passes, then check that none is missing.
+//! Checks one site's pages: fetches them, compares each when the recount reaches its log index, finds missing ones.
 //!
 //! Invariant: the log decides what must exist. Each contest with a form is in the list, or the site says that it is
 //! retired. Each region with a form has its pages, down to the deepest level at which the site has any.
@@ -119,8 +119,8 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Runs the checks that need the recount up to `log`. `accepted` are the contests that the user knows to be outside
-    /// every election's sums.
+    /// Runs the final checks, once the recount has reached the checkpoint `log`. `accepted` are the contests that the
+    /// user knows to be retired or outside every election's sums.
     pub async fn finish(
         &mut self,
         replay: &mut Replay,
@@ -137,7 +137,7 @@ impl<'c> SiteCheck<'c> {
             return Ok(());
         }
         for id in logged(replay) {
-            // Release 0.3.0 published no description of a retired contest.
+            // Release 0.3.0 publishes no description of a retired contest, so an accepted contest may lack one.
             if accepted.contains(&id) && self.ballots.contest(id).is_none() {
                 self.excluded.push(id);
             } else {

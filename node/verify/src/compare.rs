@@ -1,6 +1,7 @@
 //! Compares one published page with the recount.
 //!
-//! Invariant: the caller's recount holds exactly the entries below the page's region up to the page's log index.
+//! Invariant: for the stations in the page's region, the caller's recount has exactly the entries up to the page's
+//! log index.
 #![warn(clippy::arithmetic_side_effects)]
 
 use std::collections::BTreeSet;
@@ -29,7 +30,7 @@ pub fn region_logs(
     election.constituencies_in(region).iter().map(|part| replay.region(part.contest.id, region)).collect()
 }
 
-/// Whether the recount has an entry below the page's region after the page's index.
+/// Whether a station in the page's region has a log entry that is newer than the page's index.
 pub fn is_outdated(page: &Page, catalog: &Catalog, replay: &Replay) -> bool {
     region_logs(replay, catalog, (page.contest, page.region)).iter().any(|log| log.index > page.index)
 }
@@ -47,7 +48,7 @@ fn summable(numbers: Numbers) -> Result<Numbers, Mismatch> {
     if fits(&numbers.votes) && fits(numbers.counted()) { Ok(numbers) } else { Err(overflow()) }
 }
 
-/// The numbers of a row. An election has the votes of its parties.
+/// The recounted numbers for one row of a page. For an election, the votes of its constituencies are summed by party.
 fn recounted(
     replay: &mut Replay,
     ballots: &Ballots,
@@ -131,8 +132,8 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
             let field = format!("{prefix}{name}").replace(char::is_control, " ");
             let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
             findings.differ(Difference { contest, region, page, index, field, published, recounted });
-            // A difference in an election's sums or in the counted votes is not certain, because both depend on the
-            // list of contests.
+            // A difference in an election's sums or in the counted votes does not prove a fault: both depend on the
+            // list of contests, which may have changed since the page was made.
             findings.is_certain |= !is_election_id && prefix != COUNTED;
         };
         for (field, numbers) in
@@ -155,7 +156,7 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
     }
 }
 
-/// Compares a page, and records what differs. `is_rehearsal` describes the log.
+/// Compares a page with the recount, and records what differs. `is_rehearsal` says whether the log is a rehearsal's.
 pub(crate) fn compare(
     page: &Page,
     ballots: &Ballots,

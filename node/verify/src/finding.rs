@@ -1,6 +1,6 @@
 //! The results of failed checks.
 //!
-//! Invariant: the words of [`FindingKind`] are stable, because scripts read them.
+//! Invariant: the serialised names of [`FindingKind`] are stable, because scripts read them.
 
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -61,7 +61,7 @@ impl Finding {
         self
     }
 
-    /// One line for people, with the stable word first.
+    /// One line for people. It starts with the kind's stable name.
     pub fn line(&self) -> String {
         let word = serde_json::to_value(self.kind).unwrap_or_default();
         // The text may quote a site, which must not control the terminal.
@@ -108,7 +108,7 @@ pub struct Findings {
     pub faults: Vec<Finding>,
     /// Findings that the log neither confirms nor refutes.
     pub notices: Vec<Finding>,
-    /// Whether a page contradicts the log, whatever the list of contests says and however old the page is.
+    /// Whether a page contradicts the log in a way that neither a stale cache nor a changed list of contests explains.
     pub(crate) is_certain: bool,
     /// Why the site's files may come from different points in time. If set, the check must be repeated later.
     pub(crate) unsettled: Option<String>,

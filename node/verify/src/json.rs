@@ -1,4 +1,4 @@
-//! Parses JSON that must mean the same to every reader.
+//! Parses JSON that must mean the same to every parser.
 //!
 //! Invariant: a key occurs once in its object, and no key can pass for another. Of two equal keys, some parsers keep
 //! the first and others the last. Go and .NET also match keys without regard to case.
@@ -6,7 +6,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-/// The number of keys in valid JSON: each has one colon outside strings.
+/// Counts the keys in valid JSON text, including repeated ones, by counting the colons outside strings.
 fn keys_written(bytes: &[u8]) -> usize {
     let (mut count, mut is_quoted, mut is_escaped) = (0, false, false);
     for byte in bytes {
@@ -34,7 +34,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Option<Value> {
     serde_json::from_slice(bytes).ok().filter(|value| keys_kept(value) == keys_written(bytes))
 }
 
-/// Moves the keys that `known` lacks from `served` to `unknown`.
+/// Removes from `served` each key that `known` lacks, and adds its name to `unknown`.
 fn remove_unknown(served: &mut Value, known: &Value, unknown: &mut Vec<String>) {
     match (served, known) {
         (Value::Object(served), Value::Object(known)) => served.retain(|key, value| {

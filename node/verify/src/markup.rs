@@ -35,7 +35,7 @@ const BLOCKS: [&str; 14] = [
     "ringkas",
     "suara",
 ];
-/// Outside blocks, these elements hold names, which may have digits.
+/// Elements that hold names. They are the only place outside a block where text may contain digits.
 const NAME_ELEMENTS: [&str; 5] = ["a", "h1", "nav", "small", "title"];
 /// The elements allowed inside `NAME_ELEMENTS`.
 const IN_NAMES: &str = "a li ol rect small span svg ul";
@@ -51,7 +51,7 @@ const ENTITIES: [(&str, &str); 6] =
 pub(crate) struct PageText {
     /// The log index that the page names.
     pub(crate) index: u64,
-    /// Whether the page has the headline that names the leader. Pages of release 0.3.0 lack it and have another layout.
+    /// Whether the page has a headline about who is ahead. Pages of release 0.3.0 lack it and have another layout.
     pub(crate) has_headline: bool,
     blocks: BTreeMap<&'static str, Vec<String>>,
 }
@@ -123,7 +123,7 @@ impl<'h> Tag<'h> {
 }
 
 impl PageText {
-    /// Reads a page. The error is the first piece that the templates do not write.
+    /// Parses a page. The error is the first piece of HTML that the site's templates cannot have written.
     pub(crate) fn parse(html: &str) -> Result<Self, &str> {
         let (mut page, mut open) = (Self::default(), Vec::<(&str, Option<&'static str>)>::new());
         for piece in html.strip_prefix("<!doctype html>\n<").ok_or(html)?.split('<') {
@@ -156,7 +156,7 @@ impl PageText {
         self.blocks.entry(block).or_default().push(text.to_owned());
     }
 
-    /// Keeps what a tag itself shows: a cell, the length of a bar, the region of a row, the shares of a link preview.
+    /// Records the data in a tag itself: the start of a row or cell, a bar's length, a link, a link preview's shares.
     fn add_tag(&mut self, tag: &Tag<'_>, block: Option<&'static str>) -> Option<()> {
         self.has_headline |= tag.get("id") == "ringkas";
         match (tag.name, block) {
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_keep_their_texts_and_cells() {
+    fn parsed_html_block_keeps_its_texts_and_marks_rows_and_cells() {
         let html = page("<tbody id=\"baris\"><tr><td> A &#38;#60; </td><td></td></tr></tbody>");
         let text = PageText::parse(&html).unwrap();
         assert_eq!(text.index, 7);

@@ -1,8 +1,8 @@
 //! A published page of results, kept until the recount reaches its log index.
 //!
-//! Invariant: a page's rows are distinct children of its region, and their forms add up to its own. So if every row
-//! matches the recount, no row with a form is missing. Numbers are kept as varints, because the pages of a general
-//! election have millions of rows.
+//! Invariant: a page's rows are distinct children of its region, and their counts of forms add up to the region's. So
+//! if every row matches the recount, no row with a form is missing. Numbers are kept as varints, because the pages of a
+//! general election have millions of rows.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use super::markup::PageText;
 const ROWS_MAX: usize = 10_000;
 const FIELD_COUNT: usize = 9;
 
-/// The subject of a row.
+/// The region or station that a row of a page is about.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum RowPlace {
     Region(RegionCode),
@@ -45,7 +45,7 @@ pub(crate) struct Numbers {
     pub(crate) fields: [u64; FIELD_COUNT],
     /// By the position of the option. Missing ones are 0.
     pub(crate) votes: Vec<u64>,
-    /// The votes that count, where an option is disqualified.
+    /// The votes that remain after disqualifications; `None` if no option is disqualified.
     pub(crate) counted: Option<Vec<u64>>,
     pub(crate) shares: Shares,
 }
@@ -154,7 +154,7 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
         }
     };
     let [reported, stations, flagged, registered] = counts(&page.progress);
-    // The row of a station does not show its register.
+    // A station's row does not show its registered voters, so a village's total cannot be checked.
     let registered = if region.level() == Level::Village { 0 } else { registered };
     check_rows([reported, stations, flagged, registered], &page.children.iter().map(row).collect::<Vec<_>>())
 }
@@ -165,7 +165,7 @@ pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
     /// For the region and then each child: its code, its fields, and the votes of each option.
     varints: Box<[u8]>,
-    /// Whether each row in `varints` has the counted votes after its votes.
+    /// Whether each row in `varints` ends with a second list of votes: those that remain after disqualifications.
     has_counted: bool,
 }
 
@@ -204,7 +204,7 @@ impl Rows {
         region: RegionCode,
         options: Arc<[String]>,
     ) -> Option<(Self, Vec<RegionCode>)> {
-        // Limit the size: a row without totals takes no bytes for options on the page, but one byte per option here.
+        // Bound the memory: a row without totals is tiny in JSON, but takes one byte per option here.
         (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
         let (mut rows, mut children) = (Vec::new(), Vec::new());
         let below = page.children.iter().filter_map(|child| match child {

@@ -37,7 +37,7 @@ pub struct RegionLog {
     /// The log index and time of the region's last entry; 0 if it has none.
     pub(crate) index: u64,
     pub(crate) at: LogTime,
-    /// The log index of its last entry up to [`Replay::deadline`].
+    /// The log index of the region's last entry up to [`Replay::deadline`]. Its page must include that entry.
     pub due_index: u64,
     /// The number of the region's stations that have a form.
     pub(crate) forms: u64,
@@ -87,7 +87,7 @@ pub struct Replay {
     contests: BTreeMap<ContestId, LoggedContest>,
     /// The root of each full bundle: the hashes of tile level 1.
     bundle_roots: Vec<Hash>,
-    /// The number of leading tiles of level 1 that are verified.
+    /// How many tiles at the start of tile level 1 are already verified.
     verified_tiles: u64,
 }
 
@@ -169,7 +169,7 @@ impl Replay {
             .unwrap_or_default()
     }
 
-    /// The numbers of a row. All are 0 for a place without a form.
+    /// The recounted numbers of a region or station. All are 0 if it has no form.
     pub(crate) fn numbers(&mut self, contest: ContestId, place: RowPlace) -> Numbers {
         let (sums, [third, fourth], shares) = match place {
             RowPlace::Region(region) => {
@@ -193,8 +193,8 @@ impl Replay {
         }
     }
 
-    /// Counts up to a checkpoint that `tiles` contain, and checks its root and totals. `reached` is called with a log
-    /// index whenever the recount holds every entry up to it, and no later one.
+    /// Recounts the entries up to `checkpoint`, which `tiles` must cover, and checks its root and totals. Calls
+    /// `reached` with a log index whenever the recount holds exactly the entries up to that index.
     pub async fn advance(
         &mut self,
         tiles: &Tiles<'_>,

@@ -1,4 +1,4 @@
-//! Reads proofs and key lists as people save them.
+//! Reads saved proofs and key lists, and undoes the changes that browsers and editors make when they save a file.
 //!
 //! Invariant: only the encoding, line ends and surrounding white space are repaired. Signatures are checked afterwards.
 

@@ -27,7 +27,7 @@ pub const WITNESSES: &str = "/log/witnesses";
 pub const POLL_PAUSE: Duration = Duration::from_millis(500);
 /// Reads of a live site before its files count as inconsistent. A site does not replace all files at the same moment.
 const READS_MAX: u32 = 4;
-/// Polls of a live site that has only one of its two checkpoints.
+/// Limit for polls while a live site serves only one of its two checkpoints, `/log/checkpoint` and `/log/totals`.
 const START_POLLS_MAX: u32 = 20;
 
 /// A parsed checkpoint. Its signatures are unverified.

@@ -1,6 +1,6 @@
-//! Compares Sirekap's file of a region's sums with the region's page of results.
+//! Compares a region's totals in the format of Sirekap (the KPU's result system) with the region's page of results.
 //!
-//! The file names no log index. So a mismatch counts only once the log shows that the region had no entry meanwhile.
+//! A Sirekap file has no log index. So a mismatch counts only if the log shows no recent entry that could explain it.
 
 use std::collections::BTreeMap;
 
@@ -102,7 +102,7 @@ pub(crate) fn compare(bytes: &[u8], page: &ResultsPage, is_election: bool) -> Op
         text!("{field} adalah {shown}, seharusnya {expected}", "{field} is {shown} in place of {expected}");
     let time = page.as_of.at.as_deref().and_then(parse_time).and_then(|at| local_seconds(at, Zone::West));
     let reported = file.pointer("/progres/progres").and_then(Value::as_u64);
-    // Before the region's first form, a file's timestamp is polling day.
+    // Compare the counts of forms too: before a region's first form, the file's timestamp is just polling day.
     let is_older = reported.is_some_and(|reported| reported < page.progress.reported)
         || file
             .get("ts")

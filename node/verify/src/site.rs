@@ -122,8 +122,8 @@ impl Site {
         Ok(Self::web(&transport(url, ca)?, &[url.to_owned()], patience))
     }
 
-    /// A directory of `rakit publish`, one version in it, or a copy. The version is fixed here, so that a running
-    /// publisher cannot mix two.
+    /// Opens a directory of `rakit publish`, one version in it, or a copy. Resolves `current` once, so that all reads
+    /// see one version even while the publisher runs.
     pub fn directory(path: &Path) -> Result<Self, Failure> {
         let name = path.display().to_string();
         // If `path` is itself a version, ignore any `current` folder inside it, because readers are not served from
@@ -171,7 +171,7 @@ impl Site {
         pages
     }
 
-    /// A page as a reader with this encoding gets it; `None` if there is none.
+    /// Fetches and decodes a page, as a client that accepts this encoding would; `None` if there is no such page.
     pub(crate) async fn page(
         &self,
         path: &str,

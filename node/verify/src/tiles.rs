@@ -1,6 +1,6 @@
 //! The tiles of one tree at one site.
 //!
-//! Invariant: a returned tile has exactly its width. Its content is unverified until it leads to a signed root.
+//! Invariant: a returned tile has exactly `width` items. They are unverified until they hash to a signed root.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -122,7 +122,7 @@ impl TileFile {
 pub struct Tiles<'s> {
     pub(crate) site: &'s Site,
     pub(crate) head: TreeHead,
-    /// The partial files. A static site drops them with its next version, so they are fetched first.
+    /// The partial tiles at the tree's right edge. They are fetched first, as a static site's next version drops them.
     edge: BTreeMap<TileFile, Bytes>,
 }
 
@@ -142,8 +142,8 @@ impl<'s> Tiles<'s> {
         }
     }
 
-    /// Whether `old` is a prefix of this tree. A `false` is proven by the signed root. Tiles that do not hash to that
-    /// root are an error.
+    /// Whether `old` is a prefix of this tree. Tiles that do not hash to this tree's signed root are an error, so
+    /// `false` proves that the two trees differ.
     pub(crate) async fn extends(&self, old: &TreeHead) -> Result<bool, AuditError> {
         let size = self.head.size;
         if old.size >= size {
@@ -187,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn edge_lists_the_partial_tiles_of_a_tree() {
+    fn right_edge_of_a_tree_is_exactly_its_partial_tiles() {
         for size in [0, 1, 255, 256, 257, 65_536, 65_537, 70_000] {
             let partial: BTreeSet<_> = TileFile::all(size).filter(|file| !file.is_full()).collect();
             assert_eq!(TileFile::edge(size).collect::<BTreeSet<_>>(), partial, "{size}");

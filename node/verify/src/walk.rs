@@ -1,7 +1,7 @@
 //! Fetches a site's pages of results, level by level.
 //!
-//! Invariant: the walk only descends to a region's own children, so it ends. It records each page that the list of
-//! contests or a row names and the site lacks. The log decides later whether that page must exist.
+//! Invariant: the walk only descends to a region's own children, so it ends. It records each page that is missing
+//! although the list of contests or its parent page refers to it. The log decides later whether that page must exist.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, Hash, RandomState};
@@ -25,7 +25,7 @@ use super::{json, sirekap};
 
 /// Limit for the pages of one walk. A general election has less than a million.
 const PAGES_MAX: usize = 4_000_000;
-/// Pages of a sample at each level.
+/// Number of pages that a sample takes at each region level.
 const SAMPLE_PAGES: usize = 48;
 
 /// A contest or an election, and one of its regions.
@@ -35,8 +35,8 @@ pub(crate) type Place = (ContestId, RegionCode);
 pub enum Selection<'s> {
     /// All pages down to this level.
     DownTo(Level),
-    /// The top page of each election and single contest, and a sample of the others. The same state draws the same
-    /// sample.
+    /// The top page of each election and single contest, and a random sample of the others. The same `RandomState`
+    /// draws the same sample.
     Sample(&'s RandomState),
 }
 
@@ -88,12 +88,12 @@ pub struct Collection {
     pub pages: Vec<Page>,
     /// The deepest level with a page.
     pub depth: Option<Level>,
-    /// The paths that the site names and lacks.
+    /// The paths of pages that the site refers to but does not serve.
     pub(crate) absent: Vec<(Place, String)>,
     /// The number of Sirekap's files that match their region's page.
     pub sirekap_files: usize,
     pub(crate) sirekap_mismatches: Vec<SirekapMismatch>,
-    /// The last option list of each contest, which its pages share.
+    /// The most recent option list of each contest. Its pages share this one copy, to save memory.
     options: BTreeMap<ContestId, Arc<[String]>>,
 }
 
@@ -186,7 +186,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Fetches the home page. A copy that ends above its region has none.
+    /// Fetches the home page. A static copy lacks it if the copy is not deep enough for the region that the page shows.
     pub(crate) async fn home(&mut self) -> Result<(), AuditError> {
         if let Some(place) = self.ballots.home().filter(|(_, region)| region.level() < Level::Village) {
             for body in bodies(self.site, "/", true, Presence::Optional).await? {

@@ -25,7 +25,7 @@ use crate::credentials::Credentials;
 use crate::error::{BucketError, cause};
 use crate::url::BucketUrl;
 
-/// Deadline of a request, with its retries. The largest attachment then needs 2 MB/s.
+/// Deadline of a request, including its retries. The largest attachment meets it at 2 MB/s.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 const RETRIES_MAX: usize = 3;
 /// Largest object that is read, in bytes: the largest attachment.
@@ -33,7 +33,7 @@ const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Keys per list request. This is S3's maximum. Alibaba OSS returns only 100 unless the request sets a limit.
 pub(crate) const LIST_KEYS_MAX: usize = 1_000;
 /// How long a failure keeps the alarm on, unless a success clears it. Phones with a pending photo retry within this
-/// time.
+/// time, so a lasting outage keeps renewing the alarm.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
 /// The settings for reaching a bucket.
@@ -119,7 +119,7 @@ impl Bucket {
                 let builder = builder.with_access_key_id(id).with_secret_access_key(secret);
                 token.into_iter().fold(builder, AmazonS3Builder::with_token)
             }
-            // Without a key the library asks the metadata address.
+            // Without a key, the library gets credentials from the cloud's instance metadata service.
             Credentials::Instance => builder,
         };
         let s3 = builder.build().map_err(|error| BucketError::Unavailable(cause(&error, &secrets)))?;
@@ -165,7 +165,7 @@ impl Bucket {
         failure.lock()
     }
 
-    /// Logs only changes, because an outage fails thousands of requests.
+    /// Records a request's result. Logs only the start and end of an outage, because it fails thousands of requests.
     fn record(&self, access: Access, failure: Option<String>) {
         let was_failing = self.failure_within(access, FAILURE_ALARM_TIME).is_some();
         match &failure {
@@ -199,7 +199,7 @@ impl Bucket {
         task.await.map_err(|_| BucketError::Unavailable("the request was aborted".to_owned()))
     }
 
-    /// The library's client, and its name for a key.
+    /// The `object_store` client, and the full path of a key.
     pub(crate) fn target(&self, key: &str) -> (AmazonS3, Path) {
         (self.0.s3.clone(), Path::from(self.key(key)))
     }
@@ -218,7 +218,7 @@ impl Bucket {
         access: Access,
         request: impl Future<Output = object_store::Result<T>> + Send + 'static,
     ) -> Result<T, BucketError> {
-        // The library would log every retry.
+        // Silence the library, which would log every retry.
         let request = Box::pin(request.with_subscriber(tracing::Dispatch::none()));
         let result = match self.spawn(async move { timeout(deadline, request).await }).await? {
             Ok(result) => result.map_err(|error| cause(&error, &self.0.secrets)),
@@ -228,7 +228,7 @@ impl Bucket {
         result.map_err(BucketError::Unavailable)
     }
 
-    /// The signature covers the SHA-256 of the bytes, so the store refuses bytes that changed on the way.
+    /// Stores an object. The request's signature covers its SHA-256, so the store refuses bytes damaged in transit.
     pub(crate) async fn write(
         &self,
         key: &str,
@@ -262,8 +262,8 @@ impl Bucket {
         .await
     }
 
-    /// Succeeds also if there is no such object. A full store may still delete, so a success does not clear a write
-    /// failure.
+    /// Deletes an object, if it exists. It counts as a read for the alarm: a full store can still delete, so a success
+    /// must not clear a write failure.
     pub async fn remove(&self, key: &str) -> Result<(), BucketError> {
         let (s3, path) = self.target(key);
         self.request(Access::Read, async move {
@@ -275,7 +275,7 @@ impl Bucket {
         .await
     }
 
-    /// One page of a folder, after a key or from the token of the page before.
+    /// Lists one page of a folder's keys. It starts after the key `after`, or at the previous page's `page_token`.
     pub(crate) async fn list(
         &self,
         folder: &str,

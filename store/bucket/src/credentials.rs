@@ -1,4 +1,4 @@
-//! Access keys, from variables or from a file with the same names.
+//! Access keys, from the AWS environment variables or from a file that sets the same variables.
 
 /// How requests are signed. It has no `Debug`, so that it cannot be logged.
 #[derive(Clone, Eq, PartialEq)]
@@ -10,7 +10,7 @@ pub enum Credentials {
         /// The token of a temporary key.
         token: Option<String>,
     },
-    /// The role of this machine, from the cloud's metadata address.
+    /// The cloud role of this machine. Its credentials come from the instance metadata service.
     Instance,
 }
 

@@ -15,7 +15,7 @@ pub enum BucketError {
     Damaged(String),
 }
 
-/// Keeps the code and message of an S3 error. The rest of its body can repeat the signed request.
+/// Shortens an S3 error to its code and message. The rest of its body is dropped, as it can echo credentials.
 pub(crate) fn cause(error: &(dyn Error + 'static), secrets: &[String]) -> String {
     let whole = error.to_string();
     let mut text =

@@ -1,6 +1,6 @@
 //! Files of any size, for backups and the static site. The caller checks their content.
 //!
-//! Invariant: a file travels in parts, so memory and the time of a request are bounded. It appears only when it is whole.
+//! Invariant: a file is sent in parts, which bounds memory and request time. An upload is visible only once complete.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::error::BucketError;
 
 /// The size of every part but the last. S3 demands at least 5 MiB.
 pub const PART_BYTES: u64 = 8 * 1024 * 1024;
-/// Deadline of a request. A part then needs 70 kB/s.
+/// Deadline of a request. A full part meets it at 70 kB/s.
 const PART_MAX: Duration = Duration::from_mins(2);
 /// Most list requests for one folder.
 const PAGES_MAX: usize = 100;

@@ -1,6 +1,6 @@
 //! Attachments as objects: `FOLDER/HH/SHA256`, with the media type and the scan in their headers.
 //!
-//! Invariant: a list covers one directory without subdirectories. Stores page nested directories differently.
+//! Invariant: each list request covers one flat directory, because object stores paginate nested ones differently.
 
 use bytes::Bytes;
 use object_store::{Attribute, Attributes};
@@ -57,7 +57,7 @@ pub struct Page {
 }
 
 impl Page {
-    /// Where the next page begins; `None` after the last.
+    /// The `after` argument for the next page; `None` if this is the last page.
     pub fn next(&self) -> Option<AttachmentId> {
         Some(self.through).filter(|id| id.0 != [u8::MAX; 32])
     }
@@ -87,7 +87,7 @@ fn last_of(shard: u8) -> AttachmentId {
     AttachmentId(id)
 }
 
-/// A CDN passes these headers on to readers.
+/// The headers stored with an attachment. A CDN in front of the bucket passes them on to browsers.
 fn attributes(about: &AttachmentMetadata) -> Attributes {
     let mut attributes = Attributes::from_iter([
         (Attribute::ContentType, about.media_type.name()),

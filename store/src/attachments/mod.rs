@@ -1,8 +1,8 @@
 //! Attachments: files named by the SHA-256 of their bytes, outside of log, state and snapshots.
 //!
-//! Invariant: a name holds the whole attachment or nothing, after any crash. Readers get only bytes that were checked
-//! against the name. No call lists more than one of the 4,096 directories, so reads and writes do not slow down as
-//! files accumulate.
+//! Invariant: after any crash, an attachment's file is complete or absent. Readers get only bytes that match the hash
+//! in the file's name. Files are spread over 4,096 directories, which are listed one at a time, so reads and writes do
+//! not slow down as files accumulate.
 
 mod read;
 mod record;
@@ -62,7 +62,7 @@ pub(crate) fn path_of(id: AttachmentId) -> String {
     format!("{}/{}", directory(shard_of(id)), hex(&id.0))
 }
 
-/// The attachment that a file name or the end of a key names.
+/// Parses an attachment's id from its file name, or from the last part of its key in a bucket.
 pub fn parse_name(name: &str) -> Option<AttachmentId> {
     let mut id = AttachmentId::default();
     if name.len() != id.0.len() * 2 {
@@ -264,7 +264,7 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(true)
     }
 
-    /// About `limit` attachments after `after`, in order.
+    /// The ids of up to `limit` attachments after `after`, in order.
     pub fn list(&self, after: Option<AttachmentId>, limit: usize) -> Result<Vec<AttachmentId>, StoreError> {
         let files = &self.shared.files;
         let first = after.map_or_else(String::new, |id| format!("{:03x}", shard_of(id)));

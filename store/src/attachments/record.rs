@@ -27,7 +27,7 @@ fn slot(record: &AttachmentRecord) -> std::io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Both slots of a new file.
+/// The trailer of a new file: the record in the first slot, and an empty second slot.
 pub(super) fn trailer(record: &AttachmentRecord) -> std::io::Result<Vec<u8>> {
     let mut bytes = slot(record)?;
     bytes.resize(SLOT_BYTES * 2, 0);

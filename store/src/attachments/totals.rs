@@ -1,7 +1,7 @@
 //! Tracks the number and size of attachments, so that a start need not scan them.
 //!
-//! Invariant: the file is marked exact only while nothing has changed since it was written. Otherwise a start uses the
-//! last numbers and recounts in the background, directory by directory.
+//! Invariant: the `TOTALS` file is marked exact only while no attachment was added or removed since it was written.
+//! Otherwise the node starts with the saved totals and recounts in the background, directory by directory.
 
 use parking_lot::Mutex;
 
@@ -93,7 +93,7 @@ impl TotalsTracker {
         }
     }
 
-    /// Saves the numbers. Marks them exact if they are and no change is in progress.
+    /// Saves the totals. The file is marked exact only if no recount is pending and no change is in progress.
     pub(super) fn save<F: Disk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {

@@ -112,8 +112,8 @@ impl<F: Disk> AttachmentWriter<F> {
         }
         let shard = shard_of(id);
         let _held = attachment_files.shard(shard);
-        // Another writer of the same bytes may have finished first; either file is good. A file of another length is
-        // damaged, and its share of the totals is unknown.
+        // The rename may replace a file. If another writer of the same bytes finished first, the totals stay the same.
+        // A file of another length is damaged, and the size that the totals have for it is unknown.
         let replaced =
             if attachment_files.contains(id)? { Some(attachment_files.size(&path)?) } else { None };
         let change = match replaced {

@@ -149,7 +149,7 @@ impl<D: Disk> BackupDirectory<D> {
             .disk
             .read(&begun_path())
             .map_err(StoreError::file("reading the manifest of the unfinished backup"))?;
-        // An unreadable record starts the backup again. Its objects are still found by hash.
+        // If this manifest is unreadable, the backup starts again. Objects already fetched are still reused.
         Ok(frame.and_then(|frame| BackupManifest::decode(&frame).ok()))
     }
 
@@ -253,7 +253,7 @@ impl<D: Disk> BackupDirectory<D> {
             if self.is_intact(&id) {
                 return Some(self.manifest(&id));
             }
-            // The damage may be in the checksum file only.
+            // Only the checksum file may be damaged. If the manifest still decodes, its objects are kept.
             BackupManifest::decode(&self.disk.read(&manifest_path(&id)).ok()??).ok().map(Ok)
         };
         let mut needed = BTreeSet::new();

@@ -7,7 +7,7 @@ use crate::codec::{self, CodecError};
 use crate::records::{BackupManifest, BackupObject};
 use crate::snapshot::name_allowed;
 
-/// Maximum of objects per backup: a million attachments plus the state.
+/// Most objects that a manifest may list. Each object is a file of the state database.
 const OBJECTS_MAX: usize = 1_100_000;
 
 impl BackupManifest {

@@ -6,7 +6,7 @@
 //! DIR/backups/ID.manifest        what a backup consists of, written when all its objects are there
 //! DIR/backups/ID.sha256          SHA-256 of the manifest, as sha256sum writes it
 //! DIR/partial/SHA256             an object of which a part has arrived
-//! DIR/partial/MANIFEST           the manifest of the backup it is of
+//! DIR/partial/MANIFEST           the manifest of the unfinished backup
 //! DIR/blobs/                     attachments, which `rakit backup --photos` copies
 //! ```
 //!

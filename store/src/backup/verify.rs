@@ -87,7 +87,7 @@ impl<D: Disk> BackupDirectory<D> {
     }
 }
 
-/// The ledger of a state database that belongs to a cluster.
+/// Reads the ledger row of a state database. Fails if there is none, because the cluster was never founded.
 pub(crate) fn founded_ledger<R: Reader>(rows: &R) -> Result<Ledger, StoreError> {
     let unfounded = || StoreError::BackupRefused("it belongs to no cluster: it was never founded".to_owned());
     read_ledger(rows)?.ok_or_else(unfounded)

@@ -1,8 +1,8 @@
 //! Rows that have an extra field from feature level 4 on (ledger, region, station, contest) or 9 on (account).
 //!
-//! Invariant: a row whose new field has its default is written as format 1, so that earlier releases read it and hash
-//! it alike. Any other is format 2: the fields of format 1, then the new one. A ledger or contest that also has
-//! its field of level 9 is format 3.
+//! Invariant: if the extra field has its default value, the row is written in format 1, so earlier releases can read
+//! it and get the same hash. Otherwise it is written in format 2: the fields of format 1, then the extra field. Level 9
+//! adds a second extra field to the ledger and to contests; a row that uses it is written in format 3.
 
 use tally::contest::Contest;
 use tally::ids::LogTime;
@@ -69,7 +69,7 @@ pub(super) fn unseal_contest(frame: &[u8]) -> Result<Contest, CodecError> {
     Ok(row)
 }
 
-/// The format that the frame of a row is checked against.
+/// The format of a row, from its first byte. An unknown byte gives format 1, whose check then rejects the frame.
 pub(super) fn row_format(frame: &[u8]) -> Format {
     let named =
         [Format::RowV2, Format::RowV3].into_iter().find(|format| frame.first() == Some(&format.byte()));

@@ -1,7 +1,7 @@
-//! Frames, and the encoding inside them. The only file that names the encoding library: it is unmaintained.
+//! Frames, and the encoding inside them. Only this file uses `bincode`, which is unmaintained and may need replacing.
 //!
-//! Invariant: body bytes are variable-length little-endian integers, lengths before lists, one byte for the
-//! variant of a choice; the checksum covers the format byte and the body.
+//! Invariant: in a body, integers are variable-length and little-endian, a list starts with its length, and an enum
+//! starts with one byte for its variant. The checksum covers the format byte and the body.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};

@@ -1,7 +1,7 @@
 //! A group: what one flush adds to a log segment. `docs/developing/data-format.md` has the layout.
 //!
-//! Invariant: both checksums start from a salt of the node and the segment. So neither the old content of a recycled
-//! segment nor text inside an entry can pass for a group.
+//! Invariant: the checksums of header and body are salted with the node's incarnation and the segment's number. So
+//! neither the old content of a recycled segment nor text inside an entry can pass for a group.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::ops::Range;
@@ -19,8 +19,8 @@ const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
 const COVERED_FROM: usize = 5;
 /// Index and length, before each entry.
 const ENTRY_PREFIX_BYTES: usize = 8 + 4;
-/// Group sequences begin after this value. No log database reaches it, so a `SYNCED` mark above it proves that the log
-/// must have segments.
+/// Groups are numbered upwards from just after this value. The sequence numbers of the log's `RocksDB` database never
+/// get this high, so a `SYNCED` mark with a higher number proves that the log must have segments.
 pub(crate) const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
 /// More groups than a node writes in thirty years.
 const GROUPS_MAX: u64 = 1 << 44;
@@ -99,11 +99,11 @@ fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
     (front.get_u8() == Format::GroupV1.byte() && front.get_u32() == salt.checksum(covered)).then_some(covered)
 }
 
-/// Whether a group begins after the first byte of `bytes`. Such a group proves that the write before it was flushed.
+/// Whether a valid group header lies anywhere after the start of `bytes`. If so, the group at the start was flushed.
 pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
     let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
     let mut headers = starts.filter_map(|(start, _)| header(salt, bytes.get(start..)?));
-    // Among the megabytes of old bytes in a recycled file, a checksum alone could match by chance.
+    // Also require a plausible sequence number: in megabytes of recycled bytes, a checksum could match by chance.
     headers.any(|mut fields| fields.get_u64().wrapping_sub(SEQUENCE_BEFORE_FIRST) < GROUPS_MAX)
 }
 

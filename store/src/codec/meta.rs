@@ -13,7 +13,7 @@ use crate::records::{
     MediaType, ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
 };
 
-/// Position of the state: one row, written in the batch of each round.
+/// How far the state has applied the log. It is one row, stored atomically with the rows that it describes.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct AppliedRecord {
     /// Last entry applied.
@@ -29,7 +29,7 @@ pub(crate) struct AppliedRecord {
 pub(crate) struct Mark {
     /// Grows with each write, and so identifies the newer slot.
     pub(crate) generation: u64,
-    /// Sequence of the log database that a flush had covered.
+    /// The sequence number that a flush has made durable: the log database's or, with segments, the last group's.
     pub(crate) sequence: u64,
     /// The vote at that flush.
     pub(crate) vote: Option<Vote>,

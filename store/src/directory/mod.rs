@@ -143,8 +143,8 @@ pub(crate) fn identity_in_file<D: Disk>(disk: &D) -> Result<Identity, StoreError
     codec::decode_identity(&frame).map_err(|source| damaged_file(disk, IDENTITY, source))
 }
 
-/// Builds the error for a database that does not open. The library's message names the file, except for write-ahead
-/// logs, which are added here.
+/// Builds the error for a database that does not open. `RocksDB` usually names the damaged file. For `CURRENT` and
+/// write-ahead logs it gives no path, so this adds it.
 pub(crate) fn unopenable<D: Disk>(
     disk: &D,
     which: &'static str,

@@ -34,7 +34,7 @@ fn batch(puts: &[(&[u8], &[u8])]) -> Batch {
     batch
 }
 
-/// Reads, scans both ways, batches in order, range deletes.
+/// Covers gets, scans in both directions, the order of changes within a batch, and range deletes.
 fn gets_and_scans_return_written_rows<D: Disk>(disk: &D) {
     for (path, purpose) in DATABASES {
         let engine = disk.open(path, purpose, OpenMode::Create).unwrap();
@@ -60,7 +60,7 @@ fn gets_and_scans_return_written_rows<D: Disk>(disk: &D) {
     }
 }
 
-/// A snapshot stays as it was, through overwrites, deletes and its database's other handles being dropped.
+/// A snapshot is unchanged by later overwrites and deletes, and stays readable after the engine is dropped.
 fn snapshots_ignore_later_writes<D: Disk>(disk: &D) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     engine.write(&batch(&[(b"a", b"1"), (b"b", b"2")])).unwrap();
@@ -80,7 +80,7 @@ fn snapshots_ignore_later_writes<D: Disk>(disk: &D) {
     assert_eq!(all(&first), expected);
 }
 
-/// Durable writes survive a reopen, and the sequence does not fall behind them.
+/// Durable writes survive a reopen, and the sequence number does not go back.
 fn durable_rows_survive_reopen<D: Disk>(disk: &D) {
     for (path, purpose) in DATABASES {
         let engine = disk.open(path, purpose, OpenMode::Create).unwrap();
@@ -145,7 +145,7 @@ fn checkpoint_holds_exactly_the_earlier_writes<D: Disk>(disk: &D) {
     assert_eq!(all(&copy), [(b"a".to_vec(), b"1".to_vec())]);
 }
 
-/// Files: whole replacement, parts, renaming, copying, removal.
+/// Covers replacing a file, partial reads and writes, renaming, copying, removal and the lock.
 fn file_operations_follow_disk_contract<D: Disk>(disk: &D) {
     disk.write_whole("one", b"first").unwrap();
     disk.write_whole("one", b"second").unwrap();
@@ -281,7 +281,7 @@ fn memory_disk_crash_loses_unsynced_writes() {
 
 #[cfg(feature = "rocks")]
 #[test]
-fn link_left_by_a_crash_during_ingest_does_not_destroy_its_table() {
+fn ingest_does_not_overwrite_live_table_through_hard_link_left_by_crash() {
     let directory = tempfile::tempdir().unwrap();
     let (disk, folder) = (super::rocks::RocksDisk::new(directory.path()), directory.path().join("state"));
     let ingest = |mode, key: &[u8]| {
@@ -303,12 +303,12 @@ fn flush_waits_while_compaction_is_behind() {
     let disk = super::rocks::RocksDisk::new(directory.path());
     let engine = disk.open("state", Purpose::State, OpenMode::Create).unwrap();
     let flush = |value: u8| engine.ingest(&mut [(&b"key"[..], Some(&[value][..]))].into_iter()).unwrap();
-    // RocksDB's background threads are shared by the process, and each test runs in its own process.
+    // Stop compaction. The setting is process-wide, which is safe because each test runs in its own process.
     let mut threads = rocksdb::Env::new().unwrap();
     threads.set_background_threads(0);
     let runs_max = super::rocks_options::RUNS_MAX;
     let flushes = (0..runs_max * 2).take_while(|_| engine.wait_for_compaction(1).is_ok()).map(flush).count();
-    // The first tables go to the empty levels.
+    // A few extra flushes succeed, because the first tables go to empty LSM levels below level 0.
     assert!((0..7).contains(&(flushes - usize::from(runs_max))), "{flushes}");
 
     threads.set_background_threads(1);

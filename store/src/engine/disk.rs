@@ -35,7 +35,7 @@ pub trait DataFile: Send {
     fn sync(&self) -> io::Result<()>;
 }
 
-/// A [`DataFile`] that goes through its disk for each call.
+/// A [`DataFile`] without an open handle: each call passes the file's path to the disk.
 struct NamedFile<D>(D, String);
 
 impl<D: Disk> DataFile for NamedFile<D> {
@@ -78,7 +78,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn sync_file(&self, path: &str) -> io::Result<()>;
     /// Renames a file or directory.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
-    /// Copies a directory. Table files never change and are shared.
+    /// Copies a directory. Table files are hard-linked instead, because they never change.
     fn duplicate(&self, from: &str, to: &str) -> io::Result<()>;
     /// Space on the root's file system. May block on a hung disk.
     fn space(&self) -> io::Result<Space>;
@@ -97,7 +97,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// Flushes a file and drops it from the page cache, so that the next read shows what the disk holds. For a
     /// directory, flushes its names and evicts its files. Does nothing if the path does not exist.
     ///
-    /// Linux marks pages clean when their write fails. They stay readable, and a later flush skips them.
+    /// Needed because Linux marks a page clean when its write fails: it stays readable but never reaches the disk.
     fn evict(&self, _path: &str) -> io::Result<()> {
         Ok(())
     }

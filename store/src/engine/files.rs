@@ -40,7 +40,7 @@ pub(super) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// The root of every ext4 disk has this directory, and any directory here may be such a root.
+/// Left out of listings. The root of every ext4 disk has this directory, and any directory here may be a mount point.
 const LOST_AND_FOUND: &str = "lost+found";
 
 impl DataFile for File {

@@ -16,7 +16,7 @@ use crate::engine::{Batch, Change, Direction, EngineError, Reader, Visit};
 /// One version of a value: the sequence that wrote it, and the value, or `None` once deleted.
 type Version = (u64, Option<Bytes>);
 
-/// Rows as they are, with older versions that snapshots still see.
+/// The current rows, and the older versions that snapshots still see.
 #[derive(Debug, Default)]
 pub(super) struct Rows {
     versions: BTreeMap<Vec<u8>, Vec<Version>>,

@@ -157,12 +157,12 @@ impl MemoryDisk {
         self.contents.lock().lying.push(path.to_owned());
     }
 
-    /// Makes the next sync of a file fail whose name starts with `begin`.
+    /// Fails the next sync of any file whose name starts with `begin`.
     pub fn fail_next_file_sync(&self, begin: &str) {
         self.contents.lock().failing = Some(begin.to_owned());
     }
 
-    /// A database on this disk, for tests that let it fail.
+    /// The database at `path`, so that a test can inject a failure into it.
     pub fn database(&self, path: &str) -> Option<MemoryEngine> {
         self.contents.lock().databases.get(path).cloned()
     }

@@ -1,6 +1,6 @@
-//! A file of a disk in memory: its page cache and what the disk holds.
+//! A file on the in-memory disk. It models the page cache and the durable content separately.
 //!
-//! Invariant: as on Linux, a flush writes only what was written since the flush before it, even if that one failed.
+//! Invariant: as on Linux, a failed flush marks the dirty bytes clean, so the next flush does not write them.
 
 use std::ops::Range;
 

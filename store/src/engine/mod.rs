@@ -39,7 +39,7 @@ pub struct EngineError {
 /// Selects one of a node's two databases.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Purpose {
-    /// Raft log, vote and marks: every write goes to a write-ahead log that [`Engine::sync`] makes durable.
+    /// The Raft log, vote and log positions. Every write goes to a write-ahead log that [`Engine::sync`] makes durable.
     Log,
     /// The state: no write-ahead log. A crash goes back to the last [`Engine::ingest`] or [`Engine::flush`].
     State,
@@ -197,7 +197,7 @@ pub(crate) fn walk<R: Reader>(
                 return Ok(());
             }
         }
-        // The readable rows were visited before the error is returned.
+        // Return a read error only here, after the readable rows were visited.
         scanned?;
         match page.pop() {
             Some((last, _)) if page.len() + 1 == PAGE_ROWS => lower = crate::keys::after(last),

@@ -65,7 +65,7 @@ impl RocksEngine {
 
 impl Reader for RocksEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError> {
-        // The library would build the default options again for each call.
+        // Build the default options once. A plain `get` would build them for each call.
         static OPTIONS: LazyLock<ReadOptions> = LazyLock::new(ReadOptions::default);
         Ok(self.database.get_opt(key, &OPTIONS).map_err(self.damage.failed("get"))?.map(Bytes::from))
     }
@@ -120,7 +120,7 @@ impl Engine for RocksEngine {
 
     fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
         let (path, mut rows) = (self.database.path().join(INCOMING), rows.peekable());
-        // After a crash the name may be a second link to a live table. Writing through it would destroy that table.
+        // Remove a leftover file. After a crash it may be a hard link to a live table, which a write would destroy.
         let refused = |error: io::Error| EngineError { operation: "flush", message: error.to_string() };
         found(std::fs::remove_file(&path)).map_err(refused)?;
         if rows.peek().is_none() {
@@ -277,7 +277,7 @@ impl Disk for RocksDisk {
             OpenMode::Create | OpenMode::Open => DB::open(&options, self.path(path)),
         };
         let database = Arc::new(opened.map_err(failed("open"))?);
-        // A read-only database is not this node's state, so its damage is reported only to its reader.
+        // A read-only database is not the node's live state, so its read errors must not stop the node.
         let damage = if mode == OpenMode::ReadOnly { Damage::default() } else { self.damage.clone() };
         Ok(RocksEngine { database, options: Arc::new(options), purpose, damage })
     }

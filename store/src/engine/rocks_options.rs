@@ -5,17 +5,17 @@ use rocksdb::{
     EnvOptions, LogLevel, Options,
 };
 
-/// Block cache of both databases, in bytes. Applying has caches of its own.
+/// Block cache of both databases, in bytes. The state machine has its own row caches in addition.
 const CACHE_BYTES: usize = 72 * 1024 * 1024;
 /// One write buffer of the log, in bytes.
 const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum of log write buffers: enough for 30 s of writes without a stall while the disk hangs.
 const LOG_BUFFERS: i32 = 8;
-/// Bytes of a table file that are handed to the disk at a time.
+/// While a table file is written, it is synced in steps of this many bytes.
 const UNSYNCED_TABLE_BYTES: u64 = 1024 * 1024;
 /// With this many sorted runs in level 0 of the state, a flush waits for compaction.
 pub(super) const RUNS_MAX: u8 = 40;
-/// Information logs of the library, in bytes each; two are kept.
+/// Size limit of the diagnostic `LOG` file of `RocksDB`, in bytes. Two such files are kept.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
 
 /// Resources shared by the databases of a node.
@@ -39,8 +39,8 @@ fn table(shared: &Shared) -> BlockBasedOptions {
     // filter with ten bits per key answers 99 % of those reads from memory.
     table.set_bloom_filter(10.0, false);
     table.set_block_size(8 * 1024);
-    // The filter of a large file takes megabytes, and decisions read random keys. Once filters exceed the cache, each
-    // read would load a whole one. With partitions of 4 KiB it loads only the part it needs.
+    // The filter of a large file takes megabytes, and applying reads random keys. Once the filters exceed the cache,
+    // each read would load a whole filter. With partitions of 4 KiB, a read loads only the part it needs.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_partition_filters(true);
     table.set_metadata_block_size(4 * 1024);
@@ -65,8 +65,8 @@ fn common(create: bool) -> Options {
     options.set_stats_dump_period_sec(0);
     // One flush and one compaction thread: two cores are shared with everything else.
     options.set_max_background_jobs(2);
-    // Sync tables incrementally. Syncing a whole table at once can delay the log's flush on a slow disk until the
-    // watchdog ends the node, and again at every start.
+    // Sync tables incrementally. On a slow disk, syncing a whole table at once can delay the log's flush until the
+    // watchdog ends the node. The same would then happen after every restart.
     options.set_bytes_per_sync(UNSYNCED_TABLE_BYTES);
     options.set_strict_bytes_per_sync(true);
     options
@@ -85,8 +85,8 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     options.set_block_based_table_factory(&table(shared));
     // `write` fills a buffer without a system call; the sync thread calls `flush_wal(true)`: group commit.
     options.set_manual_wal_flush(true);
-    // The default, point in time, silently drops acknowledged entries after a damaged one. This mode refuses to open
-    // instead. It accepts a torn tail, which is then checked against the SYNCED mark.
+    // The default mode, `PointInTime`, silently drops acknowledged entries after a damaged one. This mode refuses to
+    // open instead. It accepts a torn tail, which is then checked against the SYNCED mark.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     // Opening rewrites the recovered entries into tables, so no entry depends on a write-ahead log whose flush failed.
     options.set_avoid_flush_during_recovery(false);
@@ -112,9 +112,9 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_atomic_flush(true);
     // A restore that is interrupted must leave none of its writes.
     options.set_avoid_flush_during_shutdown(true);
-    // Request keys are random, so each flushed file overlaps all others. Leveled compaction would rewrite its base
-    // level for every few small files. Universal compaction takes three fifths of that time. Older releases can open
-    // the result.
+    // Idempotency keys are random, so each flushed file overlaps all others. Leveled compaction would rewrite its base
+    // level for every few small files; universal compaction takes three fifths as long. Older releases can still open
+    // the database.
     options.set_compaction_style(DBCompactionStyle::Universal);
     // A scan seeks in every sorted run, so keep them few. A trigger of 20 would save only a tenth of the compaction
     // time.

@@ -14,8 +14,8 @@ pub(super) fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> Engi
     move |error| EngineError { operation, message: error.into_string() }
 }
 
-/// The first damage that any reader of a disk met. The reader, perhaps a public request, only gets an error; this
-/// record lets the node notice and stop.
+/// The first permanent read error of any database on a disk. The caller, perhaps a public request, only gets an error.
+/// This shared record lets the node notice the damage and stop.
 #[derive(Clone, Default)]
 pub(super) struct Damage(Arc<OnceLock<String>>);
 
@@ -38,8 +38,8 @@ impl Damage {
 /// Bytes read ahead by a survey.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
-/// Most deleted or overwritten rows that the shared iterator of `scan_ranges` skips in one move. Above this limit, the
-/// range gets its own scan. Without it, the iterator could read all deleted forms of a rehearsal between two ranges.
+/// Most deleted or overwritten rows that the shared iterator of `scan_ranges` skips in one move. Beyond that, the range
+/// gets its own scan. Without a limit, the iterator could read all deleted forms of a rehearsal between two ranges.
 const SKIPPED_ROWS_MAX: u64 = 64;
 
 pub(super) fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {

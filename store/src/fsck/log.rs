@@ -1,4 +1,4 @@
-//! Checks the log: every entry, no gaps, and its marks.
+//! Checks the Raft log: every entry, the absence of gaps, the vote, the stored positions and the `SYNCED` mark.
 
 use std::ops::ControlFlow;
 

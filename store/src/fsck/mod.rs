@@ -65,7 +65,8 @@ fn open<D: Disk>(disk: &D, directory: &str, purpose: Purpose) -> Result<D::Engin
     opened.map_err(|error| format!("{directory} cannot be opened: {error}"))
 }
 
-/// Adds the segments. Their checksums depend on the identity, so it comes from the database if its file is damaged.
+/// Opens the log from its database and its segments. The segments' checksums depend on the node's identity, which is
+/// read from the database if the `IDENTITY` file is damaged.
 fn stored_log<E: Engine>(disk: &E::Disk, database: E) -> Result<StoredLog<E>, String> {
     let in_database = || codec::decode_identity(&database.get(&keys::IDENTITY).ok()??).ok();
     let identity = directory::identity_in_file(disk).or_else(|error| in_database().ok_or(error));
@@ -120,7 +121,7 @@ fn same_identity<R: Reader>(
     report.add("identity", findings);
 }
 
-/// Reports a quarantine: a state that diverged from its peers may still be consistent in itself.
+/// Reports a quarantine. The other checks can miss its cause: a diverged state may still be consistent in itself.
 fn quarantine<D: Disk>(disk: &D, report: &mut Report) {
     let mut findings = Findings::default();
     findings.count();

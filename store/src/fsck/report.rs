@@ -40,7 +40,7 @@ impl Report {
         self.checks.push(Check { name, count, wrong, findings: named });
     }
 
-    /// Records a check that another fault prevented.
+    /// Records that a check could not run because of another fault.
     pub(super) fn failed(&mut self, name: &'static str, why: &str) {
         let mut findings = Findings::default();
         findings.wrong(why.to_owned());

@@ -105,7 +105,7 @@ impl FindingsByKind {
 
 pub(super) fn check<E: Engine>(engine: &E, log: Option<Ends>, report: &mut Report) {
     let mut contests = BTreeMap::new();
-    // The full scan below reports unreadable rows.
+    // Ignore errors here: the full scan below reports unreadable rows.
     drop(engine.scan(&keys::CONTESTS_FIRST, &keys::CONTESTS_END, Direction::Forward, &mut |key, value| {
         if let Some(key @ RowKey::Contest(id)) = keys::parse_row(key)
             && let Ok(row) = codec::decode_row(&key, value)

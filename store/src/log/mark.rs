@@ -13,8 +13,9 @@ use crate::engine::Disk;
 pub(crate) const MARK_FILE: &str = "SYNCED";
 /// Bytes of a slot. Slots share no disk sector, so a torn write of one cannot damage the other.
 const SLOT_BYTES: u64 = 4096;
-/// Offset of the mark within a slot once the log uses segments. The mark at offset 0 then claims nothing, because
-/// release 0.1.0 checks the log before the feature level and would report the entries in segments as lost.
+/// Offset of the mark within a slot once the log uses segments. Offset 0 then holds an empty mark for release 0.1.0.
+/// That release cannot read segments, and compares the mark at offset 0 with the log before it checks the feature
+/// level. With the real mark there, it would report lost data instead of a feature level that is too new.
 const SEGMENTS_MARK_OFFSET: usize = 256;
 /// Shortest time between two flushes of the file, in microseconds.
 const FLUSH_INTERVAL_US: u64 = 1_000_000;
@@ -28,7 +29,7 @@ pub(crate) struct MarkFile {
     now_us: fn() -> u64,
 }
 
-/// The frame after a length; `None` if the length is 0 or missing.
+/// Reads a frame that has a 2-byte length prefix; `None` if the length is 0 or missing.
 fn frame_in(bytes: &[u8]) -> Option<&[u8]> {
     let (length, rest) = bytes.split_first_chunk::<2>()?;
     let length = usize::from(u16::from_be_bytes(*length));

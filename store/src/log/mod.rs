@@ -1,4 +1,4 @@
-//! The Raft log as plain functions.
+//! The Raft log, with a synchronous interface that does not depend on the consensus library.
 //!
 //! Invariant: a callback gets `Ok` only after a flush that began after its write, and callbacks run in write order.
 //! Entries are contiguous from the one after `purged` to `last`. The in-memory tail is truncated in the same
@@ -68,9 +68,9 @@ struct Ends {
     state: LogState,
     vote: Option<Vote>,
     committed: Option<LogId>,
-    /// Whether the database has `committed`.
+    /// Whether the current value of `committed` has been written to the database.
     committed_saved: bool,
-    /// Counts truncations, so that a read notices one.
+    /// The number of truncations, so that a read can detect a concurrent one.
     truncations: u64,
     tail: Tail,
     /// `None` while writes go to the database.

@@ -255,8 +255,8 @@ fn finish(dir: &Path, force: bool, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Officer URLs whose certificate only the old authority signed. Takes the nodes from the context file next to the
-/// authority.
+/// The officer URLs of the nodes that still serve a certificate of the old authority. The nodes are listed in the
+/// context file next to `dir`.
 fn not_renewed(dir: &Path) -> Option<Vec<String>> {
     let (old, new) = (Authority::predecessor(dir).ok()??, Authority::open(dir).ok()?.own_certificate_pem());
     let (old, new) = (HttpTransport::trusting(&old).ok()?, HttpTransport::trusting(new.as_bytes()).ok()?);

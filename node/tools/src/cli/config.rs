@@ -112,7 +112,7 @@ fn findings(settings: &Settings) -> Findings {
     findings
 }
 
-/// Tries a write, a read and a list. An edge needs no right to write.
+/// Tries to write, read and list in the bucket. An edge only lists, because it needs no write permission.
 fn check_bucket(settings: &Settings) -> Result<(), Failure> {
     if settings.bucket.url.is_empty() {
         return Ok(());
@@ -127,7 +127,7 @@ fn check_bucket(settings: &Settings) -> Result<(), Failure> {
     })
 }
 
-/// Peer addresses by number: from the founding plan, or from this node if it runs.
+/// Peer addresses by node id. They come from the founding plan or, without one, from this node if it is running.
 fn members(settings: &Settings, name: NodeName) -> Option<BTreeMap<u64, String>> {
     if let Some(plan) = Founding::load(&settings.node.data).ok()? {
         return Some(plan.members.into_iter().map(|member| (member.id, member.peer_address)).collect());

@@ -41,7 +41,7 @@ const ENDPOINTS: [(&str, &str); 5] = [
 /// Limits for the tail of a node's log, in lines and bytes.
 const JOURNAL_LINES_MAX: usize = 5_000;
 const JOURNAL_BYTES_MAX: u64 = 2 * 1024 * 1024;
-/// Prefixes of account names in a node's log: the `account` field and the paths of slow requests.
+/// Text that precedes an account name in a node's log: in the `account` field and in the paths of slow requests.
 const BEFORE_ACCOUNTS: [&str; 4] = ["account=", "\"account\":\"", "/accounts/", "/meja/akun/"];
 
 #[derive(Debug, Subcommand)]

@@ -1,7 +1,7 @@
 //! `rakit join`: adds this machine to a running cluster as a new node.
 //!
-//! Invariant: keys are generated here and never leave. They are on disk before the request is sent, so the same command
-//! resumes after a kill at any point. The data has exactly the incarnation that was sent to the cluster.
+//! Invariant: private keys are generated on this machine and never leave it. They are on disk before the request is
+//! sent, so a rerun resumes after a kill at any point. The new data gets the incarnation that was sent to the cluster.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -82,7 +82,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Begins or resumes. Returns the node's number and the directories that were set aside.
+/// Begins or resumes the join. Returns the node's id and the new paths of the old directories that it moved away.
 fn join(
     arguments: &Arguments,
     settings: &Settings,
@@ -92,7 +92,7 @@ fn join(
     output: &Output,
 ) -> Result<(u64, Vec<PathBuf>), Failure> {
     let earlier = Progress::load(settings)?;
-    // Data left by an interrupted join has never served.
+    // Data left by an interrupted join was never in use, so it may be replaced without `--again`.
     let replaces = arguments.again || earlier.as_ref().is_some_and(|earlier| earlier.answer.is_some());
     let earlier = earlier.filter(|earlier| earlier.invitation_sha256 == invitation_sha256);
     let resumed = earlier.is_some();
@@ -105,7 +105,7 @@ fn join(
         answer.clone()
     } else {
         let paths = occupied([&settings.node.data, directory], replaces)?;
-        // A node that still runs would keep using the directory after the rename.
+        // Lock the old data, because a node that still runs would keep using the directory after the rename.
         let held = settings.node.data.exists().then(|| store::hold(&settings.node.data)).transpose();
         let held = held.map_err(|error| data::refused(&error))?;
         progress.save(settings)?;
@@ -166,7 +166,7 @@ fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failu
     Ok(occupied)
 }
 
-/// The request for these hosts and settings, with the keys and the incarnation of an earlier attempt.
+/// Builds the join request. Reuses the keys and the incarnation of an earlier attempt, if there was one.
 fn prepare(
     earlier: Option<Progress>,
     invitation_sha256: String,
@@ -193,7 +193,7 @@ fn prepare(
     Ok(Progress { format: FORMAT, invitation_sha256, keys, request, answer: None })
 }
 
-/// Creates the data unless it is complete. Only a directory that was never complete is removed.
+/// Creates the data directory unless it exists. A half-created one is cleared first; a complete one is never removed.
 fn create_data(directory: &Path, name: NodeName, epoch: u64, incarnation: &str) -> Result<(), Failure> {
     let incarnation =
         cluster_from_hex(incarnation).ok_or_else(|| Failure::failed(format!("incarnation {incarnation}")))?;
@@ -256,7 +256,7 @@ fn move_away(paths: &[&PathBuf]) -> Result<Vec<PathBuf>, Failure> {
     Ok(moved)
 }
 
-/// The certificate directory. The settings must place all certificates in it, under the authority's file names.
+/// The certificate directory. The settings must place all certificates in it, named as `rakit ca issue` names them.
 fn certificates_directory(settings: &Settings) -> Result<PathBuf, Failure> {
     use node_setup::ca::{AUTHORITY_CERTIFICATE, PEER_CERTIFICATE, PEER_KEY, SERVER_CERTIFICATE, SERVER_KEY};
     let tls = &settings.tls;

@@ -88,7 +88,7 @@ impl Levels {
         newest.min().unwrap_or(self.active)
     }
 
-    /// A cluster at level 0 is not founded, so it cannot be raised.
+    /// The highest level that a raise can reach, if any. Level 0 cannot be raised: that cluster is not founded yet.
     fn available(&self) -> Option<u32> {
         Some(self.possible()).filter(|possible| self.active > 0 && *possible > self.active)
     }
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn level_is_not_newest_while_a_higher_is_known() {
+    fn feature_level_is_not_newest_if_command_or_member_supports_a_higher_one() {
         assert!(cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), None]).is_newest());
         assert!(!cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), Some(LEVEL_NEWEST + 1)]).is_newest());
         assert!(!cluster(2, [Some(2), Some(2)]).is_newest());

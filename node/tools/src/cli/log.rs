@@ -37,7 +37,7 @@ pub struct Arguments {
     operator: Operator,
 }
 
-/// Every node that answers is changed, also when another one fails.
+/// Applies the change to every node that answers, even if another node fails.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     arguments.filter.as_deref().map_or(Ok(()), check_filter)?;
     let change = LogSettings { filter: arguments.filter.clone(), format: arguments.format.clone() };

@@ -1,6 +1,6 @@
 //! `rakit publish`: writes the public site as static files, once or at an interval.
 //!
-//! Invariant: the current version is complete, however the command ends.
+//! Invariant: `DIR/current` is always a complete version of the site, even if the command fails or is killed.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use node_setup::{shutdown, text};
 
 /// With `--interval`: how long a round may delay its pages to fetch photos and downloads.
 const FILES_MAX: Duration = Duration::from_mins(1);
-/// Limit for concurrent page requests. More would use up capacity that nodes reserve for readers.
+/// Limit for concurrent page requests. More would use up capacity that nodes reserve for the public.
 const IN_FLIGHT_MAX: u16 = 64;
 
 #[derive(Debug, Args)]

@@ -132,7 +132,7 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     Ok(())
 }
 
-/// Reads only the file, because this machine's environment and directories do not apply to the new nodes.
+/// Parses an old node's settings file. Ignores this machine's environment and directories: the new nodes have others.
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
     let content = node_client::table_file::read_text(file, FILE_BYTES_MAX)?;
@@ -235,7 +235,7 @@ fn make(
     Ok(sums)
 }
 
-/// A node as a member, from its settings.
+/// The membership entry of a voter, with the addresses from its settings.
 pub(super) fn member(settings: &settings::Settings, identity: &Identity) -> Member {
     let listeners = &settings.listeners;
     Member {

@@ -20,7 +20,7 @@ use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, 
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// An unfinished rollout of this age may belong to another change.
+/// An older unfinished rollout of settings or certificates may be for another change, so it needs `--resume`.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 
 #[derive(Debug, Args)]
@@ -204,8 +204,8 @@ fn target_release(arguments: &Arguments) -> String {
     arguments.release.clone().unwrap_or_else(|| env!("CARGO_PKG_VERSION").to_owned())
 }
 
-/// Refuses a release that is known not to support the active level. Known releases are this command's own and those
-/// that nodes ran before a rollout.
+/// Refuses a release that does not support the active feature level. The command can check only its own release and
+/// those that the nodes ran before the last rollout; any other release passes.
 fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(), Failure> {
     let known = if release == env!("CARGO_PKG_VERSION") {
         Some(Levels::KNOWN)
@@ -314,7 +314,7 @@ fn failure(error: &RolloutError) -> Failure {
     }
 }
 
-/// Renders concerns as JSON, with whether each stops a rollout, and as text lines.
+/// Renders concerns as JSON and as text lines. The JSON also says whether each concern stops a rollout.
 pub(super) fn concerns(found: &[Concern], stops: impl Fn(&Concern) -> bool) -> (Vec<Value>, Vec<String>) {
     let shown = found.iter().map(|concern| {
         json!({

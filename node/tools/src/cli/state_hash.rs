@@ -83,7 +83,7 @@ fn common_index(reports: &[&HashPoints]) -> Option<u64> {
 #[derive(Debug, Eq, PartialEq)]
 struct HashComparison {
     index: Option<u64>,
-    /// The hash that most nodes have; `None` when two are equally frequent.
+    /// The most frequent hash among the nodes; `None` on a tie.
     hash: Option<String>,
     /// Positions of the nodes with a different hash.
     differing: Vec<usize>,
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn differing_node_is_named() {
+    fn node_with_minority_hash_is_named_in_the_failure() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(10, "x")], None), node(3, &[(10, "a")], None)];
         let verdict = verdict(&reports);
         assert_eq!(verdict.differing, [1]);

@@ -47,7 +47,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             output.answer(&screen.json(), || screen.text());
             return screen.verdict();
         }
-        // One listener for all screens, so that a Ctrl-C during drawing is not lost.
+        // One signal listener for the whole loop, so that a Ctrl-C during drawing is not lost.
         let mut ended = std::pin::pin!(tokio::signal::ctrl_c());
         loop {
             if std::io::stdout().is_terminal() && !output.json() {
@@ -65,7 +65,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
 
 struct Screen {
     answers: Answers,
-    /// Members whose addresses were not named.
+    /// Members that were not queried, because the operator did not give their addresses.
     unasked: Vec<NodeId>,
     alarms: Vec<Concern>,
     leader: Option<NodeId>,
@@ -73,7 +73,7 @@ struct Screen {
     pace_per_second: u64,
 }
 
-/// A member, as reported by itself or by its peers, and its response.
+/// A member's entry (from itself or from its peers) and its own status response, if it answered.
 type Line<'a> = (&'a Member, Option<&'a Cluster>);
 
 impl Screen {

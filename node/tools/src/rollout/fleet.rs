@@ -1,7 +1,7 @@
 //! The nodes of a running cluster, as a rollout drives them.
 //!
-//! Invariant: each decision is on disk before it is executed. The hook and its children are killed at the hook's
-//! timeout. If the command is killed and the hook survives, no other command starts until the hook exits.
+//! Invariant: each decision is on disk before it is executed. The hook (the `--restart` command) and its children are
+//! killed at its timeout. If `rakit rollout` is killed and the hook survives, no other rollout starts until it exits.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};

@@ -1,7 +1,7 @@
 //! The lock that allows one rollout command at a time.
 //!
-//! Invariant: only the lock's holder restarts nodes for that state file. The holder is a command, or the surviving hook
-//! of a killed command.
+//! Invariant: each state file has one lock, and only its holder restarts nodes. The holder is a `rakit rollout`
+//! command, or the `--restart` hook that a killed command left running.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! Shared by `rakit status`, `cluster check`, `level`, `rollout` and `node`: queries all nodes at their ops listeners
 //! and describes the results.
 //!
-//! Invariant: a node is identified by the id that it reports. A silent address is never attributed to another node.
+//! Invariant: a node is identified by the id that it reports. The id behind a silent address is never guessed.
 
 mod fleet;
 mod lock;

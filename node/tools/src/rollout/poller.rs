@@ -38,7 +38,7 @@ pub struct NodePoller {
     found: BTreeMap<NodeId, NodeAddress>,
 }
 
-/// Part of the format of a rollout's state file.
+/// A node's ops URL and host. Part of the format of a rollout's state file.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeAddress {
@@ -119,7 +119,7 @@ impl NodePoller {
         self.found.get(&node).cloned().or_else(named)
     }
 
-    /// A client for changes of one node.
+    /// A client for requests that change one node, such as a drain.
     pub fn one(&self, node: NodeId) -> Result<OperatorClient, String> {
         let found = self.address_of(node).ok_or_else(|| format!("node {}: no address is known", node.0))?;
         Ok(self.client(found.ops))

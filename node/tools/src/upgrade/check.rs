@@ -1,6 +1,6 @@
 //! Safety checks: existing problems of a cluster, and what would break if one node stopped.
 //!
-//! Invariant: if no concern blocks, all voters except the stopping node are healthy and form a majority.
+//! Invariant: a node may stop only if all other voters are healthy and form a majority.
 
 use api_contract::dto::roles::{DiskState, NodeRole};
 use cluster::LAG_ENTRIES_MAX;

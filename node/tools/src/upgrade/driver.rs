@@ -1,7 +1,7 @@
 //! Executes a rollout.
 //!
-//! Invariant: each step is saved before it runs. A failure before the node's restart, or an abort, resumes the drained
-//! node. A failure after the restart leaves all other nodes untouched.
+//! Invariant: each step is saved before it runs. After an abort, or a failure before the node's restart, the driver
+//! ends that node's drain. After a failure that follows the restart, it touches no other node.
 
 use std::time::Duration;
 
@@ -87,7 +87,7 @@ pub enum RolloutError {
     Silent(NodeId, String),
     /// The drain failed, and the node was resumed.
     Drain(NodeId, String),
-    /// The restart hook failed. The flag is true if the old process serves again.
+    /// The restart hook failed. The `bool` is true if the old process still runs and its drain was ended.
     Restart(NodeId, String, bool),
     /// The node came back with the wrong release.
     Release(NodeId, String),
@@ -138,7 +138,7 @@ pub async fn abort<F: Fleet>(fleet: &mut F, rollout: &mut Rollout) -> RolloutErr
         };
         let error = match in_progress.and_then(|node| Some((node, survey.node(node)?))) {
             Some((node, Ok(report))) if rollout.runs_as_before(report) => {
-                // The restart hook was cancelled with the run, so a later restart is not caused by this rollout.
+                // The hook was cancelled with the run, so a later restart of the node must not count as this rollout's.
                 rollout.restarting = false;
                 let kept = fleet.save(rollout).map_err(RolloutError::Save);
                 let used = fleet.resume(node).await.map_err(|why| RolloutError::StillDrained(node, why));
@@ -297,7 +297,7 @@ impl<F: Fleet> Turn<'_, F> {
         self.notify(Event::Restarting(node)).await;
         let release = self.rollout.release_for(node).map(str::to_owned);
         let Err(mut why) = self.fleet.restart(node, release.as_deref()).await else { return Ok(()) };
-        // A later restart is not caused by this rollout.
+        // The hook failed, so a later restart of the node must not count as this rollout's.
         self.rollout.restarting = false;
         if let Err(save_error) = self.fleet.save(self.rollout) {
             why.extend(["; ", &save_error]);

@@ -140,7 +140,7 @@ impl Rollout {
             Goal::Release(_) | Goal::Back => {
                 self.release_for(report.node).is_some_and(|wanted| wanted == report.release)
             }
-            // A node that crashed or was restarted by hand may have read the old settings.
+            // Only a restart by the hook counts: after a crash or a manual restart the node may have the old settings.
             Goal::Settings => {
                 let asked = self.restarting && self.current == Some(report.node);
                 asked && before.is_some_and(|before| before.run != report.run)
@@ -194,8 +194,8 @@ impl Rollout {
         !matches!(survey.node(node), Some(Ok(report)) if self.has_reached_goal(report) && !report.draining)
     }
 
-    /// Begins or resumes a node's turn. The rollback target stays as recorded at its first turn. The process to replace
-    /// is the one that runs now.
+    /// Begins or resumes a node's turn. The release to roll back to is recorded only at the node's first turn. The run
+    /// id of the process to replace is updated at each turn, until the node has reached the goal.
     pub(super) fn begin(&mut self, node: NodeId, report: Option<&NodeReport>) {
         if self.current.replace(node) != Some(node) {
             self.restarting = false;

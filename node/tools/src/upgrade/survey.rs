@@ -107,7 +107,7 @@ impl Survey {
         self.node(node)?.as_ref().ok()
     }
 
-    /// Whether neither this command nor any responding member reaches a node. A broken tunnel is not enough.
+    /// Whether neither this command nor any responding member reaches a node. So a broken SSH tunnel does not count.
     pub fn is_down(&self, node: NodeId) -> bool {
         let mut listed = self.reports().flat_map(|report| &report.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)

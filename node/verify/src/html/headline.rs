@@ -1,4 +1,4 @@
-//! Compares the headline that names the leader, and the reference line and scale of the bars.
+//! Compares the headline that names the leading candidate or party, and the reference line and scale of the vote bars.
 
 use api_contract::dto::text::grouped;
 use tally::region::RegionCode;
@@ -45,8 +45,8 @@ impl Layout<'_> {
         self.block("ringkas", &expected)
     }
 
-    /// Compares the notes below the bars, and returns the expected axis. The threshold is not in the log, so it is
-    /// taken from the page.
+    /// Compares the notes below the bars, and returns the expected axis. The parties' electoral threshold is not in the
+    /// log, so it is taken from the page.
     pub(super) fn axis(
         &self,
         region: RegionCode,

@@ -1,4 +1,4 @@
-//! A page with the ballot that it must show, and the ways in which pages write numbers.
+//! Pairs a page with the ballot that it must show, and formats numbers as the pages do.
 
 use api_contract::ballot::Choice;
 use api_contract::dto::text::grouped;
@@ -52,7 +52,7 @@ pub(super) fn marks<const N: usize>(counts: [(u64, &str); N]) -> impl Iterator<I
         .map(|(count, words)| format!("{} {words}", grouped(count)))
 }
 
-/// The counts of stations and of flagged forms that these texts show.
+/// Reads the counts of stations and of flagged forms from a page's texts, because the log has neither.
 pub(super) fn unlogged_counts(texts: &[String]) -> (u64, u64) {
     let count = |text: &str| text.split(' ').next()?.replace('.', "").parse::<u64>().ok();
     let stations = texts.iter().rev().find_map(|text| count(text.split_once(" dari ")?.1));
@@ -108,7 +108,7 @@ impl List<'_> {
     }
 }
 
-/// The disqualification note for a line with fewer counted votes than the forms give it; otherwise empty.
+/// The disqualification note for a ballot line whose counted votes are fewer than its votes on forms; otherwise empty.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> String {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     if counted < on_forms {

@@ -7,7 +7,7 @@ use crate::finding::Mismatch;
 use crate::markup::ROW;
 
 impl Layout<'_> {
-    /// Accepts the map with or without each province's leader, because an operator can hide the leaders.
+    /// Accepts the map with or without each province's leading candidate or party, because an operator can hide them.
     pub(super) fn map(&self, children: &[Child]) -> Result<(), Mismatch> {
         self.tiles(children, true).or_else(|mismatch| self.tiles(children, false).map_err(|_| mismatch))
     }

@@ -1,8 +1,8 @@
 //! Compares the HTML page of a region with the recount.
 //!
-//! Invariant: each block is written again from the recount, and must have the same texts in the same order. It shares
-//! only names and colours with the code that renders pages. Only values that the log lacks are taken from the page,
-//! such as counts of stations.
+//! Invariant: the texts of each block of the page are rebuilt from the recount, and must match in order. This module
+//! shares only names and colours with the code that renders pages. Only values that the log lacks are taken from the
+//! page, such as counts of stations.
 
 mod headline;
 mod layout;
@@ -60,7 +60,7 @@ pub(crate) fn compare(
 }
 
 impl Layout<'_> {
-    /// The bars, the candidates of each party, and the current shares next to an earlier election's.
+    /// Compares the bars, the candidates of each party, and the current shares shown next to an earlier election's.
     fn options(&self, numbers: &Numbers, axis: Axis) -> Result<(), Mismatch> {
         let (mut bars, mut candidates) = (Vec::new(), Vec::new());
         for list in &self.lists {
@@ -106,7 +106,7 @@ impl Layout<'_> {
         Ok(())
     }
 
-    /// The progress, the sums, the log index and the link preview.
+    /// Compares the progress, the sums, the log index and the link preview.
     fn summary(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let [reported, held, certified, partial, ..] = numbers.fields;
         let (stations, flagged) = unlogged_counts(self.page.block("progres"));
@@ -165,7 +165,7 @@ impl Layout<'_> {
         self.block("jumlah", &lines.concat())
     }
 
-    /// The rows of the regions below. Returns those regions.
+    /// Compares the table of child regions, and returns those regions.
     fn table(
         &self,
         region: RegionCode,
@@ -216,7 +216,7 @@ impl Layout<'_> {
         head
     }
 
-    /// The cells of a row between its name and its progress.
+    /// The expected cells of a table row, between the region's name and its progress.
     fn cells(&self, numbers: &Numbers) -> Vec<String> {
         let ([.., valid, _, _, _, _], whole) = (numbers.fields, numbers.counted_sum());
         let bar =

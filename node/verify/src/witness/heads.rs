@@ -15,7 +15,7 @@ use crate::signed::{self, ListedWitness, LogView, SignedCheckpoint};
 use crate::site::Site;
 use crate::tiles::Tiles;
 
-/// One URL with verified signatures.
+/// The checkpoints that one URL serves, with verified signatures.
 struct SiteHead<'s> {
     position: usize,
     site: &'s Site,
@@ -68,7 +68,7 @@ async fn read<'s>(
     Ok(LogView::read(site, accept).await?.map(|view| SiteHead { position, site, view, witnesses }))
 }
 
-/// Reads all URLs. At least one is returned.
+/// Reads the checkpoints of all URLs. Fails if no URL has usable ones.
 async fn read_all<'s>(
     sites: &'s [Site],
     state: &State,
@@ -98,7 +98,7 @@ async fn read_all<'s>(
     failure.filter(|_| heads.is_empty()).map_or(Ok(heads), Err)
 }
 
-/// Describes a log with another origin than the witnessed one, and counts the witnessed entries that it lacks.
+/// Builds the finding for a new log (one with another origin), and counts the witnessed entries that it lacks.
 async fn new_log(head: &SiteHead<'_>, last: &SignedCheckpoint) -> Result<(Finding, u64), AuditError> {
     let (checkpoint, name) = (head.view.newest(), head.site.name());
     let (origin, old, witnessed) = (head.view.origin(), &last.statement.origin, last.statement.head);
@@ -136,7 +136,7 @@ async fn new_log(head: &SiteHead<'_>, last: &SignedCheckpoint) -> Result<(Findin
     Ok((finding.with_note(&last.note).with_note(&checkpoint.note), missing))
 }
 
-/// Keeps the URLs of one log: the witnessed one, or a new one if `accept_new` allows it.
+/// Checks that all URLs serve the witnessed log. With `accept_new`, keeps only the URLs that serve a new log, if any.
 async fn one_origin(
     heads: &mut Vec<SiteHead<'_>>,
     last: Option<&SignedCheckpoint>,

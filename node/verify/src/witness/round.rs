@@ -29,8 +29,8 @@ use crate::walk::Selection;
 
 /// Limit for the differences, and for the faults, of one URL in one report.
 const DIFFERENCES_MAX: usize = 100;
-/// How long later rounds wait for signed totals to cover the same pages. A page may name an index that the log never
-/// reaches.
+/// How long pages that are newer than the signed totals are kept for later rounds. The wait is limited, because a page
+/// may name an index that the log never reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
 /// Minimum interval between restarts of the recount that are caused by outdated pages of the sample.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
@@ -43,7 +43,7 @@ pub struct WitnessSettings {
     pub patience: Duration,
     /// Whether to accept a log with a new origin. Cleared after the first round that passes.
     pub accept_new_log: bool,
-    /// The log whose keys `--keys` lists.
+    /// The origin of the log that the key list of `--keys` belongs to.
     pub trusted_origin: Option<String>,
 }
 
@@ -57,7 +57,7 @@ pub struct Witness {
     recheck: Option<RandomState>,
 }
 
-/// The recount so far.
+/// What the witness keeps between rounds: the recount so far, and some pages.
 #[derive(Default)]
 struct Memory {
     origin: String,
@@ -286,7 +286,7 @@ impl Memory {
         repeated
     }
 
-    /// Counts up to the signed totals, and compares the pages on the way.
+    /// Recounts up to the signed totals, and compares each page when the recount reaches its index.
     async fn compare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> Result<(), AuditError> {
         let totals = &heads.best.totals;
         let mut reached = |index, replay: &mut Replay| {

@@ -36,8 +36,8 @@ struct Document {
     /// The Ed25519 seed, hexadecimal.
     secret: String,
     keys: Option<String>,
-    /// The hash of the last list from `--keys`. It keeps that list from being pinned again after a newer list was
-    /// adopted.
+    /// The hash of the last key list given with `--keys`. With it, a restart with the same `--keys` does not replace a
+    /// newer list that the witness has adopted since.
     given_keys: Option<String>,
     checkpoint: Option<String>,
     former_origins: Vec<String>,

@@ -114,7 +114,7 @@ choice! {
         21 => SetPassword { before: Option<String>, after: String },
         22 => SetSecondFactor(factor: Option<SecondFactorV1>),
         23 => Observe(seen: Vec<ObservationV1>),
-        // From level 2 on: a release that knows only level 1 never sees it.
+        // From level 2 on.
         26 => NoteStart { node: u64, release: String },
         // From level 3 on.
         27 => DefineSeats(plan: SeatPlanV1),

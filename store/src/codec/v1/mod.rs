@@ -77,8 +77,8 @@ macro_rules! record {
 
 /// Defines a stored enum. Variant numbers are explicit and never reused.
 ///
-/// A `nested` variant has no number of its own. It is stored as the number of its inner choice, then its own fields,
-/// then the fields of the inner choice. So variants can be grouped without a change of their bytes.
+/// A `nested` variant wraps another stored enum and has no number of its own. Its bytes are the inner variant's number,
+/// the outer fields, then the inner fields. So variants can be grouped in the code without changing their bytes.
 macro_rules! choice {
     ($(#[$doc:meta])* $stored:ident for $value:path {
         $($number:literal => $variant:ident

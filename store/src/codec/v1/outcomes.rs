@@ -1,4 +1,4 @@
-//! Answers: kept under request keys, and sent from the leader to the node that was asked.
+//! The answers to writes. They are stored under idempotency keys, and the leader sends them to a forwarding node.
 
 use tally::outcome::{Answer, ComplaintProblem, DefinitionProblem, FormProblem, Outcome, Refusal};
 use tally::row::{RememberedAnswer, RequestRecord};

@@ -1,7 +1,7 @@
 //! `rakit contests disqualify` and `reinstate`.
 //!
-//! Invariant: nothing is sent until all affected ballots are read, and the option has the same name wherever it
-//! appears.
+//! Invariant: nothing is sent until the command has read all affected ballots and checked that the option has the same
+//! name on each of them.
 
 use api_contract::ballot::ballot;
 use api_contract::dto::amendments::{AMENDMENTS_MAX, AmendmentEntry};
@@ -55,7 +55,7 @@ async fn page(amender: &Amender<'_>, id: &str) -> Result<ContestPage, Failure> {
         .ok_or_else(unknown)
 }
 
-/// The contest, or the constituencies of the election in the region.
+/// The ids of the affected contests: the named contest or, if an election is named, its constituencies in `--region`.
 async fn contests(
     amender: &Amender<'_>,
     Arguments { contest, region, .. }: &Arguments,

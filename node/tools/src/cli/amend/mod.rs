@@ -17,7 +17,7 @@ use node_setup::failure::Failure;
 
 use super::import::{Report, parse_reason};
 
-/// Timeout without any response.
+/// The command gives up when no node has answered for this long.
 const PATIENCE: Duration = Duration::from_mins(2);
 
 #[derive(Debug, Args)]

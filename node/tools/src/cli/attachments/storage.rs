@@ -1,4 +1,4 @@
-//! `rakit attachments move` and `status`: the choice between the nodes and a bucket.
+//! `rakit attachments move` and `status`: set and show whether attachments are stored on the nodes or in a bucket.
 //!
 //! Invariant: a move ends only after every voter and learner has reported its part of this very move as done. The nodes
 //! do the work, so the command can be stopped and run again.
@@ -26,7 +26,7 @@ const STATUS_MAX: Duration = Duration::from_secs(3);
 /// Longest wait for a call that reaches the bucket.
 const BUCKET_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long a node may fail or not answer while the move makes no progress. It exceeds the time of a restart.
+/// The command gives up when a node fails or is silent for this long and the move stalls. Longer than a node's restart.
 const STALL_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]
@@ -152,7 +152,7 @@ async fn check_all(operator: &Operator, any: &OperatorClient) -> Result<(), Fail
     unreached(any, &reached).await?.map_or(Ok(()), |node| Err(Failure::unavailable(silent(node))))
 }
 
-/// Waits for the move that began at a log index.
+/// Waits until every voter and learner has finished the move that began at log index `index`.
 async fn wait(operator: &Operator, any: &OperatorClient, index: u64) -> Result<(), Failure> {
     let (clients, bar) = (operator.each(STATUS_MAX)?, progress(None));
     let (mut moved, mut healthy_at) = (0, Instant::now());

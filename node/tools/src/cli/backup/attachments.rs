@@ -54,7 +54,7 @@ fn read_to_copy(source: &Path, output: &Output) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
-/// Copies the attachments of a node that the backups lack, and returns how many.
+/// Copies a node's attachments into the backups, skipping those already there. Returns how many it copied.
 pub(super) fn back_up(data: &Path, place: &Place, output: &Output) -> Result<u64, Failure> {
     let failed = |error: io::Error| Failure::failed(format!("{}: {error}", data.display()));
     block_on(async {
@@ -143,7 +143,7 @@ fn copy_missing(from: &Path, to: &Path, output: &Output) -> io::Result<u64> {
     Ok(copied)
 }
 
-/// One flush of the file system instead of one for each attachment.
+/// Flushes the staged copies and renames them into place. It flushes the whole file system instead of each file.
 fn publish(staging: &Path, staged: &mut Vec<(PathBuf, PathBuf)>) -> io::Result<()> {
     if staged.is_empty() {
         return Ok(());
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_intact_attachments_are_copied_once() {
+    fn copy_skips_damaged_and_already_copied_attachments() {
         let folder = tempfile::tempdir().unwrap();
         let (data, backups) = (folder.path().join("data"), folder.path().join("backups"));
         let store = |below: &Path, named: &[u8], bytes: &[u8]| {

@@ -1,7 +1,7 @@
 //! The lock of the backups in a bucket. Without it, `prune` could remove a file that a new backup reuses.
 //!
-//! Invariant: a command writes its own key before it lists the others, so of two commands at least one sees the other. That
-//! needs no conditional writes, which not every store has.
+//! Invariant: a command writes its own lock object before it lists the others, so of two commands at least one sees the
+//! other. This avoids conditional writes, which some object stores lack.
 
 use bucket::Bucket;
 use cluster::{Clock as _, SystemClock};
@@ -12,7 +12,7 @@ use node_setup::text;
 use crate::cli::recover::attachments::is_hexadecimal;
 
 pub(super) const LOCKS: &str = "locks";
-/// A lock of this age, by the store's clock, counts as abandoned by a killed command.
+/// A lock of this age, by the object store's clock, counts as abandoned by a killed command.
 const STALE_S: i64 = 30 * 60;
 /// The holder fails if it has not renewed the lock for this long. Shorter than `STALE_S`.
 const HELD_MS_MAX: u64 = 20 * 60_000;

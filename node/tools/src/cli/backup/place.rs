@@ -1,7 +1,7 @@
 //! Where backups are: in a directory, or below a prefix of a bucket, with the same layout ([`store::backup`]).
 //!
-//! Invariant: commands check and restore only a directory. For a bucket it is a temporary copy of the files they need. A
-//! manifest reaches the bucket last and leaves it first.
+//! Invariant: checks and restores always read a local directory; from a bucket, the needed files are first downloaded
+//! to a temporary one. A manifest is uploaded after its objects and deleted before them.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ pub struct Place {
     /// The path or URL as the operator typed it.
     pub(super) name: PathBuf,
     remote: Option<(settings::Bucket, Scratch)>,
-    /// The objects in the bucket that had the right hash.
+    /// Hashes of the objects that were downloaded from the bucket and found intact.
     intact: BTreeSet<[u8; 32]>,
 }
 
@@ -74,7 +74,7 @@ impl Place {
         self.remote.as_ref().map_or(&self.name, |(_, scratch)| &scratch.0)
     }
 
-    /// A client for the current runtime; `None` for a directory.
+    /// A bucket client on the current Tokio runtime; `None` if the backups are in a directory.
     pub(super) fn bucket(&self) -> Result<Option<Bucket>, Failure> {
         let connect = |settings| node_setup::bucket::connect(settings, tokio::runtime::Handle::current());
         self.remote.as_ref().map(|(settings, _)| connect(settings)).transpose()
@@ -103,7 +103,7 @@ impl Place {
         Ok(())
     }
 
-    /// Copies those files of a backup that the bucket has, also damaged ones.
+    /// Downloads a backup's objects from the bucket, including damaged ones. Missing objects are skipped.
     pub(super) async fn fetch_objects(
         &mut self,
         manifest: &BackupManifest,
@@ -164,7 +164,7 @@ impl Place {
     }
 }
 
-/// Removes backups from a bucket, and then the objects that none of `kept` names. Returns the bytes that were freed.
+/// Removes the backups `ids` from a bucket, then the objects that no manifest in `kept` lists. Returns the freed bytes.
 pub(super) async fn remove(
     bucket: &Bucket,
     lock: &mut Lock<'_>,

@@ -21,7 +21,7 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // Best effort: it holds only copies and references.
+        // Best effort: the directory holds only copies of backup files and links to them.
         drop(std::fs::remove_dir_all(&self.0));
     }
 }

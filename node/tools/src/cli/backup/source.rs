@@ -63,7 +63,7 @@ pub(super) enum Freshness {
     Unconfirmed,
 }
 
-/// A backup that a node offers, or that is stored.
+/// A backup's manifest and freshness, both while a node offers the backup and after it is stored.
 pub(super) struct Backup {
     pub(super) manifest: BackupManifest,
     pub(super) freshness: Freshness,
@@ -154,7 +154,7 @@ impl Source {
         mut backup: Backup,
     ) -> Result<(Backup, u64), Failure> {
         let mut fetched = 0;
-        // A restarted node offers a new backup. Files already fetched are kept.
+        // If the node restarts, it offers a new backup and the loop begins again. Files already fetched are kept.
         for _ in 0..ATTEMPTS_MAX {
             place.fetch_objects(&backup.manifest, None).await?;
             directory.begin(&backup.manifest).map_err(|error| disk_failure(&error))?;

@@ -1,6 +1,6 @@
 //! `rakit backup DIR`: takes an incremental backup.
 //!
-//! Invariant: a backup has every write that was acknowledged before the command began, or the output says that it may not.
+//! Invariant: a backup has every write that was acknowledged before the command began. Otherwise a warning is printed.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -80,7 +80,7 @@ pub(super) fn run(
     Ok(())
 }
 
-/// The first node with a confirmed backup. Otherwise, if that is allowed, the node with the newest state.
+/// Picks the first node whose backup a leader confirms. Failing that, with `may_be_stale`, the most up-to-date node.
 async fn choose(
     directory: &BackupDirectory<RocksDisk>,
     operator: &Operator,

@@ -1,7 +1,7 @@
 //! `rakit bench cluster`: measures throughput and latency of a running cluster.
 //!
-//! Invariant: no write can change the count. Each names a revision that no form reaches, so it takes the full write
-//! path (queue, leader, log, the disks of a majority) and is refused at apply.
+//! Invariant: no write can change the results. Each has an `If-Match` revision that no form ever reaches, so it takes
+//! the full write path (queue, leader, log, the disks of a majority) and is then refused at apply.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ use uuid::Uuid;
 
 use super::times::Times;
 
-/// Timeout without any response.
+/// A call fails when no node has answered for this long.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// Number of region levels from the nation to a village.
 const LEVELS: usize = 5;

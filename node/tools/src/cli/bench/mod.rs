@@ -1,6 +1,6 @@
 //! `rakit bench`: benchmarks a disk or a running cluster.
 //!
-//! Invariant: a benchmark does not change the cluster's count.
+//! Invariant: a benchmark does not change the election results.
 
 mod cluster;
 mod disk;

@@ -84,7 +84,7 @@ mod tests {
         command.get_subcommands().for_each(check_languages);
     }
 
-    /// The checks of `Command::debug_assert` are compiled out in every profile of this project.
+    /// Checks for duplicate and missing flags. clap's own `Command::debug_assert` is compiled out in all our profiles.
     fn check_options(command: &Command) {
         let ids: Vec<&str> = command.get_arguments().map(|argument| argument.get_id().as_str()).collect();
         let longs: Vec<&str> = command.get_arguments().filter_map(Arg::get_long).collect();

@@ -55,7 +55,7 @@ const EXAMPLES: &[&str] = &[
     "recover plan /var/lib/rakit",
 ];
 
-/// Lists the verbs by group, and adds the examples. Call it once the texts are in their language.
+/// Lists the verbs by group, and adds the examples. Call it after the help texts are localised.
 pub(super) fn with_overview(command: Command, language: Language) -> Command {
     let pick = |indonesian, english| if language == Language::Indonesian { indonesian } else { english };
     let mut template = format!("{{about-with-newline}}\n{}: {{usage}}\n", pick("Pemakaian", "Usage"));

@@ -69,7 +69,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     )
 }
 
-/// Returns the number of printed cards.
+/// Stores the accounts and, with `--codes`, writes their codes as cards to print. Returns the number of cards.
 async fn store(
     arguments: &Arguments,
     client: &Client,

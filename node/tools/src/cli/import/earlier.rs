@@ -44,7 +44,7 @@ pub(in crate::cli) struct Arguments {
     off: bool,
 }
 
-/// The contest, or the summary of the election.
+/// Fetches the contest with this id. For an election's id, that is the contest that sums its constituencies.
 async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     let unknown = || {
         Failure::usage(text!(

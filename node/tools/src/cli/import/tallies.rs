@@ -141,7 +141,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     report.conclude(&file.name, rejects, result, output)
 }
 
-/// Refuses an export of another contest. The columns cannot reveal that, because contests may share option ids.
+/// Refuses a file that names another contest (`own`). Matching columns prove nothing: contests may share option ids.
 fn check_contest(arguments: &Arguments, name: &str, own: Option<&str>) -> Result<(), Failure> {
     let wanted = &arguments.contest;
     match own {

@@ -182,7 +182,7 @@ async fn admit(
             "that node names no listeners.officer; add it, or invite with --edge"
         )));
     }
-    // Checked before a number is used up.
+    // Validate the signing requests first, so that a bad one does not use up a node id.
     let requests = Requests::read(&request.peer_request, &request.server_request)?;
     let id = client.allocate_node().await.map_err(CallError::from)?.value.id;
     let name = NodeName { cluster: authority.cluster, node: NodeId(id), edge };

@@ -15,7 +15,7 @@ use crate::rollout::NodePoller;
 
 /// Timeout of a membership change, which waits up to thirty seconds for a learner to catch up.
 const CHANGE_MAX: Duration = Duration::from_secs(40);
-/// A node that was just started answers within this time.
+/// Longest wait for a learner to become reachable. It is enough for a node that was just started.
 const REACH_MAX: Duration = Duration::from_secs(10);
 const REACH_PAUSE: Duration = Duration::from_millis(100);
 

@@ -50,7 +50,7 @@ pub(super) enum Verb {
     },
     /// Change a node's addresses in the cluster
     /// | Mengubah alamat simpul di klaster
-    // Here `--officer` and `--public` are the new addresses.
+    // Here `--officer` and `--public` name the new addresses, so the connection flags of those names are renamed.
     #[command(mut_arg("officer_urls", |arg| arg.long("officer-listener").hide(true)))]
     #[command(mut_arg("public_urls", |arg| arg.long("public-listener").hide(true)))]
     Move {
@@ -83,7 +83,8 @@ pub(super) struct OneNode {
     operator: Operator,
 }
 
-/// An optional node id and the connection flags. Without an id, the node is the one whose ops listener is given.
+/// An optional node id and the connection flags. Without an id, `transfer` lets the leader choose, and the other verbs
+/// act on the node whose ops listener is given.
 #[derive(Debug, Args)]
 pub(super) struct OptionalNode {
     /// Number of the node

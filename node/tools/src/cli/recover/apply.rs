@@ -1,8 +1,8 @@
 //! `rakit recover apply`: creates a single-node cluster from the best survivor's data.
 //!
-//! The certificates in the settings determine the node's identity. With the old authority the node keeps its id, so a
-//! voter's certificate stays valid; an edge needs a voter's certificate. If the old key is lost or compromised, use a
-//! new authority: the cluster then takes that authority's identifier.
+//! The certificates in the settings determine the node's identity. Under the old certificate authority the node keeps
+//! its id: a voter reuses its certificate, and an edge must be issued a voter's. If the authority's key is lost or
+//! compromised, use a new authority. The cluster then takes its identifier from the new one.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -103,7 +103,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     Ok(())
 }
 
-/// Carries the attachments over. They are in neither the state nor the log.
+/// Links or copies the attachments of all survivors into `data`, because neither the state nor the log holds them.
 fn carry_over_all(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> {
     let mut photos = 0_u64;
     for old in directories {

@@ -1,7 +1,7 @@
 //! Carries attachments over from the surviving nodes. Attachments are stored outside the state, and no other node has them.
 //!
-//! Invariant: the old directories keep every attachment, and a name has the same bytes in both places. Linked files never
-//! change, except for their scan verdicts.
+//! Invariant: the old directories keep every attachment, and the new one gets the same bytes under the same name. Hard
+//! links are safe, because an attachment's file never changes except for its virus scan verdict.
 
 use std::fs::{self, File};
 use std::io;
@@ -40,7 +40,7 @@ pub(crate) fn shards(attachments: &Path) -> io::Result<Vec<String>> {
     Ok(entries(attachments)?.into_iter().filter(|name| is_hexadecimal(name, 3)).collect())
 }
 
-/// The attachments in one of them.
+/// The names of the attachments in one shard directory.
 pub(crate) fn names(shard: &Path) -> io::Result<Vec<String>> {
     Ok(entries(shard)?.into_iter().filter(|name| is_hexadecimal(name, 64)).collect())
 }

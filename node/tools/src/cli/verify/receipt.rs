@@ -139,7 +139,7 @@ fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
         regions.iter().map(|(code, sums)| sums_line(&text!("wilayah {code}", "region {code}"), sums)),
     );
     lines.push(sums_line(&text!("TPS {station}", "station {station}"), &row.sums));
-    // A proof names no options, and an amendment can change their ballot numbers.
+    // A proof lists votes without naming the options. Their order may differ from the ballot after an amendment.
     lines.push(text!(
         "urutan suara mengikuti daftar pilihan di /log/contests/{contest}, yang bisa berbeda dari nomor urut",
         "votes are in the order of the options in /log/contests/{contest}, which can differ from their ballot numbers"
@@ -223,7 +223,7 @@ fn witness_key(text: &str) -> Result<VerifierKey, Failure> {
     })
 }
 
-/// The names of the witnesses, if each has cosigned the note. Otherwise the cause.
+/// The names of the witnesses, if each has cosigned the note. Otherwise a message about the first that has not.
 fn cosigners(keys: &[VerifierKey], note: &Note) -> Result<BTreeSet<String>, String> {
     let check = |key: &VerifierKey| {
         let name = key.name();

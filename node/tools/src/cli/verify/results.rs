@@ -115,7 +115,7 @@ async fn recount(
     Ok(needs_recheck)
 }
 
-/// Adds a notice if pages hide entries by naming an old log index, and one if the site ends above `--depth`.
+/// Adds a notice if pages show an old log index and so omit entries, and one if the site has no pages at `--depth`.
 fn add_notices(check: &mut SiteCheck<'_>, replay: &Replay, depth: Option<Level>) {
     let is_stale = |page: &&Page| {
         let logs = region_logs(replay, &check.ballots.catalog, (page.contest, page.region));
@@ -178,7 +178,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let mut report = Report::default();
     let depth = arguments.depth.map(Depth::level);
     let checks = async {
-        // All pages can take hours. A reader at a terminal first gets the recount and the nation's pages.
+        // Checking all pages can take hours, so text output first reports on the recount and the nation's pages.
         if !output.json() && depth != Some(Level::Nation) {
             Box::pin(recount(&site, arguments, Some(Level::Nation), keys.as_ref(), &mut report)).await?;
             output.note(&report.first_lines());

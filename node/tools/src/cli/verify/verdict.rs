@@ -1,6 +1,6 @@
 //! The verdict of `rakit verify results`, as text, as JSON and as an exit code.
 //!
-//! Invariant: `verified` needs trusted keys, no fault and no notice. Only `--strict` makes the exit code follow it.
+//! Invariant: `verified` needs trusted keys, no fault and no notice. Only `--strict` requires it for exit code 0.
 
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -34,7 +34,7 @@ pub(super) struct Report {
     /// Sirekap files that differ from their page, where a newer form may explain the difference.
     pub(super) sirekap_undecided: usize,
     pub(super) not_compared: &'static [&'static str],
-    /// Pages of a log index beyond the checkpoint.
+    /// Pages that were not compared, because their log index is newer than the checkpoint.
     pub(super) uncovered: usize,
     /// Contests in the log without any compared page.
     pub(super) unpublished: Vec<String>,
@@ -52,7 +52,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// What a check of only the nation's pages shows, before the other pages are fetched.
+    /// The interim message after the check of the nation's pages, printed before the other pages are fetched.
     pub(super) fn first_lines(&self) -> String {
         let (forms, pages) = (self.forms, self.compared + self.html_pages);
         let is_clean = self.result().is_ok() && pages > 0;

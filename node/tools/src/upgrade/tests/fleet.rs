@@ -61,7 +61,7 @@ pub(super) struct SimulatedFleet {
     pub(super) saved: Option<Rollout>,
     /// Order in which nodes restarted.
     pub(super) restarted: Vec<u64>,
-    /// Calls until the driver is interrupted.
+    /// Number of kill points (calls of `step`) that the driver passes before it is interrupted.
     pub(super) left: Option<u32>,
     pub(super) reported: Vec<String>,
     pub(super) level: u32,

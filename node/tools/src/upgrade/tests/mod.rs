@@ -37,7 +37,7 @@ async fn rollout_pauses_after_limit_and_resumes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn settings_restart_each_node_but_certificates_drain_none() {
+async fn settings_rollout_restarts_each_node_but_certificate_rollout_drains_none() {
     let mut fleet = SimulatedFleet::new(3, 0);
     fleet.saved = Some(Rollout::new("c".into(), Goal::Settings));
     assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));

@@ -1,4 +1,4 @@
-//! Later attempts observe the effects of earlier attempts and of manual changes instead of assuming them.
+//! A retried rollout checks the nodes' real state, which earlier attempts or the operator may have changed.
 
 use tally::ids::NodeId;
 
@@ -9,7 +9,7 @@ fn settings() -> Rollout {
     Rollout::new("c".into(), Goal::Settings)
 }
 
-/// Returns a fleet whose rollout was killed as soon as `once` held.
+/// Returns a fleet whose rollout was killed at the first point where the condition `once` was true.
 async fn killed(rollout: &Rollout, once: impl Fn(&SimulatedFleet) -> bool) -> SimulatedFleet {
     for calls in 0..50 {
         let mut fleet = SimulatedFleet::new(3, 0);
