@@ -1,7 +1,7 @@
-//! A minimal client for requests with a body, over TLS, as HTTP/1.1 or HTTP/2. A general client costs more than the
-//! servers that it measures.
+//! A minimal client for requests with a body, over TLS, as HTTP/1.1 or HTTP/2. A general-purpose client would use more
+//! CPU time than the servers that it measures.
 //!
-//! Invariant: one request is in flight at a time. Response headers of HTTP/2 are not decoded; callers judge the body.
+//! Invariant: one request is in flight at a time. Response headers of HTTP/2 are not decoded; callers check the body.
 
 use std::io::{self, Write as _};
 use std::sync::Arc;
@@ -28,7 +28,7 @@ const END_STREAM: u8 = 1;
 const ACKNOWLEDGEMENT: u8 = 1;
 const END_HEADERS: u8 = 4;
 const FRAME_HEADER_BYTES: usize = 9;
-/// More than a connection receives in a run, so the window is never updated again.
+/// The HTTP/2 flow-control window. It exceeds what a connection receives in a run, so one update is enough.
 const WINDOW_BYTES: u32 = 1 << 30;
 
 /// The HTTP version of a connection.

@@ -45,7 +45,7 @@ const SLOW_PACE: Duration = Duration::from_secs(3);
 /// Pause after a refusal.
 const AGAIN: Duration = Duration::from_millis(100);
 
-/// Counters of one flood.
+/// What the flood's clients sent and received in one run.
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(crate) struct FloodTotals {
     /// Pages requested, and how many of them got a 200.
@@ -98,7 +98,7 @@ struct StatusLineCounter {
 }
 
 impl StatusLineCounter {
-    /// Counts the matches that end in `bytes`. The first letter of `text` must not occur in it again.
+    /// Counts the occurrences of `text` that end within `bytes`. The first byte of `text` must be unique in `text`.
     fn count(&mut self, bytes: &[u8]) -> usize {
         let mut begins = 0;
         for byte in bytes {

@@ -1,4 +1,4 @@
-//! The disks of a run. Measures the time to flush 4 KiB, the lower bound for any durable write on this disk.
+//! Prepares the benchmark's disk, and measures the time to flush 4 KiB: the lower bound for any durable write on it.
 
 use std::fs::File;
 use std::io::Write as _;
@@ -41,7 +41,7 @@ pub(crate) fn measure(folder: &Path, report: &mut Report) {
 pub(crate) struct JournaledDisk(tempfile::TempDir);
 
 impl JournaledDisk {
-    /// Creates its image in `folder`. The image is written once, so that the disk below allocates nothing later.
+    /// Creates and mounts an image in `folder`. It is filled with zeros first, so that later writes allocate nothing.
     pub(crate) fn mount(folder: &Path) -> Self {
         const SCRIPT: &str =
             "set -e; mkdir disk; dd if=/dev/zero of=image bs=1M count=4096 conv=fsync status=none

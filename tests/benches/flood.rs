@@ -22,7 +22,7 @@ use crate::servers::Rakit;
 /// Number of officers, and forms per second in total.
 const OFFICERS: usize = 100;
 const FORMS: u32 = 50;
-/// Readers that behave like visitors: one request a second, each on a new connection.
+/// Number of simulated visitors. Each requests one page a second, on a new connection.
 const READERS: u32 = 20;
 /// Timeout of a reader's request.
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -62,7 +62,7 @@ pub(crate) fn stations() -> Vec<Station> {
     villages().into_iter().flat_map(of_village).collect()
 }
 
-/// The stations that one client writes to, in turn.
+/// The stations that one client writes to, in round-robin order.
 pub(crate) struct Share<'a> {
     stations: &'a mut [Station],
     /// The stations' positions, shuffled. Stations with the fewest forms come first.
@@ -86,13 +86,13 @@ impl<'a> Share<'a> {
         std::mem::replace(&mut self.place, next)
     }
 
-    /// The station of the next single write.
+    /// The next station in shuffled order, for a single write.
     pub(crate) fn scattered(&mut self) -> &mut Station {
         let place = self.advance();
         &mut self.stations[self.shuffled[place]]
     }
 
-    /// The station of a batch's next form.
+    /// The next station in code order, for a batch.
     fn adjacent(&mut self) -> &mut Station {
         let place = self.advance();
         &mut self.stations[place]
@@ -104,7 +104,7 @@ pub(crate) struct FormWriter<'a> {
     pub(crate) connection: Connection,
     pub(crate) authorization: &'a str,
     pub(crate) share: Share<'a>,
-    /// Forms in one request; one means `PUT`, more a batch of neighbouring stations.
+    /// Forms per request. One form is sent with `PUT`; several are sent as a batch of neighbouring stations.
     pub(crate) rows: u32,
 }
 

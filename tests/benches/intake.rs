@@ -1,7 +1,7 @@
-//! Measures photos a second and the processor time for each, and forms while thousands of slow phones upload.
+//! Measures photos per second, CPU time per photo, and the latency of forms while thousands of slow phones upload.
 //!
-//! Invariant: in the rounds every photo is new to the cluster. Each takes the whole path: TLS, a real `clamd`, the decoder and the
-//! storage. In each round `djpeg | cjpeg` rewrites the same files.
+//! Invariant: each photo of a throughput round is new to the cluster and takes the whole path: TLS, a real `clamd`, the
+//! decoder and the storage. As a baseline, `djpeg | cjpeg` re-encodes the same files in each round.
 
 use std::cell::Cell;
 use std::io::Write as _;
@@ -34,7 +34,7 @@ const PHONES_PER_ACCOUNT: usize = 16;
 /// A slow phone sends this much four times a second, which is 64 kbit/s.
 const DRIP_BYTES: usize = 2_000;
 const DRIP_INTERVAL: Duration = Duration::from_millis(250);
-/// Slow phones connect within this time. Each then needs longer for its photo, so all are open together.
+/// All slow phones connect within this time. One upload takes longer than this, so all uploads overlap.
 const ARRIVAL: Duration = Duration::from_secs(10);
 const FORM_INTERVAL: Duration = Duration::from_millis(100);
 const VILLAGES: [(&str, u32); 3] = [("3101011001", 900), ("3101011002", 900), ("3101011003", 900)];
@@ -199,7 +199,7 @@ impl Setup {
         })
     }
 
-    /// All phones use one node, which the forms use too.
+    /// Measures the latency of forms before and during `count` slow uploads. Forms and uploads go to the same node.
     async fn slow_phones(&self, photos: &[Vec<u8>], count: usize, report: &mut Report) {
         let phones = self.phones(count).await;
         let stations = VILLAGES

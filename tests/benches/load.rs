@@ -6,14 +6,14 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 
 pub(crate) trait Writer {
-    /// Sends one request and waits for the answer. Returns the number of rows made durable.
+    /// Sends one request and waits for the answer. Returns the number of records (forms or etcd keys) made durable.
     async fn write(&mut self) -> Result<u32, String>;
 }
 
 /// Results of one run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sample {
-    /// Rows acknowledged.
+    /// Acknowledged records: forms, etcd keys, or successful requests in a benchmark of reads or sign-ins.
     pub(crate) rows: u32,
     /// Requests that failed, and the last reason.
     pub(crate) failures: u32,

@@ -101,7 +101,7 @@ async fn main() {
     let arguments = Arguments::parse();
     let wanted = |part: &str| arguments.only.iter().any(|name| name == part);
     if wanted("crowd") {
-        // The part `flood` starts this process and parses its output.
+        // The `flood` benchmark runs this program again with `--only crowd`, and parses its output.
         let duration = Duration::from_secs(arguments.duration);
         let done = crowd::run(&arguments.public, &arguments.officer, duration).await;
         println!("{}", serde_json::to_string(&done).expect("plain numbers"));

@@ -1,5 +1,5 @@
-//! Load on the officer listener: forms at a fixed rate from many clients, and a burst of sign-ins by code during
-//! writes.
+//! Load on the officer listener: forms at a fixed rate from many clients, and a burst of sign-ins with activation codes
+//! while forms are written.
 //!
 //! Invariant: the load is open-loop. Latency counts from the time a request was due, so a stall shows in every request
 //! that it delays.
@@ -21,7 +21,7 @@ use crate::load::{Sample, Writer, percentile};
 use crate::report::{Report, Row};
 use crate::servers::Rakit;
 
-/// Crockford's base 32, in which codes are written.
+/// Crockford's base 32, the alphabet of activation codes.
 const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 /// Accounts created per request.
 const ACCOUNTS_PER_CALL: usize = 2_000;
@@ -99,7 +99,7 @@ pub(crate) fn report_latency(part: &str, what: &str, sample: &mut Sample, report
     }
 }
 
-/// Measures forms at the requested rate, then at the highest possible rate.
+/// Measures the latency of forms at the requested rate, and the nodes' processor time.
 pub(crate) async fn measure_forms(rakit: &Rakit, asked: &OfficerLoad, report: &mut Report) {
     let cpu = rakit.cpu_ms();
     let mut sample = forms(rakit, asked.forms, asked.clients, asked.seconds).await;
@@ -158,7 +158,7 @@ fn strangers(authority: &[u8]) -> Vec<Client> {
     (1..=ADDRESSES).map(client).collect()
 }
 
-/// Sign-ins at a rate, each on a connection of its own.
+/// Sends sign-ins at a fixed rate, each on a new connection.
 async fn storm(rakit: &Rakit, accounts: &[(String, String)], per_second: u32, seconds: u64) -> Sample {
     let clients = strangers(rakit.authority());
     let nodes = rakit.cluster.nodes();
@@ -211,7 +211,7 @@ pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report:
     ));
 }
 
-/// Revokes a session. Returns how long after the answer some node still accepted it.
+/// Revokes a session. Returns for how many microseconds after the acknowledgement some node still accepted its token.
 async fn revoked(rakit: &Rakit) -> u32 {
     let nodes = rakit.cluster.nodes();
     let officer = Officer::login(rakit.cluster.http(), &nodes[0].officer, ADMIN, PASSWORD).await;

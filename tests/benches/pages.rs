@@ -144,10 +144,10 @@ fn requests_and_bytes(line: &str) -> Option<(f64, f64)> {
     Some((requests.parse().ok()?, bytes))
 }
 
-/// Attempts to get a run of 304 answers. Under load the node raises the polling interval, which changes the `ETag`
-/// during the first attempts.
+/// Maximum attempts to get a wrk run of 304 answers. The first attempts can fail: under load the node raises the
+/// polling interval in the page, which changes its `ETag`.
 const ATTEMPTS_MAX: usize = 8;
-/// Limit for the mean answer size in such a run: headers only, plus 2 % full pages from before the `ETag` settled.
+/// Maximum mean answer size in a run of 304 answers: the headers, plus 2 % full pages from before the `ETag` settled.
 const UNCHANGED_BYTES_MAX: f64 = 800.0;
 
 /// Measures conditional requests with the `ETag` that the page has under this load.
@@ -272,7 +272,7 @@ pub(crate) async fn measure(rakit: &Rakit, arguments: &Arguments, report: &mut R
     }
 }
 
-/// One page at a steady rate.
+/// Measures the latency of one page at a steady request rate.
 async fn steady(target: &Target, per_second: f64, seconds: u64, report: &mut Report) {
     let rate: u32 = format!("{per_second:.0}").parse().expect("some ten thousands");
     let mut sample = at_half(&target.rakit, rate, seconds).await;

@@ -26,7 +26,7 @@ const FILLINGS_PER_GIGABYTE: u32 = 105;
 const FILLERS: usize = 2;
 /// Photos that are timed at the start of each gigabyte.
 const PROBES: u32 = 12;
-/// Times each of them is fetched.
+/// Number of fetches of each timed photo.
 const FETCHES: u32 = 4;
 
 struct Store {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::process::Command;
 
-/// What the two rates of a round stand for.
+/// Names of the two PostgreSQL workloads, in the order of the rates that a round returns.
 pub(crate) const LOADS: [&str; 2] = ["only inserts", "keeps the sums"];
 
 /// Forms a second, for each of [`LOADS`], on new servers.

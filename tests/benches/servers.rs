@@ -26,7 +26,7 @@ pub(crate) struct Rakit {
     pub(crate) tls: bool,
 }
 
-/// Districts without writes, and their village counts, which give pages of known sizes.
+/// Districts and their village counts. They get no forms, so their pages have known sizes.
 const WIDE: [(&str, u32); 2] = [("339001", 40), ("339002", 140)];
 
 fn villages() -> Vec<(String, u32)> {

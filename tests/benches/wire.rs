@@ -39,7 +39,7 @@ impl HttpConnection {
     }
 }
 
-/// What the head of an answer says.
+/// The status and lengths of an answer, parsed from its head.
 pub(crate) struct AnswerHead {
     pub(crate) head_bytes: usize,
     /// Length of head and body.
@@ -47,7 +47,7 @@ pub(crate) struct AnswerHead {
     status: u16,
 }
 
-/// The head of an answer, once it has arrived.
+/// Parses the head of an answer; `None` while it is incomplete.
 pub(crate) fn whole(bytes: &[u8]) -> Option<AnswerHead> {
     let end = bytes.windows(4).position(|window| window == b"\r\n\r\n")? + 4;
     let head = std::str::from_utf8(&bytes[..end]).ok()?;

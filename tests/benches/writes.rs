@@ -29,7 +29,7 @@ const THREAD_SHARE_MIN: f64 = 0.005;
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 struct Load {
     clients: usize,
-    /// The nodes that clients connect to, counted from the leader.
+    /// The nodes that clients connect to: 0 is the leader, 1 and 2 are the followers.
     nodes: &'static [usize],
 }
 
@@ -63,7 +63,7 @@ const SCENARIOS: [Scenario; 6] = [
 /// Processor time in microseconds, by thread name.
 type Threads = BTreeMap<String, u64>;
 
-/// One system under one load in one round.
+/// The measurements of one system under one load in one round.
 #[derive(Clone)]
 struct Turn {
     sample: Sample,
@@ -74,7 +74,7 @@ struct Turn {
 }
 
 impl Turn {
-    /// `amount` for each acknowledged row; NaN if there were none.
+    /// `amount` divided by the number of acknowledged records; not finite if there were none.
     fn per_row(&self, amount: u64) -> f64 {
         number(amount) / f64::from(self.sample.rows)
     }
@@ -92,7 +92,7 @@ fn number(amount: u64) -> f64 {
     f64::from(u32::try_from(amount).unwrap_or(u32::MAX))
 }
 
-/// One system in one round.
+/// The measurements of one system under all loads in one round.
 struct Round {
     /// The mean share of a core that an idle node uses, in percent.
     idle_percent: f64,

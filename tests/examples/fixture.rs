@@ -1,4 +1,4 @@
-//! Generates a release fixture: a node's data and a backup, with a form in every state and every other kind of row.
+//! Generates a release fixture: a node's data and a backup, with forms in every state and every kind of stored row.
 //! `tests/fixtures/make` packs it. Later releases must be able to open all of it.
 //!
 //! Invariant: the recorded answers come from the release itself. This program knows nothing of the storage format.
@@ -33,7 +33,7 @@ async fn main() {
     let cluster = Cluster::alone(&std::env::temp_dir(), settings).await;
     cluster.load(&VILLAGES).await;
     let (public, ops) = (cluster.nodes()[0].public.clone(), cluster.nodes()[0].ops.clone());
-    // Releases up to 0.3.0 found a cluster at level 1.
+    // Releases up to 0.3.0 start a new cluster at feature level 1, so raise it.
     cluster.raise_level_fully().await;
     rehearse(&cluster).await;
     fill(&cluster).await;
@@ -76,7 +76,7 @@ async fn answers(cluster: &Cluster, public: &str, index: u64) -> Map<String, Val
     answers
 }
 
-/// A form in every state, accounts of every role, sessions, a complaint with its answer, a photo.
+/// Writes forms in every state, accounts of several roles, sessions, an answered complaint and a photo.
 async fn fill(cluster: &Cluster) {
     let admin = cluster.admin(0).await;
     let base = &cluster.nodes()[0].officer;
@@ -102,7 +102,7 @@ async fn fill(cluster: &Cluster) {
     reviewer.step(&stations[0], "reviews", &review).await.expect_status(200);
     let reason = json!({"reason": "rapat pleno"});
     certifier.step(&stations[0], "certifications", &reason).await.expect_status(200);
-    // Other stations stop earlier: corrected, held and confirmed, partial, and a 41 misread as 91.
+    // Other stations are not certified: two correct a 41 misread as 91, one confirms a broken rule, one is partial.
     let mut corrected = form::body(&form::of_votes([41, 60, 40], 5));
     for station in &stations[1..3] {
         admin.put(station, 0, &form::body(&form::of_votes([91, 60, 40], 5))).await.expect_status(201);
@@ -125,14 +125,14 @@ async fn change(cluster: &Cluster, words: &[&str]) {
     cluster.rakit(&[words, &["--reason", "keputusan KPU"]].concat()).await.expect_code(0);
 }
 
-/// A rehearsal that has ended, with one form.
+/// Begins a rehearsal, reports one form, and ends the rehearsal.
 async fn rehearse(cluster: &Cluster) {
     change(cluster, &["rehearsal", "begin"]).await;
     cluster.admin(0).await.report(&stations()[0], [10, 20, 30], 1).await;
     change(cluster, &["rehearsal", "end", "--yes"]).await;
 }
 
-/// A withdrawn and a moved station, each with a form, and a corrected contest.
+/// Withdraws one station and moves another, each with a form, and corrects the contest's name.
 async fn amend(cluster: &Cluster) {
     let stations = stations();
     change(cluster, &["stations", "withdraw", &stations[5]]).await;
@@ -156,7 +156,7 @@ async fn signed_tree(cluster: &Cluster) -> Value {
     .await
 }
 
-/// A form that a rule holds until its numbers are confirmed.
+/// Reports a form that breaks the rules R07 and R08, and confirms both.
 async fn odd(admin: &Officer, station: &str) {
     let odd = form::with(&form::of_votes([100, 60, 40], 5), "/valid", 203);
     let mut body = form::body(&odd);

@@ -74,24 +74,24 @@ async fn imported_activation_code_opens_a_session_on_every_node() {
     let attempt = Uuid::new_v4();
     let first = with_code(http, &bases[0], "kpps-1", &code("kpps-1"), Some(attempt)).await.expect_status(201);
     with_code(http, &bases[1], "kpps-1", &code("kpps-1"), None).await.expect_problem(401, "unauthenticated");
-    // The answer was lost. Repeating the attempt at another node replaces the first session.
+    // Simulate a lost answer: a retry with the same idempotency key at another node replaces the first session.
     let again = with_code(http, &bases[2], "kpps-1", &code("kpps-1"), Some(attempt)).await.expect_status(201);
     refused_everywhere(&cluster, &token(&first)).await;
     for base in &bases {
         assert_eq!(me(http, base, &token(&again)).await, 200, "{base}");
     }
-    // A second run with the same directory revokes no session.
+    // A second import with the same `--codes` directory revokes no session.
     let summary = import(&codes).await;
     assert_eq!((&summary["unchanged"], &summary["kept"]), (&json!(3), &json!(0)), "{summary}");
     assert_eq!(me(http, &bases[1], &token(&again)).await, 200);
-    // Nor does a run with another directory: existing accounts keep their credentials.
+    // An import with another directory revokes none either: existing accounts keep their credentials.
     let summary = import(&cluster.folder().join("kode-lain")).await;
     assert_eq!((&summary["kept"], &summary["printed"]), (&json!(3), &json!(0)), "{summary}");
     assert_eq!(me(http, &bases[1], &token(&again)).await, 200);
 }
 
 #[tokio::test]
-async fn form_passes_all_its_steps_on_three_nodes() {
+async fn form_is_reported_reviewed_and_certified_at_three_different_nodes() {
     let cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
     let station = &stations()[0];

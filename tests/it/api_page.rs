@@ -1,7 +1,7 @@
 //! Runs the examples of `docs/using/api.md` against a real cluster and compares the answers with those on the page.
 //!
-//! Every `sh` block runs in one Bash, in order. A block of another kind after it is its shortened answer. An `sse`
-//! answer never ends, so its example must be the last.
+//! All `sh` blocks run in order in one Bash. A block in another language shows the shortened answer of the preceding
+//! `sh` block. An `sse` answer never ends, so its example must be the last.
 
 use std::mem::discriminant;
 use std::process::Stdio;
@@ -39,7 +39,7 @@ fn examples(page: &str) -> Vec<Example<'_>> {
     examples
 }
 
-/// Whether `actual` has all of `shown`. Objects may have more fields; arrays must have the same length.
+/// Whether `actual` has all of `documented`. Objects may have more fields; arrays must have the same length.
 fn includes(actual: &Value, documented: &Value, name: &str) -> bool {
     match (actual, documented) {
         (Value::Object(actual), Value::Object(documented)) => documented

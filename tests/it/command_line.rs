@@ -1,4 +1,4 @@
-//! The command itself: help, exit codes, and mistakes that must touch nothing.
+//! The `rakit` command line: help, exit codes, and refused starts that must not change any file.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -100,7 +100,7 @@ fn fingerprint(folder: &Path) -> Vec<(std::path::PathBuf, u64)> {
 }
 
 #[tokio::test]
-async fn serve_refuses_data_that_is_not_its_own() {
+async fn serve_refuses_foreign_data_missing_data_and_a_port_in_use() {
     let mut cluster = Cluster::empty().await;
     let other = Cluster::empty().await;
     let node = cluster.nodes()[0].clone();

@@ -7,7 +7,7 @@ use tests::program::chaos;
 /// Exit code of a run that passed but skipped faults this machine does not allow.
 const SKIPPED: i32 = 4;
 
-/// Whether power losses were skipped. Prints a notice, since such a run proves less.
+/// Whether the run skipped power losses. If so, prints the reason, so that the gap in coverage is visible.
 #[expect(clippy::print_stderr, reason = "a skip must be seen")]
 fn skipped(ended: &CommandOutput) -> bool {
     let skipped = ended.code == SKIPPED;

@@ -17,7 +17,7 @@ enum Damage {
     Remove,
 }
 
-/// File, kind of damage, and text that the error must contain.
+/// Damage that must stop a node's start: the file, the kind of damage, and text that the error must contain.
 const REFUSED: &[(&str, Damage, &str)] = &[
     ("data/FORMAT", Damage::Flip, "FORMAT"),
     ("data/FORMAT", Damage::Remove, "FORMAT"),
@@ -116,7 +116,7 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
     cluster.restart(damaged).await;
     let index = report(&cluster, leader, 10..19).await;
     cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
-    // `SYNCED` is updated within 20 ms of a flush. Until then, only the leader can detect a truncated log.
+    // Wait until `SYNCED` is updated, within 20 ms of a flush. Until then, only the leader can detect a truncated log.
     let mark = || fs::read(directory.join("data/SYNCED")).unwrap();
     let earlier = mark();
     report(&cluster, leader, 19..20).await;

@@ -1,4 +1,4 @@
-//! `rakit demo`: its nodes and `cluster.json`, its faults, and the mark on everything that it serves.
+//! `rakit demo`: its nodes and `cluster.json`, its injected faults, and the "synthetic data" notice in every response.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ impl Drop for Interrupted {
     }
 }
 
-/// A small demo that plays at full speed, with its output in a file.
+/// A small demo that sends its forms at high speed and writes its output to a file.
 pub(crate) struct Demo {
     process: Interrupted,
     pub(crate) output: PathBuf,

@@ -1,7 +1,7 @@
-//! The files of `docs/deploy` that run nodes, and the commands of the operating pages.
+//! Tests the files in `docs/deploy` that run nodes, and the commands in the operators' runbooks.
 //!
-//! Invariant: files and commands are used as shipped. A test prints a notice if the machine lacks a tool, since such a
-//! run proves less.
+//! Invariant: files and commands are used as shipped. If the machine lacks a tool, the test skips that part and prints
+//! a notice.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use tests::program::{path_of, rakit, run, run_within, write_file};
 use tests::wait;
 use tokio::process::Command;
 
-/// Timeout for all pages of one run. A page may take five minutes; nextest kills the test after ten.
+/// Timeout for all runbook pages of one test. A page may take five minutes; nextest kills the test after ten.
 const PAGES_PATIENCE: Duration = Duration::from_secs(570);
 
 /// Finds a program where `.ci/setup deploying` installs it, then in `PATH`.
@@ -180,7 +180,7 @@ async fn container_probe_checks_a_running_node() {
     probed("/livez", &nowhere).await.expect_code(1);
 }
 
-/// Runs the commands of these pages on isolated hosts.
+/// Runs the commands of these runbook pages on isolated hosts.
 async fn typed(pages: &str) {
     let mut newcomer = Command::new(project("tests/newcomer/run"));
     newcomer.arg("--rakit").arg(path_of("rakit")).args(["--pages", pages]);

@@ -1,6 +1,6 @@
 //! An edge node serves only the public, and keeps serving when all voters are gone.
 //!
-//! Invariant: the age that an edge reports is compared with its earlier reports, never with a clock.
+//! Invariant: the edge's `rakit-leader-age-ms` header is compared only with its earlier values, never with a clock.
 
 use std::net::TcpStream;
 

@@ -24,7 +24,7 @@ fn candidate(number: u32) -> String {
     format!("c{number:03}")
 }
 
-/// The pairs for president, and a ballot with many candidates of some parties.
+/// The presidential contest, and a legislative contest with 48 candidates of four parties.
 fn contests() -> Value {
     let mut contests = contests_json();
     contests["contests"][0]["partial_forms"] = json!(false);
@@ -126,7 +126,7 @@ async fn every_app_screen_is_accessible() {
 }
 
 #[tokio::test]
-async fn limited_browsers_work_or_explain_why_not() {
+async fn app_works_in_limited_browsers_or_explains_why_not() {
     play("odd-phones").await;
 }
 
@@ -154,7 +154,7 @@ async fn fifty_phones_survive_ten_minutes_without_a_scanner() {
     play_with_outage("outage", 50).await;
 }
 
-/// The nodes reach the scanner through a link that the script makes and removes.
+/// Runs cases with scanner outages. The nodes reach the scanner through a symlink that the script creates and removes.
 async fn play_with_outage(file: &str, stations: u32) {
     let (scanner, folder) = (Clamd::start().await.unwrap(), tempfile::tempdir().unwrap());
     let link = folder.path().join("clamd.sock");

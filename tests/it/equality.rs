@@ -31,7 +31,7 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
     let tables = files(&data.join(state.split(' ').next().unwrap()));
     let tables = tables.into_iter().filter(|(path, _)| path.extension().is_some_and(|kind| kind == "sst"));
     let tables: Vec<_> = tables.map(|(path, (size, _))| (path, size)).collect();
-    // Flushes can split the forms over several files, and equal forms compress to a small part of each.
+    // Try many offsets: flushes can split the forms over several files, and equal forms compress to a few blocks.
     let places = |(path, size): &(PathBuf, u64)| {
         let path = path.clone();
         (size / 10..size * 3 / 4).step_by(512).map(move |place| (path.clone(), place))
@@ -47,7 +47,7 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
     panic!("no block of forms in {tables:?}");
 }
 
-/// The row findings of a report.
+/// The findings of the `rows` check in a report of `rakit fsck`.
 fn rows(report: &Value) -> String {
     let checks = report["checks"].as_array().unwrap();
     checks.iter().find(|check| check["name"] == "rows").unwrap()["findings"].to_string()

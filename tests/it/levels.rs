@@ -92,7 +92,7 @@ async fn founding_needs_the_first_node_and_a_majority_and_skips_lower_levels() {
     .await;
     assert_eq!(waiting.status, 503);
 
-    // Kill the founder as soon as it answers. The third node never runs.
+    // Kill the first node, which founds the cluster, as soon as it answers. The third node never runs.
     let first = nodes[0].start().unwrap();
     wait::until("the first node", async || levels(&nodes[0]).await).await;
     drop(first);

@@ -29,7 +29,7 @@ const PRECONDITION: i32 = 5;
 /// Timeout for a notification, a line of output or the end of a process.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Codes of the concerns about stopping a node.
+/// The codes of the risks that `rakit cluster check` reports for stopping the node `id`.
 fn codes(answer: &Value, id: u64) -> Vec<&str> {
     let nodes = answer["nodes"].as_array().unwrap();
     let node = nodes.iter().find(|node| node["id"] == id).unwrap();
@@ -142,7 +142,7 @@ async fn aborted_rollout_leaves_no_node_drained() {
         assert_eq!(drained(&cluster, node).await, Some(false));
     }
 
-    // The delay leaves time to kill another node before this one would restart.
+    // Ten seconds of `--settle` leave time to kill another node before the rollout restarts the drained one.
     let endangered = rollout("10", "state.json").spawn().unwrap();
     let (node, leader) = (drained_node(&cluster).await, cluster.leader().await);
     let dies = (0..3).find(|other| ![node, leader].contains(other)).unwrap();
@@ -249,7 +249,7 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     );
     assert_eq!(cluster.rakit_json(&["level"]).await.expect_code(0).json()["level"], possible);
 
-    // A finished rollout records a previous release that does not support this level.
+    // Fake a finished rollout whose previous release does not support this level. A rollback to it must be refused.
     let (begun, state) = (cluster.folder().join("begun"), cluster.folder().join("state.json"));
     let before =
         json!({"run": "a", "release": "0.0.9", "oldest_level": 0, "newest_level": 0, "certificates": []});
@@ -313,7 +313,7 @@ async fn passed(cluster: &Cluster, name: &str) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn unusable_inherited_sockets_are_named() {
+async fn startup_error_explains_an_unusable_inherited_socket() {
     let cluster = Cluster::single().await;
     let nameless = passed(&cluster, "elsewhere").await.expect_code(PRECONDITION);
     assert!(nameless.stderr.contains("FileDescriptorName"), "{nameless:?}");

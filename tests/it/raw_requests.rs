@@ -93,7 +93,7 @@ fn statuses(received: &str) -> Vec<u16> {
 /// A smuggled request inside a body, which must never be answered.
 const HIDDEN: &str = "GET /api/v1/hidden HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
 
-/// A request without credentials, with these lines in its head.
+/// The head of a sign-in request, with these extra header lines.
 fn head(lines: &str) -> String {
     format!("POST /api/v1/session HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n{lines}\r\n")
 }
@@ -253,7 +253,7 @@ async fn oversized_request_heads_are_refused() {
         let received = line.closed(HEAD_PATIENCE, what).await;
         assert!(matches!(statuses(&received).as_slice(), [] | [414 | 431]), "{what}: {received}");
     }
-    // The limit also holds for HTTP/2, and other clients are unaffected.
+    // Header size is limited over HTTP/2 too, and other clients are unaffected.
     let url = format!("{}/api/v1/me", cluster.nodes()[0].officer);
     match send(cluster.http().get(url).header("x", "a".repeat(40 * 1024))).await {
         Ok(answer) => assert_eq!(answer.status, 431, "{answer:?}"),

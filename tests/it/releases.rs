@@ -1,4 +1,4 @@
-//! Released programs together with this one: mixed clusters work, and an incompatible release refuses to start
+//! Runs earlier releases together with this build: mixed clusters work, and an incompatible release refuses to start
 //! without changing anything.
 
 use std::path::Path;
@@ -38,7 +38,7 @@ async fn rollout_to_another_release_and_back_fails_no_request() {
     }
 }
 
-/// The state hash and the last state and log entries of a stopped node.
+/// The state hash, the applied index and the last log index of a stopped node.
 async fn held(data: &Path) -> Value {
     let checked = rakit(["fsck", text(data), "--json"]).await.expect_code(0).json();
     json!([checked["hash"], checked["index"], checked["last_index"]])
@@ -90,7 +90,7 @@ async fn older_release_refuses_a_raised_level_and_changes_nothing() {
     assert_eq!(starts().await.len(), 3, "a restart with the same release is no news");
 }
 
-/// The releases differ in their style of compaction.
+/// Releases use different RocksDB compaction styles, so each must be able to open the other's SST files.
 #[tokio::test]
 async fn each_release_continues_a_state_that_the_other_one_compacted() {
     /// More SST files than either release allows before it compacts.

@@ -44,7 +44,7 @@ async fn data_and_idempotency_keys_survive_killing_all_nodes() {
     let (index_now, _) = cluster.equal_state().await;
     assert!(index_now >= hash_index);
 
-    // The token and the keys outlive the processes.
+    // The session token and the idempotency keys survive the restart.
     for (station, key, stored) in keys {
         let body = form::body(&form::of_votes([30, 20, 10], 1));
         let again =

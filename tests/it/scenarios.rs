@@ -11,13 +11,13 @@ async fn members_change_under_load_and_invalid_changes_are_refused() {
 
 #[tokio::test]
 async fn interrupted_snapshot_transfer_resumes() {
-    // Latency is not judged: it is meaningful only on an idle machine.
+    // `--unjudged` skips the latency checks, which are meaningful only on an idle machine.
     let ended = chaos(&["snapshot", "--megabytes", "16", "--cuts", "3", "--unjudged"]).await.expect_code(0);
     assert!(ended.stdout.contains("with 3 cuts"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn backup_and_recovery_hold_the_writes_that_they_report() {
+async fn backup_and_recovery_contain_the_writes_that_they_report() {
     let ended = chaos(&["backup", "--writes", "300"]).await.expect_code(0);
     assert!(ended.stdout.contains("all of them announced"), "{ended:?}");
 }
@@ -55,7 +55,7 @@ async fn checkers_catch_bugs_injected_into_the_transparency_log() {
 async fn promises_hold_under_mixed_faults() {
     let place = tempfile::tempdir().unwrap();
     let report = place.path().join("report");
-    // `make chaos` judges latency, on an idle machine.
+    // `--unjudged` skips the latency checks. `make chaos` runs them, on an idle machine.
     let arguments = ["live", "mixed", "--seconds", "12", "--unjudged", "--report", report.to_str().unwrap()];
     let ended = chaos(&arguments).await.expect_code(0);
     assert!(ended.stdout.contains("kept   writes and linearizable reads have an order"), "{ended:?}");

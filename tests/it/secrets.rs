@@ -1,4 +1,4 @@
-//! No answer, log line, metric or debug bundle holds a secret of the state, whichever role asks.
+//! No answer, log line, metric or debug bundle reveals a stored secret, whichever role asks.
 //!
 //! The routes come from the API's description, so a new route is tested without a change here.
 
@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 const ROLES: [&str; 7] =
     ["super_admin", "admin", "certifier", "reviewer", "officer", "auditor", "sms_gateway"];
-/// The officer whose secrets are searched for. No caller has this account.
+/// The officer whose secrets must not leak. The requests that search for them use other accounts.
 const VICTIM: &str = "korban";
 const PASSWORD: &str = "kata-sandi-yang-rahasia";
 const DESK_PAGES: &str =
@@ -40,7 +40,8 @@ impl Secrets {
         self.0.push((name.to_owned(), text.to_owned()));
     }
 
-    /// Adds the secret's last twelve bytes: as hexadecimal, base64, the end of a UUID, and in the two debug formats.
+    /// Adds the ways a secret could be printed: whole in base64, its last 6 bytes in hexadecimal (as at the end of a
+    /// UUID), and its last 12 bytes in the two debug formats.
     fn bytes(&mut self, name: &str, bytes: &[u8]) {
         let end = &bytes[bytes.len() - 12..];
         let listed = format!("{end:?}");
@@ -78,7 +79,7 @@ fn request(cluster: &Cluster, method: Method, url: &str, token: &str) -> Request
         .timeout(Duration::from_mins(1))
 }
 
-/// An officer who signs in by code, fetches the SMS secret and reports a form.
+/// Creates the officer `VICTIM`, who signs in by code, reports a form and fetches the SMS secret. Records the secrets.
 async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let sheet = tests::sms::officer(cluster, VICTIM, &stations()[0]).await;
     secrets.text("a one-time code", &sheet.code);
@@ -94,8 +95,8 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
-    // No route returns the SMS key, so find it in the Raft log. It follows its command's number (32), and the app's
-    // secret is derived from it.
+    // No route returns the SMS key, so search the Raft log. The key follows its command's tag byte (32), and the right
+    // candidate is the one that derives the app's secret.
     let numbers =
         [own["account"].as_u64().unwrap(), 0, own["expires_day"].as_u64().unwrap()].map(u64::to_be_bytes);
     let gives_secret = |key: &&[u8]| {
@@ -129,7 +130,7 @@ async fn add_second_factor(cluster: &Cluster, secrets: &mut Secrets) {
     secrets.bytes("a second factor", &bytes);
 }
 
-/// Every call of the description with its listeners, reads first and signing out last.
+/// Every operation of the API description, with the listeners that serve it. Reads come first, and signing out last.
 fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
     let (station, key, hash) = (stations().remove(0), Uuid::nil().to_string(), "0".repeat(64));
     let values =
@@ -165,7 +166,7 @@ fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
     calls
 }
 
-/// Makes a call, and for a list fetches each entry as a page of its own. Returns how many answers were successes.
+/// Checks a call's answer for secrets. Pages through a list with `limit=1` too. Returns the number of 2xx answers.
 async fn search(cluster: &Cluster, secrets: &Secrets, (method, url): (&Method, &str), token: &str) -> usize {
     let (mut query, mut successes) = (String::new(), 0);
     for page in 0..12 {

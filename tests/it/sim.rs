@@ -28,7 +28,8 @@ async fn promises_hold_for_a_dozen_seeds() {
     assert!(ended.stdout.contains("12 runs"), "{ended:?}");
 }
 
-/// Regression seeds: proposals retried without a pause while there was no leader, and an age that omitted disk time.
+/// Seeds that found bugs: proposals retried without a pause while there was no leader, and a follower's reported time
+/// since it heard from the leader omitted the wait for its own disk.
 #[tokio::test]
 async fn regression_seeds_pass() {
     for seed in ["1", "10030"] {

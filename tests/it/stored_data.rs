@@ -91,8 +91,8 @@ async fn went_on(folder: &Path, recorded: &Value) {
     let (_processes, served) = (serve(&nodes).await, &nodes[0]);
     let http = client::trusting(&fs::read(folder.join("authority/ca.pem")).unwrap());
     answers_as(served, &http, recorded, &MOMENT).await;
-    // A sign-in would wait until log time has caught up with the fixture's age. A complaint is a write that needs no
-    // sign-in.
+    // Test writing with a complaint, which needs no sign-in. Sign-ins fail until the fixture's old log time has caught
+    // up with the clock.
     let path = format!("/api/v1/stations/{}/complaints", country::stations()[1]);
     let complaint = json!({"contest": country::CONTEST, "revision": 2, "kind": "wrong_number",
         "field": "/votes/100026", "read": 61, "text": "60 terbaca 61"});

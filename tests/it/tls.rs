@@ -42,7 +42,7 @@ impl Identity {
     }
 }
 
-/// Connects to a peer port with an independent TLS client. `stay` waits for the server to close.
+/// Connects to a peer port with an independent TLS client. If `stay` is set, waits until the server closes.
 async fn connect(address: &str, authority: &Path, identity: Option<&Identity>, stay: bool) -> CommandOutput {
     let mut command = Command::new("timeout");
     command.args(["20", "openssl", "s_client", "-connect", address, "-alpn", "h2", "-brief", "-CAfile"]);

@@ -51,7 +51,7 @@ async fn form_is_stored_once_and_a_correction_adds_a_revision() {
         .unwrap()
         .expect_problem(422, "idempotency-mismatch");
 
-    // A second first report is refused, and the answer describes the stored form.
+    // Reporting the station again as new is refused, and the answer describes the stored form.
     let stale = officer.put(station, 0, &other).await;
     stale.expect_problem(412, "stale-revision");
     assert_eq!(stale.json()["current_revision"], 1);
@@ -80,7 +80,7 @@ async fn rule_violations_are_confirmed_held_or_refused() {
     let officer = cluster.admin(1).await;
     let good = form::of_votes([80, 70, 50], 3);
 
-    // The options sum to 200 and "valid" says 203: fix it or confirm it.
+    // The options sum to 200 but `valid` is 203, so the officer must fix or confirm the form.
     let station = &stations()[1];
     let mut slip = form::with(&good, "/valid", 203);
     slip = form::with(&slip, "/invalid", 0);
@@ -97,7 +97,7 @@ async fn rule_violations_are_confirmed_held_or_refused() {
     let stored = officer.put(station, 0, &confirmed).await.expect_status(201);
     assert_eq!((stored.json()["state"].as_str(), rules(&stored)), (Some("reported"), vec!["R07".to_owned()]));
 
-    // A difference of fifty and more is stored and left out of the sums.
+    // If the two differ by 50 or more, the form is held: stored, but left out of the sums.
     let station = &stations()[2];
     let wide = form::with(&form::with(&good, "/votes/100025", 20), "/valid", 200);
     let held = officer.put(station, 0, &form::body(&wide)).await.expect_status(201);

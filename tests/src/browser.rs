@@ -50,7 +50,7 @@ pub async fn play(mut cluster: Cluster, file: &str, settings: &Value) {
     play_with(file, settings, async |line| served(&mut cluster, line).await).await;
 }
 
-/// Like [`play`], with other requests: `serve` answers a line of the script, or returns `None`.
+/// Like [`play`], with a custom handler: `serve` gets each line that the script prints, and returns a reply or `None`.
 #[expect(clippy::print_stderr, reason = "measurements belong in the test output")]
 pub async fn play_with(file: &str, settings: &Value, mut serve: impl AsyncFnMut(&Value) -> Option<Value>) {
     let mut script = started(file, settings);

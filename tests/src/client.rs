@@ -144,12 +144,12 @@ impl Officer {
         self.http.request(method, format!("{}{path}", self.base)).bearer_auth(&self.token)
     }
 
-    /// GET, linearizable unless the path says otherwise.
+    /// Sends a GET request. The read is linearizable unless the path's query sets another consistency.
     pub async fn get(&self, path: &str) -> Answer {
         send(self.request(Method::GET, path)).await.expect("an answer")
     }
 
-    /// POST with a fresh key.
+    /// Sends a POST request with a fresh idempotency key.
     pub async fn post(&self, path: &str, body: &Value) -> Answer {
         let key = Uuid::new_v4().to_string();
         send(self.request(Method::POST, path).header("Idempotency-Key", key).json(body))

@@ -58,7 +58,7 @@ pub fn threads_cpu_us(pid: i32) -> Vec<(String, u64)> {
 fn cpu_ms_of(path: &str) -> Option<u64> {
     let stat = fs::read_to_string(path).ok()?;
     let fields: Vec<&str> = stat.rsplit(") ").next()?.split(' ').collect();
-    // Fields 14 and 15 of proc(5), counted from the third, in ticks of 10 ms.
+    // `utime` and `stime` are fields 14 and 15 of proc(5), in ticks of 10 ms. `fields` starts at field 3.
     let ticks = fields.get(11)?.parse::<u64>().ok()? + fields.get(12)?.parse::<u64>().ok()?;
     Some(ticks * 10)
 }

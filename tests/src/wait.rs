@@ -17,8 +17,8 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
     poll(patience, ask).await.unwrap_or_else(|| panic!("waited {} s in vain for: {what}", patience.as_secs()))
 }
 
-/// Waits until the checkpoint or totals at `url` have all signatures, and `entries` entries if that is given. Until the
-/// last node has announced its key, earlier signed notes can disappear.
+/// Waits until the signed note at `url` has `signers` signatures and, if given, the size `entries`. It waits for all
+/// signers, because a note can disappear again until the last node has announced its key.
 pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
     until(&format!("all signatures in {url}"), async || {
         let note = client::send(http.get(url)).await.ok()?.text;

@@ -1,4 +1,4 @@
-//! A snapshot built on one node becomes the state of another, or is refused.
+//! Snapshots: building, transfer to another node, installation, retention, and refusal of damaged or foreign ones.
 
 use store::engine::Disk;
 use store::{Identity, Machine, Manifest, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
@@ -167,7 +167,7 @@ fn foreign_or_forged_snapshot_is_refused() {
 }
 
 #[test]
-fn retention_keeps_two_newest_and_held_snapshots() {
+fn retention_keeps_the_two_newest_snapshots_and_any_in_use() {
     let (disk, (log, machine)) = founded();
     let first = machine.build_snapshot().unwrap();
     for number in 0..3 {
@@ -193,7 +193,7 @@ fn retention_keeps_two_newest_and_held_snapshots() {
 }
 
 #[test]
-fn snapshot_through_builds_only_if_newest_lacks_entry() {
+fn snapshot_through_reuses_the_newest_snapshot_if_it_includes_the_entry() {
     let (_disk, (_log, machine)) = founded();
     let first = machine.build_snapshot().unwrap();
     apply(&machine, 5, &reports(4));

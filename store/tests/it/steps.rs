@@ -1,7 +1,7 @@
-//! A disk on which the process dies before its n-th durable step, for every n.
+//! A disk that simulates a crash before its n-th durable step, so that a test can try every n.
 //!
-//! Invariant: steps are counted where something becomes durable; from the fatal one on nothing is written any more,
-//! durable or not.
+//! Invariant: a step is a call that makes data durable. From the fatal step on, no write reaches the disk, whether
+//! synced or not.
 
 use std::any::Any;
 use std::io;
@@ -33,7 +33,7 @@ pub(crate) struct Steps {
     taken: Arc<AtomicU64>,
     limit: Arc<AtomicU64>,
     gets: Arc<AtomicU64>,
-    /// Listings, and reads and writes inside a file.
+    /// The number of directory listings and of calls to `read_at` and `write_at`.
     accesses: Arc<AtomicU64>,
     /// Whether an unsynced write to a file is a step too.
     stops_at_writes: bool,
@@ -56,23 +56,23 @@ impl Steps {
         steps
     }
 
-    /// Dies after `more` further steps. Revives a disk that has died.
+    /// Lets `more` further steps succeed, then crashes. A disk that has already crashed works again until then.
     pub(crate) fn arm(&self, more: u64) {
         let limit = self.taken.load(Ordering::SeqCst).saturating_add(more);
         self.limit.store(limit, Ordering::SeqCst);
     }
 
-    /// Runs `hook` once, when the next scan of a database or read inside a file begins.
+    /// Runs `hook` once, just before the next database scan or `read_at`.
     pub(crate) fn before_scan(&self, hook: impl FnOnce() + Send + 'static) {
         *self.before_scan.lock() = Some(Box::new(hook));
     }
 
-    /// Lookups of a key in the newest state of a database, so far.
+    /// The number of `get` calls on a database so far. Reads from its snapshots are not counted.
     pub(crate) fn gets(&self) -> u64 {
         self.gets.load(Ordering::SeqCst)
     }
 
-    /// Durable steps, listings, and reads and writes inside a file, so far.
+    /// The number of durable steps, directory listings and calls to `read_at` and `write_at` so far.
     pub(crate) fn operations(&self) -> u64 {
         self.taken.load(Ordering::SeqCst) + self.accesses.load(Ordering::SeqCst)
     }

@@ -3,7 +3,7 @@
 catalog! {
     FIELDS:
 
-    // Shapes
+    // JSON types, ranges and lengths
     json_invalid(error): "Bukan JSON yang sah: {error}", "Not valid JSON: {error}";
     key_unknown(): "Kunci ini tidak dikenal.", "This key is unknown.";
     key_missing(): "Kunci ini harus ada.", "This key is required.";

@@ -89,7 +89,7 @@ impl Message {
         self.template.names.iter().copied().zip(self.values)
     }
 
-    /// The sentence. Braces inside a value stay as they are.
+    /// Renders the message in a language. Braces inside a value are not treated as placeholders.
     pub fn text(&self, language: Language) -> String {
         let template = match language {
             Language::Indonesian => self.template.indonesian,

@@ -1,4 +1,4 @@
-//! Why an operator's call fails, and why a node is not ready. These continue a sentence, so they start in lower case.
+//! Why an operator's call fails or a node is not ready. Each text continues a sentence, so it starts in lower case.
 
 catalog! {
     OPERATIONS:
@@ -107,7 +107,7 @@ catalog! {
         "simpul {nodes} tidak menjawab, jadi rilisnya tidak diketahui; nyalakan atau keluarkan dahulu",
         "no answer from node {nodes}: its release is unknown; start or remove it first";
 
-    // Writes of the system
+    // Writes that a node proposes itself
     write_no_leader(): "tidak ada pemimpin pada waktunya", "no leader within the deadline";
     write_overloaded(): "terlalu banyak penulisan sedang berjalan", "too many writes are in flight";
     write_disk_full(): "diska mayoritas pemilik suara hampir penuh", "a majority of the voters is low on disk space";

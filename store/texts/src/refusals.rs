@@ -3,7 +3,7 @@
 catalog! {
     REFUSALS:
 
-    // Unknown things
+    // Resources that do not exist
     station_unknown(): "TPS ini tidak ada di daftar.", "This station is not registered.";
     region_unknown(): "Wilayah ini tidak ada di daftar.", "This region is not registered.";
     contest_unknown(): "Pemilihan ini tidak ada.", "This contest does not exist.";
@@ -16,7 +16,7 @@ catalog! {
     history_replaced(epoch): "Riwayat sekarang bernomor {epoch}; mulailah dari 0.",
         "The history now has the number {epoch}; start from 0.";
 
-    // The HTTP server writes these itself
+    // Refusals by the HTTP layer, not by a route
     content_changed(): "Isinya tidak cocok dengan If-Match.", "The content does not match If-Match.";
     host_wrong(): "Kepala Host harus sah dan ada tepat satu kali.", "The header Host must be valid and appear once.";
     request_late(): "Permintaan tidak selesai pada waktunya. Ulangi dengan kunci yang sama.",

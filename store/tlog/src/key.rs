@@ -1,6 +1,6 @@
 //! Ed25519 keys that sign notes: those of a log (C2SP `signed-note`) and those of witnesses (`tlog-cosignature`).
 //!
-//! Invariant: a signature of one role never passes for the other, because key ID and signed message both differ.
+//! Invariant: a log's signature never verifies as a witness's, or the reverse: key ID and signed message both differ.
 
 use alloc::format;
 use alloc::string::{String, ToString as _};
@@ -24,7 +24,7 @@ pub enum KeyRole {
 }
 
 impl KeyRole {
-    /// The signature type of the specification.
+    /// The signature type byte that C2SP assigns to this role.
     const fn byte(self) -> u8 {
         match self {
             Self::Log => 1,
@@ -36,13 +36,13 @@ impl KeyRole {
 /// The result of verifying a note with one key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Verification {
-    /// No line names the key.
+    /// No signature line names the key.
     Absent,
-    /// A line names the key and does not verify. Reject the whole note.
+    /// A signature line names the key and does not verify. The caller must reject the whole note.
     Invalid,
     /// The key signed the text.
     Valid {
-        /// A witness's latest time, in seconds since 1970.
+        /// The latest time in a witness's signatures, in seconds since 1970. `None` for a log's key.
         time_s: Option<u64>,
     },
 }
@@ -138,7 +138,7 @@ pub struct SigningKey {
 }
 
 impl SigningKey {
-    /// The key of a secret seed. `None` if the name is empty, or has a space, a control character or a plus sign.
+    /// Derives a key from a secret seed. `None` if the name is empty or has a space, control character or plus sign.
     pub fn new(name: &str, role: KeyRole, seed: &[u8; 32]) -> Option<Self> {
         let pair = Ed25519KeyPair::from_seed_unchecked(seed).ok()?;
         let public = pair.public_key().as_ref().try_into().ok()?;

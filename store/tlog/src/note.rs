@@ -11,7 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 
 /// Largest note, in bytes. It fits 16 post-quantum signatures, the minimum that a verifier must accept.
 pub const NOTE_BYTES_MAX: usize = 128 * 1024;
-/// Most signatures of a note. The limit bounds the work of verification.
+/// Maximum number of signatures in a note. It bounds the work of verification.
 pub const SIGNATURES_MAX: usize = 100;
 /// The start of a signature line: an em dash and a space.
 const SIGNATURE_PREFIX: &str = "\u{2014} ";

@@ -15,8 +15,8 @@ fn middle(leaves: &Range<u64>) -> Option<u64> {
     leaves.start.checked_add(1_u64.checked_shl(height)?)
 }
 
-/// Descends from the root towards a leaf until `stop` holds. Returns the subtree reached, and the siblings of the path
-/// from there up.
+/// Descends from the root towards a leaf until `stop` returns true. Returns the subtree reached, and the siblings on
+/// the path from that subtree up to the root.
 fn descend(size: u64, leaf: u64, stop: impl Fn(&Range<u64>) -> bool) -> (Range<u64>, Vec<Range<u64>>) {
     let (mut subtree, mut siblings) = (0..size, Vec::new());
     while let Some(middle) = middle(&subtree).filter(|_| !stop(&subtree)) {
@@ -29,7 +29,7 @@ fn descend(size: u64, leaf: u64, stop: impl Fn(&Range<u64>) -> bool) -> (Range<u
     (subtree, siblings)
 }
 
-/// The ranges of leaves whose hashes prove a leaf's inclusion; `None` if the tree does not have it.
+/// The ranges of leaves whose hashes prove the inclusion of the leaf at `index`; `None` unless `index < size`.
 pub fn inclusion_ranges(index: u64, size: u64) -> Option<Vec<Range<u64>>> {
     (index < size).then(|| descend(size, index, |_| false).1)
 }

@@ -1,7 +1,7 @@
 //! A log as static files (C2SP `tlog-tiles`): paths, entry bundles, and subtree hashes read from tiles.
 //!
-//! Invariant: a tile has exactly one path. Hashes read from tiles are not authenticated: verify the proof that they
-//! form against a signed checkpoint.
+//! Invariant: a tile has exactly one path. Hashes read from tiles are not authenticated, so the caller must verify any
+//! proof built from them against a signed checkpoint.
 #![warn(clippy::arithmetic_side_effects)]
 
 use alloc::format;
@@ -86,7 +86,7 @@ pub fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) -> Option<()> {
     Some(())
 }
 
-/// The entries of a bundle; `None` unless it has exactly `width` whole ones.
+/// Splits a bundle into its entries; `None` unless it consists of exactly `width` complete entries.
 pub fn entries(mut bundle: &[u8], width: u16) -> Option<Vec<&[u8]>> {
     let mut entries = Vec::new();
     for _ in 0..width {

@@ -1,4 +1,4 @@
-//! The text of Rakit's checkpoints: a tree head, and the extension lines that tie it to the count.
+//! The text of Rakit's checkpoints: a tree head, and extension lines with the Raft index, time, keys and totals.
 //!
 //! Invariant: a statement has exactly one text, and a text with an unknown line is refused.
 
@@ -14,7 +14,7 @@ use crate::encoding::{parse_hash, to_base64};
 use crate::error::ProofError;
 use crate::keys::KeyList;
 
-/// The old log that a restored or recovered one continues.
+/// The earlier transparency log that a new log continues after a restore or recovery.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Previous {
     pub origin: String,
@@ -29,19 +29,19 @@ pub struct Statement {
     pub origin: String,
     /// The size and root of the log's tree.
     pub head: TreeHead,
-    /// The tree holds exactly the events up to this log index.
+    /// The tree holds exactly the events up to this Raft log index.
     pub index: u64,
     /// The log time at that index.
     pub at: LogTime,
     /// The hash of the key list.
     pub keys: Hash,
-    /// The root of the totals, in a checkpoint of totals.
+    /// The root of the sum tree; `None` unless the checkpoint also signs the totals.
     pub totals: Option<Hash>,
     pub previous: Option<Previous>,
 }
 
 impl Statement {
-    /// The statement about the whole of a log, without totals.
+    /// The statement that covers all current entries of `log`, without totals.
     pub fn of(log: &LogState, keys: &KeyList, index: u64, at: LogTime) -> Self {
         let previous = log.previous.map(|previous| Previous {
             origin: previous.name.origin(),

@@ -34,7 +34,7 @@ pub enum ProofError {
     /// The hashes do not lead to the checkpoint's root.
     #[error("the proof does not lead to the root of the checkpoint")]
     NotIncluded,
-    /// A region's table is not the one that its parent commits to.
+    /// The hash of a region's table differs from the commitment in its parent's table.
     #[error("the table of region {0} does not match its commitment")]
     Commitment(RegionCode),
     /// A region's total is not the sum of its table.

@@ -1,6 +1,6 @@
 //! The unsigned files that a recount needs besides the log: bundles of forms, and each contest's options.
 //!
-//! Invariant: a form has exactly one encoding. Trust it only after its digest has matched an entry.
+//! Invariant: a form has exactly one encoding. Trust a form only after its digest has matched that of a log entry.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ pub fn parse_path(path: &str) -> Option<Tile> {
     Tile::parse(&format!("tile/entries/{}", path.strip_prefix("forms/")?))
 }
 
-/// A form as an item of a bundle.
+/// Encodes a form as one item of a bundle of forms.
 pub fn encode(form: &Form) -> Vec<u8> {
     let Form { registered, turnout, ballots, disabled, valid, invalid, total, votes } = form;
     let parts = [
@@ -36,7 +36,7 @@ pub fn encode(form: &Form) -> Vec<u8> {
     ];
     let mut bytes = Vec::with_capacity(votes.len() + 64);
     bytes.push(parts.into_iter().rev().fold(0, |known, part| known << 1 | u8::from(part)));
-    // The boxes are in the order of the parts, and the votes come last.
+    // `boxes` yields the form's numbers in the order of `parts`, followed by the votes.
     form.boxes().for_each(|(_, number)| put_varint(&mut bytes, number.into()));
     bytes
 }
@@ -83,7 +83,7 @@ pub fn decode(mut bytes: &[u8]) -> Option<Form> {
     (form.votes.len() <= OPTIONS_MAX).then_some(form)
 }
 
-/// The file of a contest's options.
+/// The text of a contest's options file: one option ID on each line.
 pub fn options_text(contest: &Contest) -> String {
     contest.options.iter().flat_map(|option| [option.id.as_str(), "\n"]).collect()
 }
@@ -93,7 +93,7 @@ pub fn options_text(contest: &Contest) -> String {
 pub struct Options(Contest);
 
 impl Options {
-    /// Parses [`options_text`]. Refuses repeats, and characters with which two forms could share a digest.
+    /// Parses [`options_text`]. Refuses repeated IDs, and characters that could give two different forms one digest.
     pub fn parse(contest: ContestId, text: &str) -> Option<Self> {
         let ids: Vec<&str> = text.strip_suffix('\n')?.splitn(OPTIONS_MAX + 1, '\n').collect();
         let plain =
@@ -128,7 +128,7 @@ impl Options {
         self.0.options.iter().map(|option| option.id.as_str())
     }
 
-    /// The digest of a form; `None` if it has another number of options.
+    /// The digest of a form; `None` unless the form has exactly one vote count for each option.
     pub fn digest(&self, form: &Form) -> Option<FormDigest> {
         (form.votes.len() == self.0.options.len()).then(|| form_digest(form, &self.0))
     }

@@ -1,6 +1,6 @@
 //! The fuzz target for the formats of the log. `tests/fuzz` drives it, and the test below replays the saved corpus.
 //!
-//! Invariant: a panic here means a broken promise, whatever the input. Compiled only for tests and with `cfg(fuzzing)`.
+//! Invariant: any panic here is a bug, whatever the input. Compiled only for tests and with `cfg(fuzzing)`.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use std::fmt::Display;

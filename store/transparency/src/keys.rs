@@ -21,7 +21,7 @@ const HEADER: &str = "rakit/keys@v1";
 pub struct KeyList {
     /// The number of signatures that a checkpoint needs.
     pub quorum: usize,
-    /// Each voter's number and key, by number.
+    /// Each voter's node ID and key, sorted by node ID.
     pub keys: Vec<(u64, VerifierKey)>,
 }
 

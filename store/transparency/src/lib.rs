@@ -1,4 +1,4 @@
-//! Proofs of the count: how a node builds them from its state, and how a reader verifies them without a node.
+//! Proofs of the vote count. A node builds them from its state, and anyone can verify them without a node.
 //!
 //! Invariant: this crate knows no clock, disk or network, and no input makes it panic. `docs/reference/log.md` has the
 //! formats.

@@ -1,7 +1,7 @@
 //! Reads tiles, forms and inclusion proofs from a node's state.
 //!
 //! Invariant: entries are derived from the stored events on every read. So an event that was changed in place fails to
-//! match the signed root, and readers notice.
+//! match the signed root, and verifiers detect it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -35,7 +35,7 @@ pub enum Lookup<T> {
     Absent,
 }
 
-/// The form at an event's revision.
+/// The form that was current at an event: the event's own, or else that of the latest earlier event with a form.
 pub(crate) fn form_at<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<Form, Q::Error> {
     for sequence in (1..=change.event).rev() {
         if let Some(form) =
@@ -47,7 +47,7 @@ pub(crate) fn form_at<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Re
     Err(state.missing_event(change))
 }
 
-/// The stored hash above the entry bundle with this index.
+/// The stored root of the 256 entries in the bundle with this index; `None` until that bundle is full.
 fn bundle_node<Q: StateQueries + ?Sized>(state: &Q, index: u64) -> Result<Option<LogNode>, Q::Error> {
     Ok(if let Some(Row::LogNode(node)) = state.row(&RowKey::LogNode(1, index))? { Some(node) } else { None })
 }
@@ -147,7 +147,7 @@ pub fn subtree_hashes<E, B: AsRef<[u8]> + Clone>(
     failure.map_or(Ok(hashes), Err)
 }
 
-/// The number of entries before a position of the feed, in a log of `size` entries.
+/// The number of entries that precede a position in the change feed, in a log of `size` entries.
 fn entries_before<Q: StateQueries + ?Sized>(
     state: &Q,
     size: u64,
@@ -166,7 +166,7 @@ fn entries_before<Q: StateQueries + ?Sized>(
     Ok(low * WIDTH + to_u64(within))
 }
 
-/// Whether a statement's origin, tree and index are those of this state's history. Says nothing of keys and totals.
+/// Whether this state's log had the statement's origin and tree at its index. Does not check the keys or the totals.
 pub fn has_history<Q: StateQueries + ?Sized>(state: &Q, statement: &Statement) -> Result<bool, Q::Error> {
     let Some(log) = state.log()?.filter(|log| log.name.origin() == statement.origin) else {
         return Ok(false);
@@ -185,7 +185,7 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
     Ok(state.log()?.and(signatures.tree.signed.as_ref()).and_then(|signed| Note::parse(&signed.note()).ok()))
 }
 
-/// The checkpoint under which a receipt is proven.
+/// Selects the checkpoint that a receipt's inclusion proof leads to.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointChoice<'a> {
     Newest,
@@ -193,8 +193,8 @@ pub enum CheckpointChoice<'a> {
     Cosigned(Option<&'a str>),
 }
 
-/// The proof of a revision, or of the form's last event if `revision` is `None`. The entry of a revision from before a
-/// move names the station's former code.
+/// The inclusion proof of a revision, or of the form's last event if `revision` is `None`. If the station was moved
+/// after that revision, the proof's entry has the station's former code.
 pub fn receipt<Q: StateQueries + ?Sized>(
     state: &Q,
     (contest, station): (ContestId, StationCode),
@@ -216,7 +216,7 @@ pub fn receipt<Q: StateQueries + ?Sized>(
     proof_under(state, event, note)
 }
 
-/// The proof of a stored event, under the newest checkpoint.
+/// The inclusion proof of a stored event in the newest checkpoint.
 pub fn event_receipt<Q: StateQueries + ?Sized>(
     state: &Q,
     event: &Event,

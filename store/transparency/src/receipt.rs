@@ -18,7 +18,7 @@ pub const HEADER: &str = "c2sp.org/tlog-proof@v1";
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ReceiptProof {
     pub entry: Entry,
-    /// Its position in the log, from 0.
+    /// The entry's position in the transparency log, from 0.
     pub position: u64,
     /// The inclusion proof: sibling hashes from the leaf up to the root.
     pub path: Vec<Hash>,

@@ -1,6 +1,6 @@
 //! Counts the election again from the log's entries and their forms.
 //!
-//! Invariant: a form is counted only if its digest is its entry's. The sums are added up from the forms themselves, with
+//! Invariant: a form is counted only if it has the digest in its log entry. The sums are added up from the forms, with
 //! none of the code that maintains a node's sums.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,7 +39,7 @@ pub struct CheckedEntry {
 }
 
 impl CheckedEntry {
-    /// Checks an entry against its item of the forms bundle, and the options of its contest.
+    /// Checks that `form`, an item of a forms bundle, has the entry's digest. `options` belong to the entry's contest.
     pub fn new(entry: Entry, form: &[u8], options: &Options) -> Result<Self, RecountError> {
         if entry.has_form() {
             let decoded = forms::decode(form).ok_or(RecountError::MalformedForm)?;
@@ -79,7 +79,7 @@ impl LastForm {
 
 type Forms = BTreeMap<ContestId, BTreeMap<StationCode, LastForm>>;
 
-/// The rows of the forms below a region.
+/// One table row for each station of a region that has a form.
 fn rows(forms: &Forms, contest: ContestId, region: RegionCode) -> Vec<TableRow> {
     let Some(((first, last), forms)) = region.station_range().zip(forms.get(&contest)) else {
         return Vec::new();
@@ -130,7 +130,7 @@ impl Recount {
         self.frontier.size()
     }
 
-    /// The log index of the last entry.
+    /// The Raft log index of the last entry.
     pub const fn index(&self) -> u64 {
         self.index
     }

@@ -5,7 +5,7 @@ use tally::log::Signatures;
 use tally::query::StateQueries;
 use tlog::note::Note;
 
-/// A witness that is at most this far behind the newest one counts as agreeing: ten minutes.
+/// A witness counts as agreeing if its checkpoint is at most ten minutes older than the newest cosigned checkpoint.
 const BEHIND_MS_MAX: u64 = 600_000;
 
 /// How many witnesses agree, and up to when.
@@ -37,10 +37,10 @@ pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Er
     })
 }
 
-/// A checkpoint with the lines of all witnesses that have cosigned exactly its text.
+/// Adds to a checkpoint the signature line of each witness that has cosigned exactly its text.
 pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     for cosigned in signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()) {
-        // The gateway puts the witness's own line last.
+        // The API stores a cosigned note with the witness's signature line last.
         let theirs = Note::parse(&cosigned.note).ok().filter(|theirs| theirs.text == note.text);
         note.signatures.extend(theirs.and_then(|mut theirs| theirs.signatures.pop()));
     }
@@ -56,7 +56,7 @@ pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Opti
         all().filter(|(witness, last)| last.index >= index && name.is_none_or(|name| witness.name == name));
     let alike = |index: u64| all().filter(|(_, other)| other.index == index).count();
     let notes = chosen.filter_map(|(_, last)| Some((last.index, Note::parse(&last.note).ok()?)));
-    // A witness can post a note without the nodes' lines, and such a receipt would prove nothing.
+    // Skip notes that a witness posted without a quorum of node signatures: a receipt with one would prove nothing.
     let signed = notes.filter(|(_, note)| note.signatures.len() > signatures.quorum());
     let (_, mut note) = signed.max_by_key(|(index, _)| (alike(*index), *index))?;
     // Remove the witness's line, because `with_cosignatures` adds it again.

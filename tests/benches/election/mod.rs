@@ -1,6 +1,6 @@
-//! A whole general election: its rate and memory, the age of its signed totals, and a restart.
+//! Measures a whole general election: forms per second, memory, the age of the signed totals, and the restart time.
 //!
-//! Invariant: `rakit demo` loads it into three nodes. The nodes end with the measurement, also after a failure.
+//! Invariant: `rakit demo` loads the election into three nodes. They are killed at the end, even after a failure.
 
 mod scattered;
 mod site;
@@ -47,7 +47,7 @@ fn peak_mib(pid: i32) -> f64 {
     fraction(process::resident_kib_max(pid).expect("the node runs")) / 1_024.0
 }
 
-/// The demo, its nodes, and a node that was started again.
+/// Kills the demo, its nodes and any restarted node on drop.
 struct Processes {
     dir: PathBuf,
     children: Vec<Child>,
@@ -64,7 +64,7 @@ impl Drop for Processes {
     }
 }
 
-/// Kills a node and starts it again.
+/// Kills and restarts a node. Returns the time until it serves pages, trends and totals, and its peak memory.
 async fn restart(
     node: &mut Value,
     site: &Site<'_>,
@@ -101,7 +101,7 @@ async fn restart(
     rows
 }
 
-/// Plays all forms. Returns the demo's `cluster.json`, and the seconds since its last station was defined.
+/// Runs the demo until it has sent all forms. Returns its `cluster.json`, and the seconds that sending the forms took.
 async fn play(processes: &mut Processes, stations: u64) -> (Value, f64) {
     let (dir, port) = (&processes.dir, kit::ports::free(3).expect("free ports").to_string());
     let mut demo = Command::new(program::path_of("rakit"));

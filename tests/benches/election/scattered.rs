@@ -35,7 +35,7 @@ pub(super) struct Write {
     body: String,
 }
 
-/// The definition of a village's new station, and the writes.
+/// Returns the definition of a new station for the village, and one write for each form of its first station.
 async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value, Vec<Write>) {
     let first = &stations[0];
     let mut codes = (first.parse::<u64>().expect("a code")..u64::MAX).map(|code| format!("{code:013}"));
@@ -110,7 +110,7 @@ pub(super) async fn send_all(
     let age_ms = RefCell::new(0);
     let sampling = async {
         loop {
-            // Older totals were complete until the run began, so their age counts from its start.
+            // Totals signed before the run were current until it began, so count their age from the run's start.
             let time = site.totals_time().await.unwrap_or(0).max(began_ms);
             age_ms.replace_with(|age_ms| now_ms().saturating_sub(time).max(*age_ms));
             tokio::time::sleep(SAMPLE_INTERVAL).await;

@@ -30,7 +30,7 @@ impl Site<'_> {
         serde_json::from_str(&wait::until(path, async || self.get(path).await).await).expect("JSON")
     }
 
-    /// The children of these regions, without empty ones.
+    /// The codes of each region's children, except for regions without stations.
     pub(super) async fn below(&self, regions: Vec<String>) -> Vec<Vec<String>> {
         let children = async |region| {
             let page = self.json(&format!("/api/v1/regions/{region}")).await;

@@ -1,4 +1,4 @@
-//! Fuzz target for the routers, on the contract tests' sample country. `kept` checks the invariants.
+//! Fuzz target for the routers, on the contract tests' sample country. The `fuzzing` module documents the invariants.
 #![no_main]
 #![allow(dead_code, reason = "the contract tests use all of their country, this target a part of it")]
 

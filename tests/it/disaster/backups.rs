@@ -23,7 +23,7 @@ async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
 }
 
 #[tokio::test]
-async fn backup_skips_a_removed_node_and_is_stale_only_on_request() {
+async fn backup_skips_a_removed_node_and_takes_stale_state_only_with_allow_stale() {
     let cluster = Cluster::with_register().await;
     let dir = cluster.folder().join("backups");
     cluster.rakit(&["node", "remove", "1", "--force", "--name", "rakit"]).await.expect_code(0);
@@ -46,7 +46,7 @@ async fn backup_skips_a_removed_node_and_is_stale_only_on_request() {
 }
 
 #[tokio::test]
-async fn backup_tolerates_a_fresh_disk_and_a_damaged_manifest() {
+async fn backup_tolerates_a_lost_and_found_folder_and_a_damaged_manifest() {
     let cluster = Cluster::with_register().await;
     let [dir, target] = ["backups", "restored"].map(|name| cluster.folder().join(name));
     for disk in [&dir, &target] {
@@ -75,7 +75,7 @@ async fn backup_tolerates_a_fresh_disk_and_a_damaged_manifest() {
 }
 
 #[tokio::test]
-async fn restore_keeps_the_old_settings_or_warns() {
+async fn restore_copies_the_given_settings_file_and_warns_without_one() {
     let cluster = Cluster::single().await;
     let [backups, plain, new] = ["backups", "plain", "new"].map(|name| cluster.folder().join(name));
     take(&backups, &cluster, &[0], &[]).await.expect_code(0);

@@ -79,7 +79,7 @@ fn up_to(receipts: &[Receipt], index: u64) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn restore_and_recovery_each_found_a_working_cluster() {
+async fn restore_and_recovery_each_create_a_working_cluster() {
     drill(Cluster::with_register().await).await;
 }
 
@@ -156,7 +156,7 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
         flip(&file);
         let name = file.strip_prefix(kept).unwrap();
         let found = verify(kept).await;
-        // Objects used only by the first backup are not part of the newest one.
+        // Damage to an object that only the first backup used does not affect the newest backup, so skip it.
         let belongs = found.code != 0 || !name.starts_with("objects");
         if belongs {
             let refused = restore(kept, &target, 20_000).await.expect_code(1);
@@ -227,7 +227,7 @@ async fn lose_majority(cluster: &Cluster, receipts: &mut Vec<Receipt>) -> usize 
     survivor
 }
 
-/// Runs `plan` on the survivor. Returns the plan, the last index it keeps and the voters it drops.
+/// Runs `rakit recover plan` on the survivor. Returns the cluster's name, the last kept index and the lost voters.
 async fn planned(cluster: &Cluster, survivor: usize, old: &Path) -> (Value, u64, Vec<u64>) {
     let plan = rakit(["recover", "plan", text(old), "--json"]).await.expect_code(0).json();
     let kept = plan["kept_through"].as_u64().unwrap();
@@ -255,7 +255,7 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
     let (data, old) = (node.dir.join("data"), node.dir.join("data-old"));
     let config = &node.settings().display().to_string();
     fs::rename(&data, &old).unwrap();
-    // Photos are stored outside the state database.
+    // Add a photo file. Photos are stored outside the state database, so recovery must carry them over separately.
     let photo = Path::new("blobs").join("abc").join("abc0".repeat(16));
     fs::create_dir_all(old.join(&photo).parent().unwrap()).unwrap();
     fs::copy(config, old.join(&photo)).unwrap();

@@ -1,4 +1,4 @@
-//! Decisions during the count: a party or candidate is disqualified, a vote repeated, a constituency replaced.
+//! Rulings during the count: disqualifying a party or candidate, repeating a vote, and replacing a constituency.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -132,7 +132,7 @@ async fn disqualification_is_local_to_its_constituency_and_verifiable() {
 }
 
 #[tokio::test]
-async fn replaced_constituency_keeps_its_seats_and_a_retired_one_is_named() {
+async fn seat_estimate_keeps_a_replaced_constituency_and_warns_of_a_retired_one() {
     let cluster = counted().await;
     let table = std::fs::read_to_string(example("dapil.csv")).unwrap();
     let import = async |text: &str| {

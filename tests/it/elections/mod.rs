@@ -31,7 +31,7 @@ async fn load(cluster: &Cluster, candidates: &str, parties: &str) {
     cluster.equal_state().await;
 }
 
-/// Reports a form, and returns the status of its item.
+/// Reports a form as a batch of one item, and returns that item's HTTP status.
 pub(crate) async fn report(cluster: &Cluster, contest: &str, station: &str, votes: Value) -> Value {
     let valid: u64 = votes.as_object().unwrap().values().map(|count| count.as_u64().unwrap()).sum();
     let mut form = form::of_votes([u32::try_from(valid).unwrap(), 0, 0], 2);

@@ -15,7 +15,7 @@ const WITHDRAWN: &str = "3101021001001";
 /// A station whose form is held, because its number of registered voters is wrong at first.
 const HELD: &str = "3101021001002";
 
-/// A command with a reason; the words are split at spaces.
+/// Runs `rakit` with `words`, split at spaces, and adds a `--reason`.
 async fn amend(cluster: &Cluster, words: &str) -> CommandOutput {
     let words: Vec<&str> = words.split(' ').chain(["--reason", "SK <1>"]).collect();
     cluster.rakit_json(&words).await
@@ -49,7 +49,7 @@ async fn correct(cluster: &Cluster, contests: &Value) -> CommandOutput {
     load(cluster, "contests", &contests.to_string(), &["--corrections", "--reason", "salah ketik"]).await
 }
 
-/// A node of the last release takes part until it is upgraded and the level is raised.
+/// A cluster in which one node first runs the last release. That node is then upgraded, and the feature level raised.
 async fn upgraded_cluster() -> Cluster {
     let mut cluster = Cluster::empty_at(1).await;
     cluster.kill(2).await;

@@ -37,7 +37,7 @@ async fn broken_file_stores_nothing_wherever_its_fault_is() {
 }
 
 #[tokio::test]
-async fn rejects_are_named_and_load_once_they_are_corrected() {
+async fn rejected_rows_are_listed_and_load_once_they_are_corrected() {
     let cluster = Cluster::single_with_register().await;
     let text = format!(
         "Hasil\n\n{HEADER}3101011001001;10;5;1\n3101011001777;20;5;1\n3101011001003;4O;5;1\nJumlah;70;15;3\n"
@@ -71,7 +71,7 @@ async fn changed_table_corrects_forms_only_on_request() {
     let preview =
         load(&cluster, "tallies", &day(41), &["--corrections", "--dry-run"]).await.expect_code(0).json();
     assert_eq!((&preview["changes"], votes(&cluster).await), (&change, json!(111)));
-    // Change a number and change it back. A replayed receipt of an earlier run must not hide the change.
+    // Change a number back and forth. A repeated file must be stored again, not answered with its earlier receipt.
     for (first, corrected) in [(41, 1), (41, 0), (91, 1), (41, 1)] {
         let ended =
             load(&cluster, "tallies", &day(first), &["--corrections", "--reason", "salah baca"]).await;
@@ -114,7 +114,7 @@ async fn exports_load_into_an_empty_cluster_with_the_same_sums() {
 }
 
 #[tokio::test]
-async fn reimport_is_unchanged_only_while_its_forms_are_stored() {
+async fn reimport_refuses_rows_whose_form_was_corrected_or_withdrawn() {
     let cluster = Cluster::single_with_register().await;
     let rows = "3101011001001;91;5;1;a\n3101011001002;20;5;1;b\n3101011001003;30;5;1;c\n";
     let first = format!("{};catatan\n{rows}", HEADER.trim_end());

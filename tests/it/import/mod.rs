@@ -19,11 +19,11 @@ const HEADER: &str = "kode_tps,suara_p1,suara_p2,suara_p3,dpt_j,dpt_l,dpt_p,peng
 pengguna_dptb_j,pengguna_dptb_l,pengguna_dptb_p,pengguna_dpk_j,pengguna_dpk_l,pengguna_dpk_p,pengguna_total_j,\
 pengguna_total_l,pengguna_total_p,suara_sah,suara_tidak_sah,suara_total,ts_kpu,jumlah_foto,unggah_pertama,unggah_terakhir";
 
-/// A row whose administrative block is consistent: as many voters as `valid` and `invalid` say.
+/// A CSV row whose turnout and total both equal `valid + invalid`.
 fn row(station: &str, votes: [u32; 3], valid: u32, invalid: u32) -> String {
     let total = valid + invalid;
     let (male, female) = (total / 2, total - total / 2);
-    // The voter list is even-sized and large enough for all voters.
+    // The voter list must cover the turnout. Its size is even, so that it splits equally into men and women.
     let roll = total.max(250).next_multiple_of(2);
     let half = roll / 2;
     format!(
@@ -68,7 +68,7 @@ async fn read(cluster: &Cluster, path: &str) -> Value {
     cluster.public(0, &format!("/api/v1/{path}?consistency=linearizable")).await.json()
 }
 
-/// The table has rows that are refused.
+/// Imports the file and returns the summary. Expects exit code 1, because some rows are refused.
 async fn import(cluster: &Cluster, file: &Path, more: &[&str]) -> Value {
     run(cluster, "tallies", file, more).await.expect_code(1).json()
 }

@@ -1,4 +1,4 @@
-//! `rakit verify results` against each way to show a wrong number next to a true log, and against honest sites.
+//! `rakit verify results` must detect sites that have a genuine log but show wrong numbers, and accept honest sites.
 
 use std::fs;
 
@@ -15,7 +15,7 @@ const PARTIES: &str = "api/v1/results/pdpr/0/index.json";
 const HTML: &str = "ppwp/0/index.html";
 const SIREKAP: &str = "pemilu/hhcw/ppwp.json";
 
-/// A name, the kind of fault or notice that it must cause, and the edit.
+/// A forgery's name, the kind of fault or notice that the verifier must report, and the function that forges it.
 type Forgery = (&'static str, &'static str, fn(&SampleSite) -> Vec<Tampered>);
 
 fn rows(page: &mut Value) -> &mut Vec<Value> {
@@ -223,7 +223,7 @@ async fn honest_sites_are_verified_only_with_trusted_keys() {
     assert_eq!(keyless(&["--json"]).await.expect_code(0).json()["verified"], false);
     keyless(&["--strict"]).await.expect_code(3);
 
-    // The ballot numbers are swapped, so the proof's order is not the ballot's.
+    // Two ballot numbers were swapped, so the output must not claim that the proof's votes are in ballot order.
     let file = cluster.folder().join("bukti.txt");
     write_file(&file, &cluster.public(0, &format!("/log/totals/ppwp/{}", STATIONS[0])).await.text);
     let receipt =

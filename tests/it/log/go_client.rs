@@ -1,4 +1,4 @@
-//! A client that is not ours verifies the log: `go/main.go`, built on the packages of Go's checksum database.
+//! An independent client verifies the log: `go/main.go`, built on the packages of Go's checksum database.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -29,7 +29,7 @@ impl GoClient {
         installed(&[GO, PACKAGES]).then_some(())?;
         let program = folder.join("go-client");
         let mut go = Command::new(GO);
-        // With cargo's `CC`, Go would compile its standard library again.
+        // Clear the environment: with the `CC` variable that cargo sets, Go would compile its standard library again.
         go.env_clear().env("PATH", "/usr/bin:/bin");
         go.env("GO111MODULE", "off").env("GOPATH", "/usr/share/gocode").env("GOCACHE", folder.join("go"));
         go.args(["build", "-o"]).arg(&program).arg(releases::folder().join("it/log/go/main.go"));

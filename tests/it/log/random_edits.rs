@@ -39,8 +39,8 @@ fn numbers(value: &Value, pointer: &str) -> Vec<String> {
     }
 }
 
-/// Changes one number and returns its pointer. Skips counters that are not results, and a village's registered voters,
-/// which no rows add up to.
+/// Changes one number and returns its JSON pointer. Skips counters that are not results. Also skips a village's
+/// registered voters: its stations' rows do not show theirs, so the verifier cannot check the sum.
 fn change_number(file: &mut Value, random: &mut Random) -> String {
     let is_village = file["region"]["level"] == "village";
     let mut pointers = numbers(file, "");
@@ -59,7 +59,7 @@ fn change_number(file: &mut Value, random: &mut Random) -> String {
     pointer
 }
 
-/// Returns a description and the new content; `None` removes the page.
+/// Edits a JSON page at random. Returns a description of the edit, and the new content or `None` to remove the page.
 fn edit_page(before: &str, random: &mut Random) -> (String, Option<String>) {
     let mut page: Value = serde_json::from_str(before).unwrap();
     let row = random.below(page["children"].as_array().unwrap().len());
@@ -89,7 +89,7 @@ fn edit_page(before: &str, random: &mut Random) -> (String, Option<String>) {
     (what, Some(page.to_string()))
 }
 
-/// Changes one digit of a text that starts with a number and is no time.
+/// Changes one digit in an HTML text node that starts with a digit and is not a timestamp.
 fn edit_html(before: &str, random: &mut Random) -> (String, Option<String>) {
     let mut digits = Vec::new();
     for (start, _) in before.match_indices('>') {
@@ -118,7 +118,7 @@ fn files_by_kind(version: &Path) -> [Vec<String>; 3] {
         let kind = match file.split('/').collect::<Vec<_>>()[..] {
             ["api", "v1", "results", _, _, "index.json"] => 0,
             ["index.html"] | [_, "0" | "32", "index.html"] => 1,
-            // An election without parties has its candidates in the files of its constituencies.
+            // Skip elections without parties: their candidates' votes are in the constituencies' files, not here.
             ["pemilu", "hhcw", "pdpd.json" | "pkwkk.json"] => continue,
             ["pemilu", "hhcw", name] if name.split('.').next_back() == Some("json") => 2,
             _ => continue,

@@ -1,4 +1,4 @@
-//! The log starts in a cluster that ran an older release: its forms enter in order once the level is raised.
+//! Forms stored under an older release enter the transparency log in order once the feature level is raised.
 
 use kit::country::stations;
 use tests::cluster::Cluster;
@@ -7,7 +7,7 @@ use tests::{releases, wait};
 
 use super::go_client::{GoClient, checkpoint_of, write};
 
-/// The feature level of the log.
+/// The feature level that enables the transparency log.
 const LOG_LEVEL: u32 = 7;
 
 /// Station, revision and `leaf_index` of each entry of a bundle, as `docs/reference/log.md` lays them out.

@@ -26,11 +26,11 @@ pub(super) struct SampleSite {
     pub(super) cluster: Cluster,
     pub(super) version: PathBuf,
     pub(super) keys: PathBuf,
-    /// The true national page before the last entries.
+    /// A genuine but outdated national page, from before the log's last entries.
     pub(super) earlier_page: String,
 }
 
-/// Swaps the first two ballot numbers of the president, and adds a mayor's ballot that is too long for columns.
+/// Swaps the first two presidential ballot numbers. Adds a mayoral contest with too many options for a column each.
 async fn amend_ballots(cluster: &Cluster) {
     let (mut swapped, file) = (contests_json(), cluster.folder().join("kontes.json"));
     swapped["contests"][0]["options"][0]["order"] = json!(2);
@@ -79,7 +79,7 @@ impl SampleSite {
         site
     }
 
-    /// Publishes into the directory of this depth. Returns the current version.
+    /// Publishes down to `depth`, into a directory of that name. Returns the path of the published version.
     pub(super) async fn publish(&self, depth: &str) -> PathBuf {
         let dir = self.cluster.folder().join(depth);
         let words = ["publish", "--sirekap", "--dir", text(&dir), "--depth", depth];
@@ -122,7 +122,7 @@ impl SampleSite {
         files_below(&self.version.join(folder)).into_iter().map(|file| Tampered::file(file, None)).collect()
     }
 
-    /// Leaves a contest out of the list.
+    /// Removes a contest from the published list of contests.
     pub(super) fn unlist(&self, id: &str) -> Vec<Tampered> {
         self.edit(LIST, |list| list["contests"].as_array_mut().unwrap().retain(|contest| contest["id"] != id))
     }

@@ -70,7 +70,7 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     let file = node.dir.join("data/totals.tree");
     write(&cluster.admin(0).await, &stations[..1], 0).await;
     let first = wait::until("the saved totals", async || std::fs::read(&file).ok()).await;
-    // Use another village, so that the saved tree lacks that village entirely.
+    // Report a form in another village, which the saved tree lacks entirely.
     write(&cluster.admin(0).await, &stations[200..201], 0).await;
     let signed = totals_of(&cluster, 2).await;
     let index: u64 = signed.lines().find_map(|line| line.strip_prefix("index ")?.parse().ok()).unwrap();
@@ -80,8 +80,8 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     cut.pop();
     // `read` and `rejected` count the matching lines in the node's log, over all starts so far.
     for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
-        // The mislabelled tree needs a clean stop. After a kill, the replay may pass an older checkpoint that it
-        // matches.
+        // Stop cleanly before testing the mislabelled tree. After a kill, the node replays the Raft log and may reach
+        // an older checkpoint that this tree does match.
         if rejected == 0 {
             cluster.kill(0).await;
         } else {
@@ -119,7 +119,7 @@ async fn restarted_node_continues_its_saved_trends() {
     assert!(log.contains("read the saved trends") && !log.contains("reading the whole feed"), "{log}");
 }
 
-/// The log has the first six stations.
+/// Checks that the log's routes refuse invalid requests. The log must hold the forms of the first six stations.
 async fn refusals(cluster: &Cluster, stations: &[String]) {
     let (reported, silent) = (&stations[0], &stations[6]);
     let tile = cluster.public(0, "/log/tile/0/000.p/6").await.expect_status(200);

@@ -21,7 +21,7 @@ async fn results(source: &str, more: &[&str]) -> CommandOutput {
     rakit(["verify", "results", source, "--json"].iter().chain(more)).await
 }
 
-/// The first fault of a directory that does not verify.
+/// Expects the verification of a directory to fail, and returns the first reported fault.
 async fn fault(dir: &Path) -> Value {
     let mut report = results(text(dir), &[]).await.expect_code(FAILED_CHECK).json();
     assert_eq!(report["verified"], false);
@@ -38,7 +38,7 @@ async fn published_directory_verifies_and_changed_files_are_named() {
     let (officer, stations, dir) = (cluster.admin(0).await, stations(), cluster.folder().join("site"));
     write(&officer, &stations, 0).await;
     write(&officer, &stations[..30], 1).await;
-    // Before the first checkpoint, a published version has no log.
+    // Wait for a checkpoint: a site that is published before the first one has no log.
     checkpoint_of(&cluster, 0, 270).await;
     let first = publish(&cluster, &dir).await;
     assert_eq!(results(text(&dir), &[]).await.expect_code(0).json()["size"], 270);

@@ -1,4 +1,4 @@
-//! A small count with a log, its published copy, and a file server for that copy.
+//! Helpers that publish a site, tamper with its files, and serve them over HTTP.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
     note
 }
 
-/// Publishes down to the villages. Returns the current version.
+/// Publishes down to the villages. Returns the path of the published version.
 pub(super) async fn publish(cluster: &Cluster, dir: &Path) -> PathBuf {
     cluster.rakit_json(&["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0);
     fs::canonicalize(dir.join("current")).unwrap()
@@ -39,7 +39,7 @@ pub(super) struct Tampered(PathBuf, Option<Vec<u8>>);
 fn replace(file: &Path, bytes: Option<&[u8]>) {
     let Some(bytes) = bytes else { return drop(fs::remove_file(file)) };
     fs::create_dir_all(file.parent().unwrap()).unwrap();
-    // A new file, because versions share theirs by hard links.
+    // Replace the file instead of writing in place, because published versions share files through hard links.
     let mut new = tempfile::NamedTempFile::new_in(file.parent().unwrap()).unwrap();
     std::io::Write::write_all(&mut new, bytes).unwrap();
     new.persist(file).unwrap();

@@ -41,7 +41,7 @@ impl Witness {
         self.once(words).await.expect_code(0).json()
     }
 
-    /// Expects a fault that leaves the state unchanged and saves signed notes.
+    /// Expects a fault of this kind. The witness must leave its state file unchanged and save signed notes as evidence.
     async fn finds(&self, kind: &str, words: &[&str]) -> Value {
         let before = fs::read(&self.0).unwrap();
         let report = self.once(words).await.expect_code(3).json();
@@ -74,7 +74,7 @@ async fn listed(cluster: &Cluster, what: &str, wanted: impl Fn(&Value) -> bool) 
     .await;
 }
 
-/// The witness has cosigned all entries, and has stopped.
+/// Checks receipts with a cosignature. Before the call, the witness must have cosigned all entries and stopped.
 async fn receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
     cluster.equal_state().await;
     let (file, keys) = (cluster.folder().join("receipt"), cluster.folder().join("keys"));
@@ -152,7 +152,8 @@ async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
     }
 }
 
-/// The site serves older totals with a wrong page. Then it serves newer totals with the right page.
+/// The site serves a forged page that is newer than its signed totals, then the right page with newer totals. The
+/// witness must remember the forged page, and report it once signed totals cover it.
 async fn page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
     let older = fs::read(cluster.folder().join("old/current/log/totals")).unwrap();
     let totals = Tampered::bytes(version.join("log/totals"), |bytes| *bytes = older);
@@ -254,13 +255,13 @@ async fn witness_refuses_hidden_contests_and_forged_pages() {
 }
 
 #[tokio::test]
-async fn restored_log_stops_the_witness_which_names_the_missing_entries() {
+async fn witness_refuses_a_restored_log_and_counts_the_missing_entries() {
     let cluster = Cluster::single_with_register().await;
     let (officer, stations, old) = (cluster.admin(0).await, stations(), &cluster.nodes()[0].public);
     let [backups, target, keys] = ["backups", "restored", "keys"].map(|name| cluster.folder().join(name));
     let witness = Witness::new(&cluster, "saksi.json");
     write(&officer, &stations[..4], 0).await;
-    // The leader starts the log a moment after the founding. An earlier backup has no log to continue.
+    // Wait for the transparency log, which starts shortly after the founding. An earlier backup would not contain it.
     checkpoint_of(&cluster, 0, 4).await;
     cluster.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
     write(&officer, &stations[4..7], 0).await;

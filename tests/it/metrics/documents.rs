@@ -1,4 +1,4 @@
-//! Rules, their tests, runbook and example settings, without a cluster.
+//! Checks the alert rules, their tests, the runbook and the example Prometheus configuration. Needs no cluster.
 
 use std::collections::BTreeSet;
 

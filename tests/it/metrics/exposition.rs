@@ -11,7 +11,7 @@ use tests::wait;
 const REFERENCE: &str = "docs/reference/metrics.md";
 const FORMS: usize = 6;
 
-/// Names and kinds in the reference.
+/// The name and type of each metric in the reference page.
 fn documented() -> BTreeMap<String, String> {
     let reference = text(REFERENCE);
     let rows = reference.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` | "));

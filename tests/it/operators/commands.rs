@@ -36,7 +36,7 @@ async fn commands_find_the_cluster_that_init_made() {
     assert_eq!(line["fields"]["filter"], "info,api=debug");
     place.rakit("log --filter api=loud").await.expect_code(2);
 
-    // A sign-in hashes a password: enough work to be sampled.
+    // Each command signs in, and hashing the password takes long enough to show in the profile.
     let work = async {
         loop {
             place.ok("accounts list").await;
@@ -71,10 +71,10 @@ async fn backups_are_listed_and_pruned() {
 }
 
 #[tokio::test]
-async fn operators_on_a_network_have_roles() {
+async fn remote_operator_is_limited_to_the_role_in_the_certificate() {
     let place = Workplace::init(1).await;
     let url = format!("https://127.0.0.1:{}", place.port + 3);
-    // The node requires certificates on this IPv4-mapped address, as on a network, yet the test stays on loopback.
+    // The node treats this IPv4-mapped loopback address like a network address, so it requires client certificates.
     let mapped = format!(
         "--set listeners.ops.address=[::ffff:127.0.0.1]:{} --set listeners.ops.url={url}",
         place.port + 3
@@ -94,7 +94,7 @@ async fn operators_on_a_network_have_roles() {
 }
 
 #[tokio::test]
-async fn wrong_ca_names_the_remedy_and_name_constraints_hold() {
+async fn wrong_ca_error_gives_the_remedy_and_name_constraints_reject_foreign_hosts() {
     let place = Workplace::init(1).await;
     let _node = place.serve("").await;
     place.ok("ca init --dir other --cluster lain").await;
@@ -103,7 +103,7 @@ async fn wrong_ca_names_the_remedy_and_name_constraints_hold() {
     let wrong = place.rakit(&format!("accounts list {flags} --ca other/ca.pem")).await.expect_code(4);
     assert!(wrong.stderr.contains("current ca.pem as --ca"), "{wrong:?}");
 
-    // A phone keeps its original copy of the CA certificate, whatever the CA signs later.
+    // A phone keeps its original CA certificate. The name constraints in it must reject a later foreign host.
     place.shell("cp c/ca/ca.pem phone.pem").await.expect_code(0);
     place.ok("ca issue --dir c/ca --node 2 --host bank.example --out bank").await;
     place.ok("ca issue --dir c/ca --node 3 --host 10.0.0.3 --out inner").await;

@@ -35,9 +35,9 @@ async fn startup_waits_for_disk_clock_and_port() {
 }
 
 #[tokio::test]
-async fn signal_ends_the_wait_for_an_address() {
+async fn sigterm_stops_a_node_that_waits_for_its_listen_address() {
     let place = Workplace::init(1).await;
-    // Reserved for documentation (RFC 5737): no machine has it.
+    // This address is reserved for documentation (RFC 5737), so no machine has it.
     let mut node = place.serving("--set listeners.peer.address=192.0.2.1:8082").spawn().unwrap();
     place.logged("is not an address of this machine yet").await;
     process::signal(i32::try_from(node.id().unwrap()).unwrap(), Signal::TERM);
@@ -123,7 +123,7 @@ async fn node_reports_a_misspelt_variable_and_survives_sighup() {
 }
 
 #[tokio::test]
-async fn new_cluster_without_its_founder_names_it_and_serves_no_empty_pages() {
+async fn new_cluster_reports_that_it_waits_for_node_1_and_answers_503() {
     let workplace = Workplace::init(3).await;
     let mut serve = workplace.command("serve --config c/node-2/rakit.toml");
     let _node = serve.stderr(std::process::Stdio::null()).kill_on_drop(true).spawn().unwrap();

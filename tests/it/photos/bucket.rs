@@ -90,7 +90,7 @@ async fn scrub_removes_only_uploads_that_no_form_names() {
 async fn new_leader_resumes_the_scrub() {
     const PHOTOS: u32 = 24;
     let store = object_store().await;
-    // A pass then takes about half a second for each photo.
+    // With these settings, a scrub pass takes about half a second for each photo.
     let slow = [("RAKIT_BUCKET_KEEP_UNNAMED_S", "10"), ("RAKIT_ATTACHMENTS_SCRUB_BYTES_PER_SECOND", "10000")];
     let world = World::in_bucket(3, &store, &slow).await;
     let (officer, leader) = (world.cluster.admin(0).await, world.cluster.leader().await);
@@ -115,7 +115,7 @@ async fn new_leader_resumes_the_scrub() {
 }
 
 #[tokio::test]
-async fn cdn_redirect_applies_to_pictures_in_pages_and_not_to_programs() {
+async fn photo_request_is_redirected_to_the_cdn_only_if_it_asks_for_an_image() {
     let store = object_store().await;
     let cdn = store.address_of("2029");
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_CDN_URL", &cdn)]).await;
@@ -149,7 +149,7 @@ async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
     let (cluster, officer) = (&world.cluster, world.cluster.admin(0).await);
-    // Too large to wait for its reader in memory.
+    // This PDF is too large for a node to hold in memory while a client downloads it.
     let padding = format!("({})", "x".repeat(600_000)).into_bytes();
     let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
     report(&officer, &stations()[1], &large).await;

@@ -32,7 +32,7 @@ async fn prune(store: &Seaweed) -> CommandOutput {
     rakit(store, &["backup", "prune", BACKUPS, "--keep", "1"]).await
 }
 
-/// Ends the old cluster, and restores one that must serve these photos.
+/// Destroys the cluster and restores a new one from the bucket. The new cluster must serve these photos.
 async fn assert_restores(world: &World, store: &Seaweed, photos: &[Value]) {
     world.cluster.kill(0).await;
     std::fs::remove_dir_all(world.data(0)).unwrap();

@@ -18,7 +18,7 @@ async fn metric(world: &World, node: usize, line: &str) {
     wait::until(line, has).await;
 }
 
-/// Uploads are refused with a cause, and a form without a photo is accepted.
+/// Checks that uploads are refused, that the status names `cause`, and that a form without a photo is accepted.
 async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, cause: &str) {
     wait::until(cause, async || {
         let refused = officer.upload("image/jpeg", photo(9, (64, 48))).await;
@@ -41,7 +41,7 @@ async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
     let mut photos = vec![named_photo(&officer, 0).await, upload_photo(&officer, 1).await];
 
     store.signal(Signal::STOP).unwrap();
-    // Another node cannot know that the photo is stored. The node that stored it does.
+    // While the store hangs, only the node that uploaded the photo knows that it is stored, and accepts the form.
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([name(&photos[1])]);
     let other = officer.at(&world.cluster.nodes()[1].officer);
@@ -58,7 +58,7 @@ async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
 
     store.restart(true).await.unwrap();
     wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
-    // A full SeaweedFS keeps a write waiting.
+    // A full SeaweedFS does not refuse a write but leaves it unanswered, so the cause is a timeout.
     accepts_only_forms(&world, &officer, 12, "no answer within").await;
 
     store.restart(false).await.unwrap();

@@ -17,7 +17,7 @@ async fn publish(world: &World, store: &Seaweed, url: &str, flags: &[&str]) -> C
     run(publish.args(flags).envs(store.settings())).await
 }
 
-/// Returns the manifest. Every file must be in the bucket as it says.
+/// Checks that the bucket has every file of the manifest, with the listed type and hash. Returns the manifest.
 async fn assert_whole(world: &World, store: &Seaweed) -> Value {
     let get = |file: &str| world.cluster.http().get(store.address_of(&format!("situs/{file}")));
     let manifest = send(get("manifest.json")).await.unwrap().expect_status(200).json();

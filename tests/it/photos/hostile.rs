@@ -16,7 +16,7 @@ use super::{World, report};
 /// Allowed memory growth over the test: the pixels of one picture, plus memory that the allocator has not released.
 const GROWTH_KIB_MAX: u64 = 300 * 1024;
 
-/// Name, declared kind, bytes, status and code.
+/// A case's name, declared media type and bytes, then the expected HTTP status and error code.
 type Case = (&'static str, &'static str, Vec<u8>, u16, &'static str);
 
 fn cases() -> Vec<Case> {
@@ -60,7 +60,7 @@ async fn hostile_uploads_are_refused_and_leave_no_file() {
     let mut world = World::new().await;
     let officer = world.cluster.admin(0).await;
     let pid = world.cluster.pid(0).expect("a running node");
-    // The first decoding makes the one-time allocations.
+    // Decode one picture first, so that one-time allocations do not count as memory growth.
     officer.upload("image/png", png((6_000, 4_000), 0, 10)).await.expect_status(422);
     let before_kib = resident_kib(pid).expect("a running node");
     for (name, kind, bytes, status, code) in cases() {
@@ -84,14 +84,14 @@ async fn hostile_uploads_are_refused_and_leave_no_file() {
 async fn too_much(officer: &Officer) {
     let request = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", "image/jpeg");
     send(request.body(vec![0xff; 11_000_000])).await.expect("an answer").expect_problem(413, "too-large");
-    // A body without a length is cut off at the limit.
+    // A body without `Content-Length` is refused once it exceeds the upload size limit.
     let parts = stream::repeat_with(|| Ok::<_, std::io::Error>(vec![0xff_u8; 100_000])).take(110);
     let request = officer.request(Method::POST, "/api/v1/attachments").header("Content-Type", "image/jpeg");
     let answer = send(request.body(Body::wrap_stream(parts))).await.expect("an answer");
     answer.expect_problem(413, "too-large");
 }
 
-/// A scanner that hangs, dies under an upload, and is gone.
+/// Checks that uploads are refused when the scanner hangs, dies during an upload, or is not running.
 async fn scanner_fails(world: &mut World, officer: &Officer) {
     let good = photo(4, (1_600, 1_200));
     world.clamd.signal(Signal::STOP).unwrap();

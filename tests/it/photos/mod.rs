@@ -1,6 +1,6 @@
 //! Photos: upload at one node, download from all, and refusal of hostile files.
 //!
-//! The scanner is a real one, with signatures of the test's own.
+//! The scanner is a real `clamd`, with virus signatures that the tests define.
 
 mod bucket;
 mod bucket_backups;
@@ -60,7 +60,7 @@ impl World {
         self.cluster.rakit(&[&["attachments"], words].concat()).await
     }
 
-    /// A node's report of the storage.
+    /// A node's status report on where photos are stored.
     async fn storage(&self, node: usize) -> Option<Value> {
         Some(self.cluster.ops(node, "/api/v1/attachments/storage").await?.json())
     }
@@ -147,7 +147,7 @@ async fn upload_photo(officer: &Officer, number: u32) -> Value {
     answer.await.expect_status(201).json()
 }
 
-/// Uploads a photo and reports it with the form of the station of that number.
+/// Uploads a photo, and reports a form that refers to it for the station at position `number`.
 async fn named_photo(officer: &Officer, number: u32) -> Value {
     let uploaded = upload_photo(officer, number).await;
     report(officer, &country::stations()[usize::try_from(number).unwrap()], &uploaded).await;

@@ -37,7 +37,7 @@ async fn interrupt_move(world: &World, to: &str) -> usize {
 async fn move_to_the_bucket_and_back_survives_kills() {
     let mut store = object_store().await;
     let mut settings = store.settings();
-    // Each node then moves about four photos a second.
+    // At this rate, each node moves about four photos a second.
     settings.push(("RAKIT_ATTACHMENTS_PULL_BYTES_PER_SECOND".to_owned(), "20000".to_owned()));
     let mut world = World::with(3, settings).await;
     let (officer, mut photos) = (world.cluster.admin(0).await, Vec::new());
@@ -71,7 +71,7 @@ async fn move_to_the_bucket_and_back_survives_kills() {
 }
 
 #[tokio::test]
-async fn move_back_reads_every_page_of_a_listing() {
+async fn move_to_the_nodes_reads_every_page_of_the_bucket_listing() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
     let contents =

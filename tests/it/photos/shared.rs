@@ -14,17 +14,17 @@ async fn bytes_at(world: &World, node: usize, path: &str) -> (u16, Vec<u8>) {
 }
 
 #[tokio::test]
-async fn photos_on_the_nodes_keep_the_contract() {
+async fn photo_stored_on_the_nodes_is_sanitized_and_served_by_every_node() {
     keeps_the_contract(&World::new().await, 1).await;
 }
 
 #[tokio::test]
-async fn photos_in_a_bucket_keep_the_contract() {
+async fn photo_stored_in_a_bucket_is_sanitized_and_served_by_every_node() {
     let store = object_store().await;
     keeps_the_contract(&World::in_bucket(3, &store, &[]).await, 0).await;
 }
 
-/// Each node ends with `files_each` files on its disk.
+/// Uploads, attaches and downloads one photo. Each node must then have `files_each` photo files on its own disk.
 async fn keeps_the_contract(world: &World, files_each: usize) {
     let officer = world.cluster.admin(0).await;
     let came = photo(1, (640, 480));

@@ -1,6 +1,6 @@
 //! `docs/deploy/haproxy.cfg` routes to live nodes, passes officers' TLS through and caches for two seconds.
 //!
-//! Only root can change user, so other users run the file without those lines.
+//! Only root can switch user, so without root the test removes the `user`, `group` and `chroot` lines.
 
 use rustix::process::geteuid;
 use tests::cluster::Cluster;

@@ -28,7 +28,7 @@ use tests::{process, wait};
 const NODES: usize = 3;
 const NODES_WANTED: u16 = 3;
 
-/// Whether a daemon and its dependencies are installed. Prints a notice if not, since such a run proves less.
+/// Whether a daemon and its dependencies are installed. If not, prints a notice that the test is skipped.
 #[expect(clippy::print_stderr, reason = "a skip must be seen")]
 pub(crate) fn installed(files: &[&str]) -> bool {
     let missing = files.iter().find(|file| !Path::new(file).exists());
@@ -52,7 +52,7 @@ pub(crate) async fn nodes() -> Cluster {
     nodes_at(None).await
 }
 
-/// The same, one feature level below the transparency log.
+/// Like `nodes`, at the last feature level without the transparency log.
 async fn nodes_without_log() -> Cluster {
     nodes_at(Some(6)).await
 }
@@ -98,7 +98,7 @@ pub(crate) fn addresses_in_place(cluster: &Cluster) -> Vec<(&'static str, String
     SHIPPED.into_iter().flatten().zip(addresses(cluster).into_iter().flatten()).collect()
 }
 
-/// A change that moves a shipped IPv6 listener to loopback. It makes the line a comment where there is no IPv6.
+/// A replacement that binds a shipped IPv6 listener to loopback, or comments it out on a machine without IPv6.
 pub(crate) fn on_ipv6_loopback(shipped: &'static str, line: String) -> (&'static str, String) {
     (shipped, if std::net::TcpListener::bind("[::1]:0").is_ok() { line } else { "#".to_owned() })
 }
@@ -169,7 +169,7 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// A public address.
+    /// The URL of a path at the proxy's public port.
     pub(crate) fn url(&self, path: &str) -> String {
         format!("http://127.0.0.1:{}{path}", self.place.public)
     }
@@ -179,13 +179,13 @@ impl Proxy {
         format!("https://127.0.0.1:{}", self.place.officers)
     }
 
-    /// GET; the proxy itself never fails to answer.
+    /// Sends a GET request. Panics without an answer, because the proxy must answer even when all nodes are down.
     pub(crate) async fn get(&self, http: &Client, path: &str) -> Answer {
         send(http.get(self.url(path))).await.expect("an answer of the proxy")
     }
 
-    /// Age of an answer in seconds: its `Age`, or else its `Date` compared with that of an answer from the proxy
-    /// itself.
+    /// Age of an answer in seconds, from its `Age` header. Without that header, compares its `Date` with the `Date` of
+    /// a fresh refusal by the proxy.
     async fn age_s(&self, http: &Client, answer: &Answer) -> u64 {
         const DAY_S: u64 = 24 * 60 * 60;
         if let Ok(age_s) = answer.header("age").parse() {

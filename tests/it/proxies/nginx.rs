@@ -1,4 +1,4 @@
-//! `docs/deploy/nginx.conf`: pages from a cache, officers straight through.
+//! `docs/deploy/nginx.conf` caches public pages and passes officers' TLS connections through.
 //!
 //! The test also redirects temporary files, so that Debian's folders stay untouched.
 

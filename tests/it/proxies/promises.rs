@@ -19,14 +19,14 @@ use uuid::Uuid;
 
 use super::{NODES, Proxy, page};
 
-/// Requests for one page, below the rate limit's burst.
+/// Number of requests for one page. It stays below the burst that the rate limit allows.
 const REQUESTS: usize = 200;
 /// Concurrent requests.
 const CONCURRENT: usize = 50;
-/// Clients that read while a node is killed, and the answers each needs afterwards.
+/// The number of clients that read while a node is killed, and how many answers each must get after the kill.
 const READERS: usize = 2;
 const ANSWERS_AFTER: usize = 40;
-/// An age that a healthy cluster never allows: its `stale-while-revalidate` for data is 15 s.
+/// A cached page gets this old only while the nodes are down: their `stale-while-revalidate` for data is 15 s.
 const OUTLIVED_S: u64 = 18;
 /// Browsers' `Accept-Encoding` values that include Brotli.
 const ENCODINGS: [&str; 4] =
@@ -49,7 +49,7 @@ pub(super) async fn page_is_fetched_once(http: &Client, proxy: &Proxy) {
     assert!(asked <= most, "{asked} answers of nodes for {REQUESTS} requests, at most {most} expected");
 }
 
-/// The code of an SMS receipt reaches the node in the path and in the query, and the node's explanation comes back.
+/// The proxy forwards an SMS receipt code, in the path or in the query, and returns the node's own error page.
 pub(super) async fn receipt_code_reaches_a_node(http: &Client, proxy: &Proxy) {
     for start in ["/b/", "/b?q="] {
         let answer =

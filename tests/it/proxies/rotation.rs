@@ -20,7 +20,7 @@ use super::{installed, nodes, page};
 
 const OFFICERS: usize = 6;
 const STATIONS_EACH: usize = 40;
-/// The position of the node that leaves, and its number.
+/// The node that is taken out of service: its position in the cluster's list, and its node ID.
 const NODE: usize = 2;
 const NUMBER: &str = "3";
 
@@ -40,7 +40,7 @@ async fn relay(from: String, to: String) -> JoinHandle<()> {
     })
 }
 
-/// Writes forms until `done`. Keeps its connection, as a phone does, except while `roaming`.
+/// Writes forms on one connection until `done`. While `roaming` is set, reconnects until it reaches node `NUMBER`.
 async fn write(
     place: usize,
     officer: impl Fn() -> Officer,
@@ -63,7 +63,7 @@ async fn write(
             match send(phone.put_request(station, revision, key, &body)).await {
                 Ok(answer) if answer.status < 300 => break answer,
                 failure => {
-                    // The entry app waits as long as a node asks.
+                    // Honour `Retry-After`, as the entry app does.
                     let asked =
                         failure.as_ref().ok().and_then(|answer| answer.header("retry-after").parse().ok());
                     ticks.reset_after(Duration::from_secs(asked.unwrap_or(0)));
@@ -87,7 +87,7 @@ async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
     }
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // The proxy may get this port range too, since the node binds later. So take the last port of the range.
+    // The node binds later, so the proxy may get the same free port range. It uses the first ports; take the last.
     let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));

@@ -1,4 +1,4 @@
-//! `docs/deploy/varnish.vcl`: pages from memory.
+//! `docs/deploy/varnish.vcl` caches public pages in memory.
 //!
 //! Only the cache sizes differ from the README: they are smaller.
 

@@ -39,7 +39,7 @@ fn offered(page: &str) -> Vec<String> {
     parts.filter(|address| address.starts_with("/api/v1/exports/")).map(str::to_owned).collect()
 }
 
-/// The log index that each download reflects.
+/// The version of the results in each download, by file name.
 fn changes(manifest: &Value) -> BTreeMap<String, u64> {
     let files = manifest["files"].as_array().expect("files").iter();
     let files = files.filter_map(|file| {

@@ -1,4 +1,4 @@
-//! nginx serves the published transparency log from the disk, with the nodes' media types and lifetimes.
+//! nginx serves the published transparency log from the disk, with the nodes' media types and cache lifetimes.
 
 use std::path::PathBuf;
 

@@ -27,7 +27,7 @@ use tests::wait;
 
 use crate::proxies::{Proxy, ProxySetup, addresses_in_place, installed, nginx, nodes};
 
-/// Pages that come from a node byte for byte.
+/// Pages whose published file must equal the node's answer byte for byte.
 const PAGES: [&str; 15] = [
     "/",
     "/ppwp/0",
@@ -63,7 +63,7 @@ async fn report(cluster: &Cluster, station: usize, votes: u32) -> u64 {
     cluster.admin(cluster.leader().await).await.report(&stations()[station], [votes, 20, 10], 1).await
 }
 
-/// Waits until the pages of these nodes show all up to an index.
+/// Waits until the national results at these nodes include all writes up to `index`.
 async fn shown(cluster: &Cluster, nodes: Range<usize>, index: u64) {
     for node in nodes {
         wait::until("the nation's results of that index", async || {
@@ -107,7 +107,7 @@ fn versions(dir: &Path) -> Vec<String> {
     names
 }
 
-/// nginx with the shipped file in front of a directory.
+/// Starts nginx with the shipped `static.conf`, to serve the site published in `dir`.
 async fn serve(cluster: &Cluster, place: ProxySetup, dir: &Path) -> Proxy {
     let officers = ["127.0.0.1:8081", "127.0.0.1:8091", "127.0.0.1:8101"];
     let mut changes = addresses_in_place(cluster);
@@ -161,7 +161,7 @@ async fn published_files_match_the_nodes_pages() {
             "access-control-allow-origin",
         ] {
             let own = file.header(header);
-            // Nodes omit some of these headers on data. nginx may add them.
+            // Nodes omit some of these headers on answers that are not HTML. nginx may add them.
             assert!(own == page.header(header) || page.header(header).is_empty(), "{path}: {header}: {own}");
         }
         let tag = file.header("etag").to_owned();
@@ -197,7 +197,7 @@ async fn published_files_match_the_nodes_pages() {
 async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     let cluster = nodes().await;
     let dir = cluster.folder().join("site");
-    // The contest was just defined, and a front page cached before that would differ.
+    // Wait until every front page shows the new contest. An older cached page would make the two runs below differ.
     for node in 0..cluster.nodes().len() {
         cluster.shows(node, "/", "Presiden dan Wakil Presiden").await;
     }

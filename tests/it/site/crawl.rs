@@ -62,7 +62,7 @@ async fn crawl(cluster: &Cluster) -> CrawlResult {
 #[tokio::test]
 async fn every_link_resolves_and_all_pages_add_up() {
     let (cluster, _) = counted().await;
-    // A proof page of one node links to proofs that the crawl fetches from another.
+    // Wait until all nodes have the signed log: the crawl follows one node's links to proofs at another node.
     cluster.signed_by_all(60).await;
     let CrawlResult { seen, pages, data } = crawl(&cluster).await;
     assert_eq!((pages.len(), data.len()), (REGIONS, REGIONS), "{seen:?}");

@@ -16,7 +16,7 @@ use tokio::process::Command;
 
 use super::{counted, election_report};
 
-/// Whether a program is installed. Prints a notice if not, since such a run proves less.
+/// Whether a program is installed. If not, prints a notice that the check is skipped.
 #[expect(clippy::print_stderr, reason = "a skip must be seen")]
 pub(super) fn installed(program: &str, package: &str) -> bool {
     let there = Path::new(program).exists();

@@ -1,7 +1,7 @@
 //! The public site: pages in real browsers, links, Sirekap's files, downloads, and search with typos.
 //!
-//! Invariant: output is compared with itself, with the reported forms or with constants here. The tests share only the
-//! contract with the program.
+//! Invariant: pages are compared with other pages, with the reported forms or with constants here. The tests share no
+//! code with the program, only its documented contract.
 
 mod crawl;
 mod downloads;
@@ -23,7 +23,7 @@ use tests::{pictures, wait};
 
 /// Forms that one batch takes here.
 const BATCH: usize = 250;
-/// Stations of each village of the register that report in [`counted`].
+/// How many stations of each village report a form in [`counted`].
 const REPORTED: u32 = 10;
 /// Pages of the small register that nodes render in advance.
 const KEPT_READY: [&str; 7] = [
@@ -42,7 +42,7 @@ fn form_of(place: u32) -> Value {
     form::of_votes(votes, place % 6)
 }
 
-/// A form whose votes are 50 more than its valid ones: it is held.
+/// A form that is held, because its options' votes add up to 50 more than its number of valid votes.
 fn held_form() -> Value {
     form::with(&form::of_votes([41, 99, 60], 5), "/votes/100025", 91)
 }
@@ -90,7 +90,7 @@ async fn count(cluster: &Cluster) -> Officer {
     officer
 }
 
-/// Waits until every node shows `index` in the nation's sheet and in the pre-rendered national and provincial pages,
+/// Waits until every node shows `index` in the national results and in the pre-rendered national and provincial pages,
 /// which refresh independently.
 async fn shown(cluster: &Cluster, index: u64) {
     let results = cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;

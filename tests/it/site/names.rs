@@ -3,8 +3,8 @@
 //! Invariant: all 83,763 shipped villages are loaded. A seed draws 10,000 names and gives each one typo: an insertion,
 //! deletion, substitution or swap.
 //!
-//! Each name is searched twice. Alone, any region with exactly that name is a hit. With its district and regency, only
-//! the village itself is.
+//! Each name is searched twice. In a search for the name alone, any region with the correct name counts as a hit. In a
+//! search that adds the district and regency, only the village itself counts.
 
 use std::collections::BTreeMap;
 

@@ -74,7 +74,7 @@ impl Nation {
         forms
     }
 
-    /// All forms, and one with a photo that was corrected.
+    /// Reports all forms and waits until they are shown. With a scanner, also reports and corrects a form with a photo.
     async fn counted(&self) {
         let officer = self.cluster.admin(0).await;
         let index = report(&officer, &self.forms()).await;
@@ -204,7 +204,7 @@ async fn webkit_shows_the_same_pages() {
         .await;
     assert_eq!(pressed, "descending", "the table is sorted by what was pressed");
     webkit.open(&format!("{base}/kios")).await;
-    // WebKit styles a `use` element like its symbol, so the rules for bar patterns must not match symbols.
+    // WebKit applies an SVG symbol's CSS to every `use` of it, so the CSS for bar patterns must not match symbols.
     let stroke =
         webkit.value("return getComputedStyle(document.querySelector('.defs symbol path')).stroke").await;
     assert_eq!(stroke, "none", "icons take their colour from where they are used");

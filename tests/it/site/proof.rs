@@ -17,7 +17,7 @@ async fn page_with(cluster: &Cluster, url: &str, text: &str) -> String {
 }
 
 #[tokio::test]
-async fn proof_page_links_its_files_and_names_a_restore() {
+async fn proof_page_has_working_links_and_discloses_a_restore() {
     const RESTORED: &str = "dimulai setelah pemulihan data";
     let cluster = Cluster::single_with_register().await;
     let stations = stations();

@@ -111,7 +111,7 @@ fn check_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> 
     Some(votes(line))
 }
 
-/// The small register, counted, and one form with a photo.
+/// A cluster with the small register and its reported forms. One form has a photo.
 async fn photographed(scanner: &Clamd) -> Cluster {
     let address = scanner.setting();
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, vec![address]).await;

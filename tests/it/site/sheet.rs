@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use kit::form::OPTIONS;
 use serde_json::Value;
 
-/// A row, or the region itself.
+/// The numbers of the page's own region, or of one child in its table.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Line {
     pub(super) code: String,
@@ -28,7 +28,7 @@ fn between<'t>(text: &'t str, start: &str, end: &str) -> Option<&'t str> {
     text.split_once(start)?.1.split_once(end).map(|(found, _)| found)
 }
 
-/// "12.345 suara" is 12345, and nothing is 0.
+/// Parses "12.345 suara" as 12345. A text without digits gives 0.
 fn number(text: &str) -> u64 {
     text.chars().filter(char::is_ascii_digit).collect::<String>().parse().unwrap_or_default()
 }
@@ -54,7 +54,7 @@ impl Sheet {
         Some(Self { version, own: Line { code, version: Some(version), numbers }, rows })
     }
 
-    /// The sheet of an answer of `/api/v1/results`.
+    /// Parses a JSON answer of `/api/v1/results`.
     pub(super) fn of_data(data: &Value) -> Self {
         let version = data["as_of"]["version"].as_u64().expect("a version");
         let own = line(data, &data["region"]["code"], Some(version));
@@ -65,7 +65,7 @@ impl Sheet {
 
     /// Panics unless every column adds up to the region's own number.
     pub(super) fn adds_up(&self, what: &str) {
-        // Rows of stations have no progress of their own.
+        // A station's row has no progress columns, so compare only the columns that the rows have.
         let columns = self.rows.iter().map(|row| row.numbers.len()).min().unwrap_or(0);
         for column in 0..columns {
             let sum: u64 = self.rows.iter().map(|row| row.numbers[column]).sum();
@@ -77,7 +77,7 @@ impl Sheet {
     /// The numbers that the HTML page shows.
     pub(super) fn as_on_the_page(&self) -> Vec<u64> {
         let (votes, rest) = self.own.numbers.split_at(OPTIONS.len());
-        // The counts of all and of reported stations follow the other five totals.
+        // `rest` holds five totals, then the number of stations, then the number that have reported.
         [votes, &[rest[6], rest[5]]].concat()
     }
 }

@@ -35,7 +35,7 @@ impl WebKit {
         there.into_iter().all(|(program, package)| installed(program, package))
     }
 
-    /// A window of this size.
+    /// Starts a display, the driver and a browser window of this size.
     pub(super) async fn start(http: Client, (width, height): (u32, u32)) -> Self {
         let (display, number) = display((width, height)).await;
         let port = TcpListener::bind(("127.0.0.1", 0))

@@ -22,7 +22,7 @@ pub(super) async fn revision(cluster: &Cluster, station: &str) -> Value {
     cluster.admin(0).await.get(&path).await.expect_status(200).json()["revision"].clone()
 }
 
-/// Waits for a report in which this many messages have arrived and none waits.
+/// Waits until the gateway reports `received` messages and no pending message or answer. Returns that report.
 async fn settled_report(cluster: &Cluster, received: u64) -> Value {
     let admin = cluster.admin(0).await;
     wait::until("the gateway's report", async || {
@@ -34,7 +34,7 @@ async fn settled_report(cluster: &Cluster, received: u64) -> Value {
 }
 
 #[tokio::test]
-async fn modem_carries_a_typed_form_and_answers_an_unknown_sender_once() {
+async fn modem_gateway_stores_a_typed_form_and_answers_an_unknown_sender_once() {
     let (cluster, station) = (sms::cluster(1).await, &stations()[0]);
     let text = typed(&cluster, station).await;
     let mut modem = Modem::start(cluster.folder());

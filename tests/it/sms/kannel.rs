@@ -60,7 +60,7 @@ impl Kannel {
         };
         let bearerbox = spawn("/usr/sbin/bearerbox");
         let centre = BufReader::new(connect(&centre).await);
-        // Poll the socket table instead of connecting: Kannel would take a connection to this port for an `smsbox`, and
+        // Poll the socket table instead of connecting: Kannel would mistake a client on this port for an `smsbox`, and
         // send it messages.
         let listening = format!("0100007F:{:04X} 00000000:0000 0A", first + 1);
         let sockets =
@@ -88,7 +88,7 @@ impl Kannel {
 }
 
 #[tokio::test]
-async fn kannel_keeps_a_form_while_the_gateway_restarts_and_takes_ucs2_and_segments() {
+async fn kannel_delivers_after_a_gateway_restart_and_passes_ucs2_and_multipart_sms() {
     let (cluster, stations) = (sms::cluster(1).await, stations());
     let mut kannel = Kannel::start(cluster.folder()).await;
     let (listen, send_url) = (kannel.listen.clone(), kannel.send_url.clone());

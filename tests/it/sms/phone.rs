@@ -1,4 +1,4 @@
-//! What officers hold: the entry app on a phone without a network, and the printed sheet.
+//! The officer's side of SMS: the entry app on a phone without internet access, and the printed sheet of codes.
 
 use kit::clamd::Clamd;
 use kit::country::{VILLAGES, stations};

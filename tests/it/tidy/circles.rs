@@ -66,7 +66,7 @@ fn product_code(file: &SourceFile) -> String {
 fn imports(files: &[SourceFile], source: &str) -> Imports {
     let root = files.iter().find(|file| file.path == format!("{source}lib.rs")).expect("a lib.rs");
     let root = product_code(root);
-    // An item that the root re-exports counts as its module.
+    // Importing an item that `lib.rs` re-exports counts as importing the module that defines it.
     let mut homes = BTreeMap::new();
     for export in root.split("pub use ").skip(1).filter_map(|rest| rest.split(';').next()) {
         let module = words(export).next().unwrap_or_default();
@@ -102,7 +102,7 @@ fn unlayered(mut imports: Imports) -> Imports {
 }
 
 #[test]
-fn modules_import_only_from_below() {
+fn top_level_modules_have_no_import_cycles() {
     let files = project_files();
     let mut complaints = Vec::new();
     for (source, imports_min) in LAYERED {

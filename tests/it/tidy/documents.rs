@@ -71,7 +71,7 @@ fn prefixes(source: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_prefix_on_disk_is_documented() {
+fn every_database_key_prefix_is_documented() {
     let files = project_files();
     let prefixes = prefixes(text_of(&files, "store/src/keys.rs"));
     assert!(prefixes.len() >= 15, "only {prefixes:?} found in store/src/keys.rs: has its form changed?");

@@ -111,7 +111,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("chaos", &["api-contract", "cluster", "kit", "store", "tally", "tlog", "transparency"]),
 ];
 
-/// Each library, and the crates that may depend on it. They share one folder, unless a comment gives a reason.
+/// Each library, and the crates that may depend on it. Those crates lie in one folder, unless a comment says why not.
 const FENCES: &[(&str, &[&str])] = &[
     ("rust-rocksdb", &["store"]),
     ("bincode", &["store"]),
@@ -121,10 +121,10 @@ const FENCES: &[(&str, &[&str])] = &[
     ("object_store", &["bucket"]),
     ("calamine", &["table"]),
     ("axum", &["api", "api-desk", "api-site"]),
-    // Only the traits that make a problem a response and an address an extractor.
+    // Used only for traits: to turn an error into a response, and to extract the client's address.
     ("axum-core", &["api-contract", "api-http"]),
     ("askama", &["api-desk", "api-site", "chaos"]),
-    // Test clients need a provider, and share no TLS set-up with the product.
+    // Test clients install their own crypto provider, because they share no TLS set-up with the product.
     ("rustls", &["node-client", "node-setup", "rakit", "tests", "kit"]),
     ("tokio-rustls", &["node-setup", "tests"]),
     ("rcgen", &["node-setup"]),

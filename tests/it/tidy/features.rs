@@ -1,4 +1,5 @@
-//! The command and the whole workspace select the same features, so that `make demo` and `make test` share every compiled crate.
+//! The `rakit` package and the whole workspace select the same Cargo features, so that `make demo` and `make test`
+//! share every compiled crate.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -32,7 +33,7 @@ fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
 }
 
 #[test]
-fn command_and_tests_select_the_same_features() {
+fn rakit_package_and_workspace_select_the_same_cargo_features() {
     let workspace = features(&["--workspace"]);
     let complaints: Vec<String> = features(&["--package", "rakit", "--edges", "normal,build"])
         .into_iter()

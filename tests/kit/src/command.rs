@@ -46,8 +46,8 @@ impl CommandOutput {
         self
     }
 
-    /// Panics unless the command passed. Prints the parts it skipped, since such a run proves less; `make test` repeats
-    /// these lines at the end.
+    /// Panics unless the command passed. If it skipped parts, prints its `SKIPPED` line, which `make test` repeats at
+    /// the end.
     #[expect(clippy::return_self_not_must_use, reason = "an assertion")]
     #[expect(clippy::print_stderr, reason = "a skip must be seen")]
     pub fn expect_well(self) -> Self {

@@ -44,7 +44,7 @@ pub fn regions_csv<Village: AsRef<str>>(villages: &[(Village, u32)]) -> String {
         }
     }
     rows.sort();
-    // The header sorts after the digits.
+    // Sorting has put the header last, because letters sort after digits. Move it back to the top.
     rows.rotate_right(1);
     rows.join("\n") + "\n"
 }

@@ -17,7 +17,7 @@ use crate::node::Node;
 const CONNECTIONS: u8 = 48;
 const ADDRESSES: u8 = 8;
 const PATIENCE: Duration = Duration::from_secs(10);
-/// `{}` becomes a new number in each request.
+/// The paths to request. `{}` is replaced with a changing number, so that requests miss the cache.
 const PAGES: &[&str] = &[
     "/pemilu/hhcw/ppwp.json?n={}",
     "/ppwp/0?n={}",

@@ -13,7 +13,7 @@ fn people(total: u32) -> Value {
     json!({"male": male, "female": total - male, "total": total})
 }
 
-/// A form with these votes in which every identity holds.
+/// A form with these votes whose other numbers all add up, so that it breaks no arithmetic rule.
 pub fn of_votes(votes: [u32; 3], invalid: u32) -> Value {
     let valid: u32 = votes.iter().sum();
     let total = valid + invalid;

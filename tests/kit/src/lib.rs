@@ -1,7 +1,7 @@
 //! The test kit of `tests` and `chaos`: starts nodes, `clamd`, SeaweedFS and etcd as real processes, and defines the sample
 //! country that they are loaded with.
 //!
-//! Invariant: the kit shares no code with the product. It knows only its command line, files and HTTP. Every process
+//! Invariant: the kit uses only the product's command line, files and HTTP, and shares no code with it. Every process
 //! dies with the thread that started it, and every wait has a deadline.
 #![forbid(unsafe_code)]
 #![allow(

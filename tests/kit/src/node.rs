@@ -163,7 +163,7 @@ server_key = "tls/server-key.pem"
         Ok(node)
     }
 
-    /// Makes it exit at once if data, certificates or ports are missing, instead of waiting for them.
+    /// Makes the node exit at once if data, certificates or ports are missing, instead of waiting for them.
     #[must_use]
     pub fn without_waiting(mut self) -> Self {
         self.environment.push(("RAKIT_WAIT_S".to_owned(), "0".to_owned()));
@@ -199,8 +199,8 @@ server_key = "tls/server-key.pem"
         Process::spawn(&mut command, &self.log)
     }
 
-    /// Passes the sockets as in `sd_listen_fds(3)`. A shell sets `LISTEN_PID`, because only it knows the PID in
-    /// advance.
+    /// Passes the sockets as in `sd_listen_fds(3)`. `LISTEN_PID` must be the node's PID, so a shell sets it to its own
+    /// PID and then replaces itself with the node.
     fn with_sockets(&self, program: &str) -> io::Result<Command> {
         const FIRST: i32 = 3;
         let names: Vec<&str> = self.sockets.iter().map(|(name, _)| *name).collect();

@@ -19,7 +19,7 @@ static RESERVATIONS: Mutex<BTreeMap<u16, UnixListener>> = Mutex::new(BTreeMap::n
 /// Reserves one node's ports until this process ends, so that no other test takes them while the node is down.
 fn reserve(first_port: u16) -> bool {
     let mut reservations = RESERVATIONS.lock().unwrap_or_else(PoisonError::into_inner);
-    // An abstract socket has one owner in a network namespace, and leaves no file.
+    // The lock is an abstract Unix socket: only one process per network namespace can bind it, and it leaves no file.
     reservations.contains_key(&first_port)
         || SocketAddr::from_abstract_name(format!("rakit-test-ports-{first_port}"))
             .and_then(|name| UnixListener::bind_addr(&name))

@@ -63,7 +63,7 @@ impl Seaweed {
         self.process = Some(Process::spawn(&mut command, &log)?);
         let ready = poll(PATIENCE, async || {
             self.http.get(format!("{}/status", self.endpoint())).send().await.ok()?;
-            // The first object creates the bucket. The second waits until the master has run for 15 s.
+            // Write twice: the first write creates the bucket, and the second blocks until the master has run for 15 s.
             let put = async || self.put("ready", "text/plain", b"1".to_vec()).await;
             (is_full || (put().await && put().await)).then_some(())
         });

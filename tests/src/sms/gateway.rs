@@ -16,7 +16,7 @@ use crate::{process, wait};
 /// The token of the gateway's listener.
 pub const TOKEN: &str = "token-of-the-provider";
 
-/// The gateway of a cluster. It ends with the test, and a later one continues in the same directory.
+/// A running SMS gateway, killed on drop. The next gateway of the same cluster reuses its directory.
 pub struct Gateway {
     child: Child,
     log: PathBuf,
@@ -25,7 +25,7 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// The command with the cluster's nodes, the account's name, a listener and further flags.
+    /// Builds the `rakit sms` command for this cluster and account, with extra `flags`.
     pub fn command(cluster: &Cluster, (username, password): (&str, &str), flags: &[&str]) -> Command {
         let mut command = kit::command::rakit(Path::new("setpriv"), ["--pdeathsig", "KILL", "--"]);
         command.arg(path_of("rakit")).args(["sms", "--username", username]);

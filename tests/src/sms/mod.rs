@@ -20,11 +20,11 @@ pub const NUMBER: &str = "+628110000001";
 pub const USERNAME: &str = "gerbang";
 pub const PASSWORD: &str = "kata sandi gerbang";
 
-/// The rows of Damm's table.
+/// The table of the Damm check-digit algorithm, row by row.
 const DAMM: &str = "0317598642 7092154863 4206871359 1750983426 6123045978 \
                     3674209581 5869720134 8945362017 9438617205 2581436790";
 
-/// What an officer's sheet shows.
+/// The codes on an officer's printed sheet.
 #[derive(Clone, Debug)]
 pub struct Sheet {
     /// The one-time code.

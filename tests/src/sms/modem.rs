@@ -44,7 +44,7 @@ impl Modem {
         ["--gammu", &self.spool]
     }
 
-    /// Puts an SMS on the phone's SIM card. Each is a second later than the one before.
+    /// Puts an incoming SMS on the phone's SIM card. Its timestamp is one second after that of the previous SMS.
     pub fn deliver(&mut self, sender: &str, text: &str) {
         self.delivered += 1;
         let (number, units) = (self.delivered, text.encode_utf16().collect::<Vec<_>>());

@@ -157,7 +157,7 @@ proptest! {
     }
 
     #[test]
-    fn proofs_and_paths_hold_for_any_size(index: u64, size: u64, width in 1..=256_u16) {
+    fn proof_lengths_are_bounded_and_tile_paths_round_trip(index: u64, size: u64, width in 1..=256_u16) {
         prop_assert_eq!(inclusion_ranges(index, size).is_some_and(|ranges| ranges.len() <= 64), index < size);
         prop_assert_eq!(consistency_ranges(index, size).is_some_and(|ranges| ranges.len() <= 65), index <= size);
         let tile = Tile { kind: TileKind::Hashes(2), index, width };

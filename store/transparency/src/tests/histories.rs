@@ -1,4 +1,4 @@
-//! For any history: the files give the node's tree and sums, and proofs hold.
+//! For any sequence of commands, a recount of the published files gives the node's tree and sums, and proofs verify.
 
 use proptest::collection::vec;
 use proptest::prelude::{ProptestConfig, proptest};
@@ -17,7 +17,7 @@ use crate::reader::{self, Lookup, has_history};
 use crate::receipt::ReceiptProof;
 use crate::totals::{Advance, SignedTotals, Sums, TotalsProof, TotalsTree};
 
-/// Stations 0 to 5 exist. Moves also use the two free codes after them.
+/// Turns random numbers into a command. Stations 0 to 5 exist; codes 6 and 7 are free as targets of a move.
 fn step(world: &World, (kind, number, other): (u8, u64, u8)) -> Command {
     let code = station(number);
     let revision = world.0.model.tally(ppwp(), code).map_or(0, |tally| tally.revision);
@@ -97,7 +97,7 @@ proptest! {
 #[test]
 fn backfill_adds_older_forms_in_log_order() {
     let mut world = World::new(1_400);
-    // The first backfill step ends in the middle of this log entry.
+    // These forms share one Raft entry, and the first backfill step ends in the middle of it.
     world.report(0..1_200);
     world.raise();
     world.command(LogCommand::Extend);
@@ -129,7 +129,7 @@ fn backfill_adds_older_forms_in_log_order() {
 }
 
 #[test]
-fn has_history_accepts_only_own_statements() {
+fn has_history_rejects_statements_of_another_fork_index_or_origin() {
     let mut world = World::new(4);
     world.raise();
     world.complete();

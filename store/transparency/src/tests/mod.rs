@@ -1,4 +1,4 @@
-//! Tests of the log's state, proofs and recount, on the model.
+//! Tests of the log's state, proofs and recount, on `tally`'s in-memory model.
 
 mod formats;
 mod histories;

@@ -1,4 +1,4 @@
-//! A country on the model whose log three nodes sign, and a reader that knows only its files.
+//! A sample country on the in-memory model. Three nodes sign its log, and a recount uses only the published files.
 
 use std::sync::Arc;
 
@@ -65,7 +65,7 @@ impl StateQueries for World {
     }
 }
 
-/// Stations in two provinces, four districts and eight villages.
+/// The code of a test station. The numbers spread over two provinces, four districts and eight villages.
 pub(super) fn station(number: u64) -> StationCode {
     let village = 1_101_012_001 + number % 2 * 100_000_000 + number / 2 % 2 * 10_000 + number / 4 % 2;
     StationCode::new(village * 1000 + number / 8 + 1).unwrap()

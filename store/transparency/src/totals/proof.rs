@@ -17,7 +17,7 @@ use crate::error::ProofError;
 /// The first line of the file.
 pub const HEADER: &str = "rakit/totals-proof@v1";
 
-/// The tables above a station, and a checkpoint that commits to them.
+/// The tables of all regions that contain a station, and a checkpoint that commits to those tables.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct TotalsProof {
     pub contest: ContestId,

@@ -15,18 +15,18 @@ use crate::encoding::{put_varint, take, take_varint};
 
 const HEADER: &[u8] = b"rakit/totals-tree@v1\n";
 
-/// The tree at one index of one log.
+/// The sum tree of one transparency log at one Raft log index.
 #[derive(Clone, Debug)]
 pub struct SavedTree {
     /// The log's identifier.
     pub log: [u8; 16],
-    /// The log index.
+    /// The Raft log index up to which the tree includes the forms.
     pub index: u64,
     pub tree: TotalsTree,
 }
 
 impl SavedTree {
-    /// The bytes, in parts: a header, and then one for each district.
+    /// Encodes the tree in chunks: a header, and then one chunk for each district.
     pub fn encode(&self) -> impl Iterator<Item = Vec<u8>> {
         let header = [HEADER, &self.log, &self.index.to_be_bytes(), &self.tree.root()].concat();
         let districts = self.tree.districts().map(|(contest, district, table)| {

@@ -1,6 +1,6 @@
 //! Builds the sum tree of a past log index from a node's current state.
 //!
-//! Invariant: histories only grow, so every later view gives the same tree. No view is kept for it.
+//! Invariant: a form's history is append-only, so any later state gives the same tree and no old view must stay open.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -26,7 +26,7 @@ const STEP_VILLAGES: usize = if cfg!(test) { 3 } else { 128 };
 
 type Village = (ContestId, RegionCode);
 
-/// Moves a tree from one log index to another, in either direction. The empty tree is that of index 0.
+/// Updates a sum tree from one log index to another, forwards or backwards. At index 0 the tree is empty.
 pub struct Advance<'a, Q: ?Sized> {
     forms: PastForms<'a, Q>,
     /// The villages that are not recomputed yet, by contest and district.
@@ -91,7 +91,7 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
 struct PastForms<'a, Q: ?Sized> {
     state: &'a Q,
     index: u64,
-    /// The number of events of each form that was set aside after that index.
+    /// The forms whose station was withdrawn after `index`, each with its number of events.
     withdrawn: BTreeMap<(ContestId, StationCode), u32>,
 }
 
@@ -121,7 +121,7 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
         )
     }
 
-    /// The tables of those villages that had a form. The villages must be in order.
+    /// The table of each given village that had a form at `self.index`. `villages` must be sorted.
     fn tables(&self, villages: &[Village]) -> Result<BTreeMap<Village, Vec<TableRow>>, Q::Error> {
         let (mut ranges, mut changed) = (Vec::new(), Vec::new());
         for &(contest, village) in villages {
@@ -178,7 +178,7 @@ fn earlier_row<Q: StateQueries + ?Sized>(
     Ok(None)
 }
 
-/// A signed checkpoint of totals, with the tree that has its root.
+/// A signed checkpoint of totals, and the sum tree whose root it signs.
 #[derive(Clone, Debug)]
 pub struct SignedTotals {
     /// The checkpoint, without cosignatures.
@@ -189,7 +189,8 @@ pub struct SignedTotals {
 }
 
 impl SignedTotals {
-    /// The proof for a station; `None` if it had no form at the checkpoint, or if the state is of another log or older.
+    /// The proof for a station; `None` if it had no form at the checkpoint, or if `state` is older than the checkpoint
+    /// or belongs to another log.
     pub fn proof<Q: StateQueries + ?Sized>(
         &self,
         state: &Q,

@@ -13,7 +13,7 @@ use tlog::tree::Hash;
 
 use crate::encoding::{put_varint, take, take_varint};
 
-/// Separates a commitment from the leaves (0) and nodes (1) of RFC 6962.
+/// The hash prefix of a commitment. It differs from RFC 6962's prefixes for leaves (0) and inner nodes (1).
 const COMMITMENT_PREFIX: [u8; 1] = [2];
 
 /// The numbers of a station or region that the log proves.
@@ -108,7 +108,7 @@ pub(super) fn encode(table: &[TableRow]) -> Vec<u8> {
     bytes
 }
 
-/// Refuses rows that are out of order or repeated, so that a station cannot have two.
+/// Decodes a table. Refuses rows that are out of order or repeated, so that a station cannot count twice.
 pub(super) fn decode(mut bytes: &[u8]) -> Option<Vec<TableRow>> {
     let mut table: Vec<TableRow> = Vec::new();
     while !bytes.is_empty() {

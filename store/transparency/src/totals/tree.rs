@@ -18,7 +18,7 @@ pub(crate) fn district_of(station: StationCode) -> RegionCode {
     station.village().parent().unwrap_or(RegionCode::NATION)
 }
 
-/// A contest's leaf in the tree of the `totals` root.
+/// A contest's leaf in the Merkle tree of all contests. The root of that tree is a checkpoint's `totals`.
 pub(super) fn contest_leaf(contest: ContestId, nation: &Hash) -> Hash {
     let id = contest.as_str().as_bytes();
     leaf_hash(&[&[u8::try_from(id.len()).unwrap_or(u8::MAX)], id, nation].concat())
@@ -40,7 +40,7 @@ pub(super) fn replace(table: &mut Vec<TableRow>, code: u64, row: Option<TableRow
 
 type Place = (ContestId, RegionCode);
 
-/// The tables of all districts and the regions above them. A clone shares them.
+/// The tables of all districts and the regions above them. Clones share the tables.
 #[derive(Clone, Debug, Default)]
 pub struct TotalsTree {
     /// The tables are kept encoded. With long ballots, that takes a sixth of the memory.
@@ -49,8 +49,8 @@ pub struct TotalsTree {
 }
 
 impl TotalsTree {
-    /// Recomputes districts, given in order, and all above them. `new_table` turns a district's old table into its new
-    /// one. After an error the tree is unusable.
+    /// Recomputes these districts, which must be sorted, and the regions above them. `new_table` turns a district's old
+    /// table into its new one. After an error the tree is unusable.
     pub(crate) fn update<E>(
         &mut self,
         districts: &[Place],
@@ -66,7 +66,7 @@ impl TotalsTree {
         Ok(())
     }
 
-    /// Returns the region's new row; `None` if it has no form.
+    /// Recomputes a region's table. Returns the region's new row for its parent's table; `None` if it has no form.
     fn recompute<E>(
         &mut self,
         (contest, region): Place,
