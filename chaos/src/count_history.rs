@@ -54,7 +54,7 @@ impl Sums {
         self
     }
 
-    /// Replaces a form by a later one in the totals.
+    /// Updates the totals for a station whose form changes from `before` to `after`.
     fn shift(&mut self, before: &Row, after: &Row) {
         self.reported += u64::from(before.revision == 0 && after.revision > 0);
         let options = before.votes.len().max(after.votes.len());
@@ -201,7 +201,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn history_looks_up_rows_and_indexes() {
+    fn history_finds_form_by_index_and_indexes_by_totals() {
         let history = some();
         assert_eq!(history.row("3101011001002", 11), Row { revision: 1, held: true, votes: vec![20, 1, 0] });
         assert_eq!(history.row("3101011001002", 6), Row::default());

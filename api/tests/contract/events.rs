@@ -80,7 +80,7 @@ async fn resumed_event_stream_sends_no_older_results() {
     drop(stream);
     let (again, _) = Stream::open(&world, NATION, Some(seen)).await.event().await.unwrap();
     assert_eq!(again, seen, "the same state is shown again, so that nothing is missed");
-    // The client saw a newer state on another node than this node has.
+    // The client comes from another node, and has seen a newer state than this node has.
     let mut ahead = Stream::open(&world, NATION, Some(seen + 1)).await;
     assert_eq!(world.put(&token, SECOND, 0, &tally(&form())).await.status, 201);
     world.publisher.round().unwrap();
@@ -105,7 +105,7 @@ async fn event_stream_reports_new_stations_across_failover() {
     let shown = build(&world, "3175091001101").await;
     let (second, event) = stream.event().await.unwrap();
     assert!(second > first && event["progress"] == shown && shown["stations"] == 4, "{second}: {event}");
-    // Another node, which never assigned an id to that state and has one more station.
+    // Fail over to another node. It has not sent the event `second` itself, and it has one more station.
     let other = World::over(world.node.copy());
     let shown = build(&other, "3175091001102").await;
     let mut stream = Stream::open(&other, NATION, Some(second)).await;

@@ -1,4 +1,4 @@
-//! Results as files.
+//! Export files of the results.
 
 use std::io::Read as _;
 
@@ -100,7 +100,7 @@ async fn correction_appears_in_next_export() {
 }
 
 #[tokio::test]
-async fn cached_export_keeps_its_index_until_newer_is_requested() {
+async fn cached_export_is_served_until_client_requests_newer_index() {
     let world = World::counted().await;
     let path = "/api/v1/exports/ppwp/3175.csv";
     let index = |headers: &HeaderMap| headers["rakit-index"].to_str().unwrap().parse::<u64>().unwrap();

@@ -1,4 +1,5 @@
-//! The short path with the plain reader, and the router with the general parser, answer alike and store the same rows.
+//! A form either bypasses the router and goes to the fast JSON parser (`PlainBody`), or takes the router and the
+//! general parser. Both ways must give the same response and store the same rows.
 
 use std::process::Command;
 
@@ -8,7 +9,7 @@ use serde_json::{Value, json};
 use super::world::{Reply, STATION, WITHOUT_SHORT_PATH, World, form, raw, uuid};
 
 #[test]
-fn write_tests_pass_without_the_short_path() {
+fn write_tests_also_pass_when_forms_go_through_the_router() {
     let modules = ["bad_bodies::", "bad_input::", "batches::", "idempotency::", "statuses::"];
     let mut tests = Command::new(std::env::current_exe().unwrap());
     let output = tests.args(modules).env(WITHOUT_SHORT_PATH, "1").output().unwrap();
@@ -16,7 +17,7 @@ fn write_tests_pass_without_the_short_path() {
     assert!(output.status.success() && modules.iter().all(|module| printed.contains(module)), "{printed}");
 }
 
-/// The places of all values in a JSON tree, as pointers.
+/// Collects the JSON pointer of every value in the tree.
 fn pointers(value: &Value, own: &str, found: &mut Vec<String>) {
     found.push(own.to_owned());
     for (key, member) in value.as_object().into_iter().flatten() {
@@ -27,7 +28,7 @@ fn pointers(value: &Value, own: &str, found: &mut Vec<String>) {
     }
 }
 
-/// The body with each value replaced, left out or given twice, and in other spellings.
+/// Variants of the body: each value in turn is replaced, omitted or duplicated, and the whole text is reformatted.
 fn variants(body: &Value) -> Vec<String> {
     let values = [
         "null",
@@ -53,7 +54,7 @@ fn variants(body: &Value) -> Vec<String> {
     ];
     let mut places = Vec::new();
     pointers(body, "", &mut places);
-    // All rows with men, women and total use the same parser, so testing one row is enough.
+    // All groups of male, female and total use the same parser, so most of them can be skipped.
     places.retain(|place| {
         !["/turnout/dp", "/turnout/total/", "/disabled/"].iter().any(|row| place.contains(row))
     });
@@ -98,7 +99,8 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
     ];
     let (mut plain, mut stored) = (0, 0);
     for text in variants(body) {
-        // The plain reader takes no escapes. The padding keeps the columns in error messages equal.
+        // An escape sequence forces the general parser, because the fast one accepts none. The other text is padded to
+        // the same length, so that error messages name the same column.
         let escaped = text.replace(r#""100025""#, r#""\u003100025""#);
         let text = text.replace(r#""100025""#, r#""100025"     "#);
         assert!(!is_plain(escaped.as_bytes()) || !text.contains("100025"), "{escaped}");
@@ -107,7 +109,7 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
         let by_general =
             raw(&api::officer_router(&second.api), method, path, &headers, escaped.clone().into()).await;
         assert_eq!(comparable(&by_plain), comparable(&by_general), "{text}");
-        // The rows include the fingerprint of the request.
+        // The stored rows include the request's fingerprint, so this compares the fingerprints too.
         assert!(first.node.rows() == second.node.rows(), "{text}");
         plain += usize::from(escaped != text && is_plain(text.as_bytes()));
         stored += first.node.remembered() - world.node.remembered();
@@ -123,13 +125,13 @@ fn submission() -> Value {
 }
 
 #[tokio::test]
-async fn form_variants_get_same_response_from_both_readers() {
+async fn form_variants_get_same_response_from_both_json_parsers() {
     let path = format!("/api/v1/tallies/ppwp/{STATION}");
     compare("PUT", &path, &submission(), |bytes| PlainBody::of_put(bytes).is_some()).await;
 }
 
 #[tokio::test]
-async fn batch_variants_get_same_response_from_both_readers() {
+async fn batch_variants_get_same_response_from_both_json_parsers() {
     let mut item = submission();
     let target = json!({"key": uuid(), "contest": "ppwp", "station": STATION, "if_revision": 0});
     item.as_object_mut().unwrap().extend(target.as_object().unwrap().clone());

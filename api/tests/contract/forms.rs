@@ -38,7 +38,7 @@ async fn form_list_filters_by_state_flag_and_region() {
     assert_eq!(stations(&list(&world, "pemantau", "?flagged=true&state=reported").await), owned(&[]));
     assert_eq!(stations(&list(&world, "pemantau", "?state=certified").await), owned(&[]));
     assert_eq!(stations(&list(&world, "pemantau", "?region=32").await), owned(&[(FAR, "absent")]));
-    // The region defaults to the account's.
+    // Without `region`, the list covers the account's scope.
     assert_eq!(stations(&list(&world, "jauh", "").await), owned(&[(FAR, "absent")]));
 
     let mut found = Vec::new();

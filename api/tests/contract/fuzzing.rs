@@ -23,7 +23,7 @@ use super::world::{World, hashed};
 const NEXT: u8 = 0x1e;
 /// Limit on requests per fuzz input.
 const REQUESTS_MAX: usize = 8;
-/// Accounts of the country, in the order of their numbers.
+/// Number of accounts in the sample country. Their IDs start at 1.
 const ACCOUNTS: u8 = 8;
 
 fn runtime() -> &'static Runtime {
@@ -32,7 +32,7 @@ fn runtime() -> &'static Runtime {
     RUNTIME.get_or_init(|| paused().expect("a runtime"))
 }
 
-/// The token that an account always has here.
+/// The fixed session token of an account.
 fn token(account: u8) -> String {
     base64::engine::general_purpose::URL_SAFE_NO_PAD.encode([account; 32])
 }

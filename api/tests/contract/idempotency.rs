@@ -24,7 +24,7 @@ async fn retried_write_applies_once_and_replays_response() {
 }
 
 #[tokio::test]
-async fn known_key_replays_before_precondition_check() {
+async fn retry_with_same_key_is_replayed_even_if_its_revision_is_stale() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();
@@ -38,7 +38,7 @@ async fn known_key_replays_before_precondition_check() {
 }
 
 #[tokio::test]
-async fn only_replicated_refusals_are_replayed() {
+async fn retry_replays_stale_revision_refusal_but_not_bad_request() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();

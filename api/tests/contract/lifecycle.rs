@@ -108,7 +108,7 @@ async fn author_cannot_review_own_form() {
 }
 
 #[tokio::test]
-async fn form_is_certified_level_by_level() {
+async fn certified_form_can_be_certified_again_at_higher_region_level() {
     let world = World::reported().await;
     let reason = json!({"reason": "rapat pleno"});
     refused(&step(&world, "petugas", "certifications", 1, &reason).await, 403, "forbidden");

@@ -1,5 +1,5 @@
-//! Contract tests through the routers. The node runs the real rules on the model, so the tests reach every status in
-//! `docs/using/api.md` the way a cluster does.
+//! Contract tests through the routers. The test node applies the real rules to an in-memory state (`Model`), so each
+//! status in `docs/using/api.md` arises for the same reason as in a cluster.
 #![allow(
     clippy::indexing_slicing,
     clippy::expect_used,

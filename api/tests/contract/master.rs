@@ -10,7 +10,7 @@ async fn post(world: &World, kind: &str, key: &str, body: &Value) -> super::worl
 }
 
 #[tokio::test]
-async fn rows_are_counted_as_created_changed_and_unchanged() {
+async fn master_data_upload_counts_created_changed_and_unchanged_regions() {
     let world = World::founded();
     let key = uuid();
     let body = json!({"regions": [{"code": "31", "name": "DKI"}, {"code": "3175", "name": "TIMUR"}]});

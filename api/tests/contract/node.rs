@@ -1,4 +1,4 @@
-//! A node without a cluster: the model behind the ports, with fault injection.
+//! A node without a cluster: implements the API's port traits on the in-memory `Model`, with fault injection.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
@@ -28,16 +28,16 @@ const PUBLIC_URL: &str = "http://127.0.0.1:3";
 /// The clock's start time in the tests.
 pub(crate) const BEGIN_MS: u64 = 1_707_900_000_000;
 
-/// A node over the model.
+/// A node whose state is an in-memory `Model`.
 pub(crate) struct ModelNode {
     model: Mutex<Model>,
     applied: watch::Sender<u64>,
     pub(crate) clock_ms: AtomicU64,
     /// Number of local views taken.
     pub(crate) local_views: AtomicU64,
-    /// Rows that local reads see instead of the newest: this node lags.
+    /// While the node simulates lag: the old rows and index that local reads see.
     lagging: Mutex<Option<(BTreeMap<RowKey, Row>, u64)>>,
-    /// How long ago this node heard of a leader.
+    /// How long ago this node last heard from a leader.
     pub(crate) leader_age_ms: AtomicI64,
     pub(crate) draining: AtomicBool,
     /// Injected error for the next submissions.
@@ -46,7 +46,7 @@ pub(crate) struct ModelNode {
     pub(crate) fault_after_effect: AtomicBool,
     /// Injected error for reads that wait for the cluster.
     pub(crate) read_fault: Mutex<Option<ReadError>>,
-    /// Whether status panics.
+    /// Makes `status()` panic.
     pub(crate) panicking: AtomicBool,
     rollout: Mutex<Option<Rollout>>,
     pub(crate) failing_check: AtomicBool,

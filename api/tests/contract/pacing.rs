@@ -1,11 +1,11 @@
-//! The `officer` listener paces clients without an account, and no others.
+//! The `officer` listener throttles only clients that have no valid session.
 
 use tokio::time::Instant;
 
 use super::world::{STATION, World, raw};
 
 #[tokio::test]
-async fn refusal_is_paced_only_without_session() {
+async fn refused_writes_are_throttled_only_for_clients_without_session() {
     let world = World::new().await;
     let form = format!("/api/v1/tallies/ppwp/{STATION}");
     let sessions = [(world.token("petugas").await, 400, false), ("unknown".to_owned(), 401, true)];

@@ -12,7 +12,7 @@ fn keys(value: &Value) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn contests_have_the_shape_of_the_contract() {
+async fn contest_list_has_the_documented_fields() {
     let world = World::new().await;
     let reply = world.get("/api/v1/contests").await;
     let contest = &reply.body["contests"][1];
@@ -194,7 +194,7 @@ async fn consistent_reads_fail_instead_of_returning_stale_data() {
 }
 
 #[tokio::test]
-async fn status_names_the_members_and_no_addresses() {
+async fn public_status_lists_members_without_their_addresses() {
     let world = World::new().await;
     let reply = world.get("/api/v1/status").await;
     assert_eq!(keys(&reply.body), ["cluster", "epoch", "level", "leader", "nodes", "index"]);

@@ -22,7 +22,7 @@ const ROLES: [(&str, &str); 7] = [
 
 struct RightsCase {
     method: &'static str,
-    /// With `STATION`, `REGION` and `ACCOUNT` to be filled in.
+    /// The request path. `STATION` and `ACCOUNT` in it are placeholders.
     path: &'static str,
     headers: &'static [(&'static str, &'static str)],
     body: Option<Value>,
@@ -197,7 +197,7 @@ fn verdict(status: u16, body: &Value, path: &str) -> char {
     } else {
         status.into()
     };
-    // A wrong credential of the caller is not an authorization failure.
+    // Under `/me/`, a 403 means a wrong password or one-time password, not a missing right.
     let own = path.starts_with("/api/v1/me/");
     if status == 403 && !own { '-' } else { 'x' }
 }

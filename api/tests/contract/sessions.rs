@@ -65,7 +65,7 @@ async fn wrong_credentials_all_get_the_same_401() {
 }
 
 #[tokio::test]
-async fn five_failures_lock_account_for_one_address_only() {
+async fn five_failed_sign_ins_lock_account_for_one_address_only() {
     let world = World::new().await;
     let from = |last: u8| {
         world.officer.clone().layer(Extension(ClientAddress(IpAddr::V4(Ipv4Addr::new(10, 0, 0, last)))))

@@ -46,7 +46,7 @@ async fn station_file_has_its_form_or_nulls() {
 }
 
 #[tokio::test]
-async fn regions_and_candidates_are_listed() {
+async fn sirekap_files_list_regions_and_candidates() {
     let world = World::new().await;
     let regions = world.get("/wilayah/pemilu/ppwp/0.json").await;
     assert_eq!(regions.body[0], json!({"nama": "DKI JAKARTA", "id": 31, "kode": "31", "tingkat": 1}));

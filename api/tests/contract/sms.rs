@@ -66,7 +66,7 @@ impl Network {
         self.world.get(&format!("/api/v1/stations/{STATION}/ppwp")).await.body
     }
 
-    /// The messages that the entry app would make of a request.
+    /// Encodes an HTTP request body as SMS messages, as the entry app does.
     async fn packed(
         &self,
         token: &str,
@@ -161,7 +161,7 @@ async fn typed_correction_replaces_only_the_named_revision() {
 }
 
 #[tokio::test]
-async fn typing_mistakes_get_golden_replies() {
+async fn replies_to_sms_typing_mistakes_match_golden_file() {
     let network = Network::new().await;
     let code = &network.code;
     let mistyped = format!("0100{}", &code[4..]);
@@ -187,7 +187,7 @@ async fn typing_mistakes_get_golden_replies() {
 }
 
 #[tokio::test]
-async fn keywords_select_station_ballot_and_rehearsal() {
+async fn keywords_in_typed_sms_select_station_contest_and_rehearsal() {
     let mut network = Network::new().await;
     let mut governor = contest("gubernur", "31");
     governor["kind"] = "pkwkp".into();
@@ -281,7 +281,7 @@ async fn typed_form_before_polling_day_is_rejected() {
 }
 
 #[tokio::test]
-async fn sms_is_off_without_numbers_and_below_its_level() {
+async fn sms_is_off_without_gateway_phone_numbers_or_at_low_feature_level() {
     let network = Network::new().await;
     let (off, body) = (World::over(network.world.node.clone()), json!({"parts": ["halo"]}));
     refused(&off.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await, 409, "invalid-state");

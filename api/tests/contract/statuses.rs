@@ -44,7 +44,7 @@ async fn first_report_is_201_and_correction_200() {
 }
 
 #[tokio::test]
-async fn unconfirmed_rule_is_422_and_stores_nothing() {
+async fn form_breaking_a_rule_without_confirmation_is_422_and_not_stored() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
@@ -59,7 +59,7 @@ async fn unconfirmed_rule_is_422_and_stores_nothing() {
         json!(["/valid", "/votes/100025", "/votes/100026", "/votes/100027"]),
         "all boxes of the sum"
     );
-    // 68 may be a misread 60, and 99 a misread 91. Repairs that fit are proposed, and none is applied.
+    // 68 may be a misread 60, and 99 a misread 91. Either repair makes the sum right: both are proposed, none applied.
     for (option, count) in [("100027", 60), ("100026", 91)] {
         let wanted = json!({ format!("/votes/{option}"): count });
         let proposals = reply.body["proposals"].as_array().expect("a list");
@@ -201,7 +201,7 @@ async fn report_is_403_without_rights_and_404_for_unknown_target() {
 }
 
 #[tokio::test]
-async fn lagging_node_rereads_unknown_session_and_station() {
+async fn lagging_node_accepts_form_whose_session_or_station_it_has_not_applied() {
     let world = World::new().await;
     world.node.lag();
     let token = world.token("petugas").await;
@@ -218,7 +218,7 @@ async fn lagging_node_rereads_unknown_session_and_station() {
 }
 
 #[tokio::test]
-async fn submit_errors_map_to_codes_and_retry_replays() {
+async fn submit_errors_map_to_statuses_and_retry_of_applied_write_is_replayed() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let cases = [

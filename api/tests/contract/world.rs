@@ -1,4 +1,4 @@
-//! The routers of a node, and calls to them.
+//! The test fixture: the three routers of one node, a small sample country, and helpers that send requests.
 //!
 //! The master data does not come from `tally::sample`: it goes through the routes, and its accounts have real passwords.
 
@@ -25,7 +25,7 @@ pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";
 pub(crate) const FAR: &str = "3201011001001";
 pub(crate) const PASSWORD: &str = "kata sandi yang panjang";
-/// If this variable is set, forms go through the router like all other requests.
+/// If this environment variable is set, forms go through the router instead of bypassing it.
 pub(crate) const WITHOUT_SHORT_PATH: &str = "RAKIT_TEST_WITHOUT_SHORT_PATH";
 
 /// A node with its three routers.
@@ -100,7 +100,7 @@ pub(crate) fn form() -> Value {
     })
 }
 
-/// A form in which 41 was read as 91. It breaks R07 by 50, so it is held.
+/// `form()` with `votes` instead of 41 for the first option. With 91 the sum is off by 50, so R07 holds the form.
 pub(crate) fn misread(votes: u32) -> Value {
     let mut form = form();
     form["votes"]["100025"] = votes.into();
@@ -122,14 +122,14 @@ pub(crate) fn contest(id: &str, region: &str) -> Value {
 }
 
 impl World {
-    /// An empty, founded cluster.
+    /// A newly initialised cluster without master data.
     pub(crate) fn founded() -> Self {
         let node = ModelNode::new();
         node.apply(Principal::System, vec![sample::item(sample::found("uji"))]);
         Self::over(node)
     }
 
-    /// The routers of a node.
+    /// Builds the routers for `node`, with default settings.
     pub(crate) fn over(node: Arc<ModelNode>) -> Self {
         Self::with_settings(node, api::ApiSettings::default())
     }
@@ -163,7 +163,7 @@ impl World {
         }
     }
 
-    /// The whole small country.
+    /// A cluster with the sample country's regions, stations, contests and accounts, and no forms.
     pub(crate) async fn new() -> Self {
         let world = Self::founded();
         let region = |code: &str, name: &str| json!({"code": code, "name": name});
@@ -224,7 +224,7 @@ impl World {
         reply
     }
 
-    /// A token of an account.
+    /// Signs in and returns the session token.
     pub(crate) async fn token(&self, username: &str) -> String {
         let body = json!({"username": username, "password": PASSWORD});
         let reply = call(&self.officer, "POST", "/api/v1/session", &[], Some(&body)).await;
@@ -232,7 +232,7 @@ impl World {
         reply.body["token"].as_str().expect("a token").to_owned()
     }
 
-    /// A call of an account at `officer`.
+    /// Sends a request with this token to the `officer` listener.
     pub(crate) async fn by(
         &self,
         token: &str,
@@ -287,7 +287,7 @@ impl World {
     }
 }
 
-/// A call of a router with a JSON body.
+/// Sends a request to a router, with an optional JSON body.
 pub(crate) async fn call(
     router: &Router,
     method: &str,
@@ -303,7 +303,7 @@ pub(crate) async fn call(
         .await
 }
 
-/// A call of a router with any body.
+/// Sends a request to a router, with raw bytes as its body.
 pub(crate) async fn raw(
     router: &Router,
     method: &str,

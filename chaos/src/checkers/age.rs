@@ -1,8 +1,10 @@
-//! P4: no node understates the age of its data. An answer includes every write acknowledged before that age.
+//! P4: no node understates the age of its data. An answer that claims to be N ms old must include every write that was
+//! acknowledged more than N ms before the request.
 
 use super::Violation;
 
-/// Checks a reported age of `age_ms` (-1 for never) against `silent_ms`, the time for which nothing reached the node.
+/// Checks that the reported `age_ms` is at least `silent_ms`, the time for which no peer could reach the node. An age
+/// of -1 means that the node has never heard from a leader, and passes.
 pub fn check(node: u64, age_ms: i64, silent_ms: u64) -> Option<Violation> {
     let silent_ms = i64::try_from(silent_ms).unwrap_or(i64::MAX);
     let too_young = age_ms >= 0 && age_ms < silent_ms;
@@ -32,7 +34,8 @@ impl AckTimeline {
         count.checked_sub(1).and_then(|last| self.highest.get(last)).map_or(0, |(_, index)| *index)
     }
 
-    /// Checks an answer requested at `asked_us` that reports `index` and an age of `age_ms` (-1 for never).
+    /// Checks that the answer's `index` covers all writes acknowledged `age_ms` before the request at `asked_us`. An
+    /// age of -1 (never heard from a leader) passes.
     pub fn check(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) -> Option<Violation> {
         let before = u64::try_from(age_ms).ok()?.saturating_mul(1_000);
         let must = self.until(asked_us.checked_sub(before)?);
@@ -50,14 +53,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn age_below_silence_is_violation() {
+    fn reported_age_below_time_without_contact_is_violation() {
         assert_eq!(check(1, -1, 500), None);
         assert_eq!(check(1, 500, 500), None);
         assert!(check(1, 499, 500).is_some());
     }
 
     #[test]
-    fn response_must_include_writes_older_than_its_age() {
+    fn response_must_include_writes_older_than_its_reported_age() {
         let mut acknowledged = AckTimeline::default();
         acknowledged.wrote(100_000, 7);
         acknowledged.wrote(150_000, 6);

@@ -64,7 +64,7 @@ impl Agreement {
         })
     }
 
-    /// Counts of observed terms with a leader and of committed entries.
+    /// The number of observed terms that had a leader, and the number of observed committed entries.
     pub fn seen(&self) -> (usize, usize) {
         (self.leaders.len(), self.committed.len())
     }

@@ -56,7 +56,7 @@ impl Codes {
         (code.ending, code.ended) = (true, true);
     }
 
-    /// Records that the retry window may have expired, measured in log time from the first use.
+    /// Records that the code's retry window may have expired. The window starts at its first use and runs in log time.
     pub fn late(&mut self, code: u64) {
         self.code(code).late = true;
     }

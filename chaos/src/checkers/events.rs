@@ -1,8 +1,8 @@
 //! Event streams (SSE): IDs rise within a connection. A client that reconnects to any node gets nothing older than it
-//! has seen. Each event has the correct numbers for its index.
+//! has seen. Each event has the correct totals for its log index.
 //!
 //! Invariant: a client is checked only by the events it received. After a reconnect the last event may repeat with the
-//! same numbers, because it carries the state, not a change.
+//! same totals, because an event carries the state, not a change.
 
 use super::pages::Pages;
 use super::{Violation, sum_reported};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Violation;
 use super::acknowledged::WriteId;
 
-/// The outcome of each value that clients sent. Each value has one idempotency key.
+/// The outcome of each write that clients sent. A write is identified by its unique value, and has one idempotency key.
 #[derive(Clone, Debug, Default)]
 pub struct WriteOutcomes {
     /// Acknowledged, with station and revision.

@@ -1,7 +1,7 @@
 //! The change feed: a reader sees every change once, in log order, whichever nodes it asks.
 //!
-//! Invariant: a reader is checked only by the pages it received. The feed is complete from the start, so a station's
-//! revisions are consecutive and a gap shows at once.
+//! Invariant: a reader is checked only by the pages it received. Each reader starts at the beginning of the feed, so it
+//! must see a station's revisions consecutively, and a gap shows at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ pub struct Feed {
     after: u64,
     seen: Writes,
     revisions: BTreeMap<u64, u32>,
-    /// Station and log index of each step, a change that writes no new form.
+    /// Station and log index of each received life-cycle step, such as a review, hold or certification.
     steps: BTreeSet<(u64, u64)>,
 }
 
@@ -144,7 +144,7 @@ mod tests {
         assert!(after(&[(&[change(1, 2, 12, 9)], 9)]).1.is_some());
         // Not in the order of the log.
         assert!(after(&[(&[change(2, 1, 11, 6), change(1, 1, 10, 5)], 6)]).1.is_some());
-        // The cursor goes back, or stays before what was shown.
+        // The cursor goes back, or is below the index of a change on the page.
         assert!(after(&[(&one, 5), (&[], 4)]).1.is_some());
         assert!(after(&[(&one, 4)]).1.is_some());
     }

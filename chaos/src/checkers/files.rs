@@ -1,5 +1,5 @@
-//! Export files list every station of the region once. All rows come from one log index, which is the file's own if it
-//! names one.
+//! Export files list every station of the region once. All rows show the state at one log index. If the file names an
+//! index, it must be that one.
 //!
 //! Invariant: each row is checked against the recomputed count. Correct totals are not enough, since two wrong rows can
 //! cancel out.
@@ -94,7 +94,7 @@ mod tests {
         assert_eq!(held.check(&some()), None, "that is index 12");
         held.rows[1].1.revision = 7;
         assert!(held.check(&some()).unwrap().contains("sums are known"));
-        // A file from another index than it names.
+        // The file names index 9, but has the rows of index 11.
         assert!(File { index: Some(9), ..file(11) }.check(&some()).is_some());
     }
 

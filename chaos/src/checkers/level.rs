@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use super::Violation;
 
-/// Levels and log times seen, by index.
+/// The observed feature levels and log times, by index.
 #[derive(Clone, Debug, Default)]
 pub struct Levels(BTreeMap<u64, (u32, u64)>);
 
 impl Levels {
-    /// Checks a node's level and log time at an index.
+    /// Checks a node's feature level and log time at an index.
     pub fn saw(&mut self, node: u64, index: u64, level: u32, log_time_ms: u64) -> Option<Violation> {
         let now = (level, log_time_ms);
         let first = *self.0.entry(index).or_insert(now);
@@ -28,7 +28,7 @@ mod tests {
     use super::Levels;
 
     #[test]
-    fn decreasing_level_or_log_time_is_detected() {
+    fn decreasing_feature_level_or_log_time_is_detected() {
         let mut levels = Levels::default();
         assert_eq!(levels.saw(1, 5, 1, 100), None);
         assert_eq!(levels.saw(2, 9, 2, 100), None);

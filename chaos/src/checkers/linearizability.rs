@@ -42,7 +42,7 @@ pub struct Operation {
 pub enum Linearizability {
     /// A valid order exists.
     Linearizable,
-    /// No valid order exists. Holds the position of the operation that blocked the longest attempt.
+    /// No valid order exists. Holds the position of the operation that could not extend the longest partial order.
     Violated(usize),
     /// The step budget ran out.
     Open,
@@ -51,7 +51,7 @@ pub enum Linearizability {
 /// A station: revision and value.
 type State = (u32, u64);
 
-/// The state after an action; `None` when it cannot have happened there.
+/// The state after an action; `None` if the action's result is impossible in `state`.
 pub(crate) const fn step(state: State, action: Action) -> Option<State> {
     match action {
         Action::Read { revision, value } if state.0 == revision && state.1 == value => Some(state),
@@ -150,7 +150,7 @@ impl Events {
     }
 }
 
-/// A hash of an operation. The sum of these hashes identifies a set of operations.
+/// A hash of an operation. The XOR of these hashes identifies a set of operations.
 fn token(operation: usize) -> u128 {
     let number = operation as u64;
     let mut rng = crate::rng::Rng::new(number ^ 0x5851_f42d_4c95_7f2d);
@@ -261,7 +261,7 @@ mod tests {
         let bad = [
             // A stale read.
             vec![write(0, 5, 0, 7, Accepted(1)), read(6, 7, 0, 0)],
-            // Back in time.
+            // A later read returns an older revision.
             vec![write(0, 9, 0, 7, Accepted(1)), read(1, 2, 1, 7), read(3, 4, 0, 0)],
             // Two writers of one revision.
             vec![write(0, 9, 0, 7, Accepted(1)), write(0, 9, 0, 8, Accepted(1))],
@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn search_decides_hundred_thousand_operations() {
+    fn history_of_hundred_thousand_operations_gets_verdict_within_budget() {
         let mut history = run(100_000);
         assert_eq!(check(&history, BUDGET), Linearizability::Linearizable);
         let place =

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn maintenance_tolerates_only_closed_connections() {
+    fn planned_rollout_tolerates_no_failure_but_closed_keep_alive_connections() {
         assert_eq!(check(&[RequestFailure::Closed, RequestFailure::Closed], 0), None);
         assert!(check(&[RequestFailure::Closed, RequestFailure::Refused], 0).is_some());
         assert!(check(&[RequestFailure::Status(503, "no-leader".to_owned())], 0).is_some());

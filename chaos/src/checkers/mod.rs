@@ -47,12 +47,12 @@ pub mod walks;
 /// A violation found by a checker, in one line.
 pub type Violation = String;
 
-/// Adds up numbers that a node reported. Absurd ones must lead to a violation, not to an overflow.
+/// Adds up counts that a node reported. It saturates, so that an absurd count causes a violation, not an overflow.
 pub(crate) fn sum_reported(numbers: impl IntoIterator<Item = u64>) -> u64 {
     numbers.into_iter().fold(0, u64::saturating_add)
 }
 
-/// Each checker's name and the property it checks. The name is that of its module, but `words` is [`node_logs`].
+/// Each checker's name and the property it checks. Names equal module names, except `words` for [`node_logs`].
 pub const ALL: [(&str, &str); 29] = [
     ("linearizability", "P3: writes and linearizable reads of a station are linearizable"),
     ("acknowledged", "P1: every node has every acknowledged write"),

@@ -14,7 +14,7 @@ struct Cause {
 
 /// All allowed errors. Kills, pauses, leadership transfers and network faults are routine and must not log errors.
 const CAUSES: [Cause; 15] = [
-    // The disk fails before the process dies: the first failed flush must end the process, which logs it.
+    // If the disk fails before the process is killed, the node logs its first failed flush and exits.
     Cause { text: "the disk failed; this process ends now", fault: "power loss" },
     Cause { text: "the state could not be flushed", fault: "power loss" },
     // Reads can fail before the next flush does. The client is sent to another node.
@@ -26,7 +26,7 @@ const CAUSES: [Cause; 15] = [
     // A full disk fails the same way.
     Cause { text: "the disk failed; this process ends now", fault: "full disk" },
     Cause { text: "the state could not be flushed", fault: "full disk" },
-    // Operations in progress log their own errors: the write before the flush, and Raft above it.
+    // Operations in progress log their own errors: the write that precedes the flush, and the Raft call that made it.
     Cause { text: "No space left on device", fault: "full disk" },
     // Photos are on the same disk. The uploader is sent to another node.
     Cause { text: "the attachment store failed", fault: "power loss" },
@@ -82,7 +82,7 @@ Error: not one of ours
     }
 
     #[test]
-    fn error_line_needs_matching_fault() {
+    fn error_line_is_violation_unless_an_injected_fault_explains_it() {
         let error = "2026-01-01T00:00:02.000000Z ERROR cluster::equality: the state of a node differs\n";
         let violation = check(2, &format!("{error}{CALM}{error}"), &["disk of the leader hangs"]).unwrap();
         assert!(violation.contains("node 2") && violation.contains("1 more"), "{violation}");

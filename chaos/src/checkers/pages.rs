@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn difference_in_any_field_is_detected() {
+    fn pages_of_one_version_differing_in_any_field_are_detected() {
         let mut pages = Pages::default();
         assert_eq!(pages.saw("page", "31", 7, shown(5)), Ok(false));
         for other in [

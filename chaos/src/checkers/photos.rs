@@ -54,7 +54,7 @@ impl Photos {
         self.refused.iter()
     }
 
-    /// Checks an answer under load, requested at an index that includes the form. The node may fail to answer.
+    /// Checks an answer under load. The request's `min_index` must cover the photo's form. A missing answer passes.
     pub fn check_under_load(&self, node: u64, name: &str, shown: &PhotoAnswer) -> Option<Violation> {
         match shown {
             PhotoAnswer::NoAnswer(_) => None,

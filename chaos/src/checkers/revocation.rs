@@ -54,7 +54,8 @@ impl Tokens {
         self.0.insert(token, State::Closed);
     }
 
-    /// Checks a read that a healthy node accepted `after_us` after the end of the session was acknowledged.
+    /// Checks that a healthy node does not accept a closed token for too long. `after_us` is the time from the
+    /// acknowledged end of the session to a read that the node still accepted.
     pub fn outlives(&self, token: u64, node: u64, after_us: u64) -> Option<Violation> {
         let late = after_us > REVOCATION_US_MAX && self.0.get(&token) == Some(&State::Closed);
         late.then(|| {

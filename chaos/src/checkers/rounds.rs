@@ -14,8 +14,8 @@ pub struct Round {
 }
 
 impl Round {
-    /// Checks one more run of the command: the nodes whose turn it announced, those it reported done, and those it
-    /// restarted.
+    /// Checks that a run of `rakit rollout` restarts no node that an earlier run finished. The arguments list the nodes
+    /// that this run began with (`turns`), finished (`done`) and restarted (`started`).
     pub fn check_resumed(&mut self, turns: &[u64], done: &[u64], started: &[u64]) -> Option<Violation> {
         let twice = started.iter().find(|node| self.done.contains(node));
         let violation = twice.map(|node| format!("node {node} was done, and is restarted again"));
@@ -24,7 +24,7 @@ impl Round {
         violation
     }
 
-    /// Checks the nodes that a rollback restarted.
+    /// Checks that a rollback restarted only nodes that the rollout had reached.
     pub fn check_rollback(&self, started: &[u64]) -> Option<Violation> {
         let untouched = started.iter().find(|node| !self.turns.contains(node));
         untouched.map(|node| format!("the rollback restarts node {node}, whose turn had not come"))

@@ -1,6 +1,6 @@
 //! Search: a query by name, code or number returns the matching region or station first.
 //!
-//! Invariant: a process may answer that it has not loaded the names only until its first real answer.
+//! Invariant: once a process has answered a search, it must never again report that its search index is not ready.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use super::Violation;
 pub enum Answer {
     /// Codes, the best first.
     Found(Vec<String>),
-    /// The node has not loaded the names yet.
+    /// The node has not built its search index yet.
     NotYet,
     /// Another refusal, with this status.
     Refused(u16),

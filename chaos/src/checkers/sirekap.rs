@@ -1,8 +1,8 @@
 //! Sirekap-compatible files: a region's file adds up and shows totals that the count had at some index. A station's
 //! file shows a form that the station had.
 //!
-//! Invariant: these files name no index, so the checker searches for one with matching numbers. After writes stop, they
-//! must show the final numbers.
+//! Invariant: these files name no log index, so the checker searches for an index with matching totals. After writes
+//! stop, the files must show the final totals.
 
 use super::Violation;
 use crate::count_history::{CountHistory, Sums};

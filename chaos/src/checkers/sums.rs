@@ -11,7 +11,7 @@ use super::Violation;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Count {
     pub reported: u64,
-    /// Their totals, without held forms.
+    /// The totals of the forms that are not held.
     pub totals: Totals,
 }
 

@@ -1,5 +1,5 @@
 //! The last surviving node keeps answering readers without a leader, and reports the age of its data. That age is at
-//! least the time since the other nodes died, and grows with it.
+//! least the time since the other nodes died, and keeps growing.
 //!
 //! Invariant: times count from the death of the last other node, with an allowance for messages in flight. Two ages are
 //! compared only for the same index and URL.
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn age_growing_with_silence_passes() {
+    fn reported_age_that_keeps_growing_after_peers_died_passes() {
         let mut survivor = Survivor::default();
         assert_eq!(survivor.saw("/", answer(7, 0, 0)), None);
         assert_eq!(survivor.saw("/", answer(7, 140, 100)), None);

@@ -1,5 +1,5 @@
-//! Pagination: a client that follows the cursors, across any nodes, gets every item that exists throughout, and none
-//! twice.
+//! Pagination: a walk follows the cursors from the first page to the last, across any nodes. It must get every item
+//! that exists during the whole walk, and no item twice.
 //!
 //! Invariant: items added or removed during a walk may or may not appear. Codes always ascend.
 

@@ -111,7 +111,7 @@ fn power_loss(scratch: &Scratch) -> ProbeResult {
 }
 
 fn write_error(scratch: &Scratch) -> ProbeResult {
-    // The image is larger than the tmpfs that backs it.
+    // The image is larger than the tmpfs that backs it, so a flush fails once the tmpfs is full.
     let small = Mount::new(scratch.folder("small")?, &["-t", "tmpfs", "-o", "size=6m", "tmpfs"])?;
     let mount = Mount::ext4(&small.0.join("error.img"), 32 * 1024 * 1024, scratch.folder("error")?)?;
     match fill(&mount.0.join("file"), 256, true)? {

@@ -50,7 +50,7 @@ impl Pair {
 
     /// Whether a TCP connection from left reaches the right host. A refusal counts as reached, a timeout does not.
     fn reachable(&self) -> bool {
-        // bash opens the connection: neither ping nor nc can be relied on.
+        // Connect with bash, because ping and nc may not be installed.
         let script = format!("exec 3<>/dev/tcp/{RIGHT}/9");
         match self.on_left(&["timeout", "0.5", "bash", "-c", &script]) {
             Ok(_) => true,

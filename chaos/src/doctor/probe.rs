@@ -1,4 +1,4 @@
-//! The shape of a probe, and the scratch resources that probes share.
+//! The `Probe` type, and the scratch resources that probes share.
 
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};

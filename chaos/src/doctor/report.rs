@@ -50,7 +50,7 @@ mod tests {
     use super::{Finding, Report};
 
     #[test]
-    fn missing_fault_shows_in_table_and_json() {
+    fn unavailable_fault_shows_in_table_and_json() {
         let finding = |fault, available| Finding { fault, purpose: "p", available, detail: "why".to_owned() };
         let report = Report { findings: vec![finding("stop", true), finding("netem", false)] };
         let table = report.to_table();

@@ -38,7 +38,8 @@ impl Form {
     }
 }
 
-/// Sends a batch for the officer's own stations, from `first` on, until every form is answered or the retries run out.
+/// Sends a batch for a few of the `count` stations that start at `first`. Retries until every form is answered or the
+/// retries run out.
 pub(super) async fn write(
     client: &HttpClient,
     record: &Record,
@@ -61,7 +62,7 @@ pub(super) async fn write_all(
     send(client, record, forms.collect(), || false).await
 }
 
-/// `again` says whether to repeat a batch that is answered.
+/// Sends the batch and records its outcomes. Once all forms are answered, `again` decides whether to resend it anyway.
 async fn send(
     client: &HttpClient,
     record: &Record,

@@ -16,15 +16,15 @@ use crate::doctor::run;
 pub enum InjectedBug {
     /// Every flush reports success and does nothing.
     NoFlush,
-    /// Files control disk and clock: flushes hang while one file exists, and another holds a clock offset in seconds.
-    /// Environment variables name both.
+    /// Lets the harness hang flushes and skew the clock through two files, which environment variables name. Flushes
+    /// hang while the first file exists. The second holds a clock offset in seconds.
     #[value(skip)]
     Machine,
 }
 
-/// Names the file whose presence makes flushes of a node wait.
+/// Environment variable with the path of the file whose presence blocks a node's flushes.
 const HANG_VARIABLE: &str = "RAKIT_CHAOS_HANG";
-/// Names the file with a node's clock offset: eight bytes, little-endian.
+/// Environment variable with the path of the file that holds a node's clock offset: eight bytes, little-endian.
 const CLOCK_VARIABLE: &str = "RAKIT_CHAOS_CLOCK";
 
 // The library blocks flushes itself instead of freezing the file system: a process that waits for a frozen file system

@@ -18,7 +18,7 @@ pub(super) const STATIONS: u64 = 264;
 const VOTES: u64 = 80;
 /// Number of distinct vote triples. Form numbers beyond it differ in the count of returned ballots.
 const TRIPLES: u64 = VOTES * VOTES * VOTES;
-/// Exclusive upper bound for returned ballots. Even with the most votes, the ballots received are then not exceeded.
+/// Exclusive upper bound for returned ballots. It keeps used plus returned ballots within the ballots received.
 const RETURNED: u64 = 14;
 /// Names of all regions, parents first. They differ enough that a name with one letter missing is still unambiguous.
 const NAMES: [(&str, &str); 15] = [
@@ -39,7 +39,7 @@ const NAMES: [(&str, &str); 15] = [
     ("3202011001", "CITEPUS"),
 ];
 
-/// Code of a station, counted from 0.
+/// The code of station `number`. Station numbers start at 0.
 pub(super) fn station(number: u64) -> String {
     let village = usize::try_from(number).ok().and_then(|number| VILLAGES.get(number % 6));
     let place = number / 6 + 1;
@@ -63,7 +63,7 @@ fn name_of(code: &str) -> &'static str {
 pub(super) fn searches() -> Vec<(String, String)> {
     let mut searches = Vec::new();
     for (code, name) in NAMES {
-        // Drop the third letter: people get the first ones right.
+        // Simulate a typo by dropping the third letter: people rarely mistype the first two.
         let typed: String = name.chars().take(2).chain(name.chars().skip(3)).collect();
         searches.extend([name, &typed, code].map(|text| (text.to_lowercase(), code.to_owned())));
     }
@@ -114,7 +114,7 @@ pub(super) fn is_large_change(old: u64, new: u64) -> bool {
     steps::is_large_change(votes(old), votes(new))
 }
 
-/// Codes of all regions, parents before children.
+/// Codes of all regions. The nation is last.
 pub(super) fn region_codes() -> Vec<String> {
     NAMES.into_iter().map(|(code, _)| code).chain(["0"]).map(str::to_owned).collect()
 }

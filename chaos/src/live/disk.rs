@@ -44,7 +44,7 @@ impl PowerDisk {
         rustix::fs::syncfs(root).map_err(|error| error.to_string())
     }
 
-    /// Allocates all free space without writing data, because all images share one physical disk.
+    /// Fills the disk with `fallocate`. Writing real data would load the physical disk that all images share.
     pub(super) fn fill(&self) -> Result<(), String> {
         let file = File::create(self.target.join(FILLER)).map_err(|error| error.to_string())?;
         let (mut taken, mut part) = (0_u64, FILL_BYTES);
@@ -86,8 +86,8 @@ impl PowerDisk {
             mount.end()?;
         }
         self.mount = Some(Mount::again(&self.image, self.target.clone())?);
-        // A mount namespace created meanwhile holds a copy of the old mount, and the kernel then reuses that dead
-        // mount. A sync detects this.
+        // If another mount namespace holds a copy of the old mount, the kernel reuses the file system that was shut
+        // down instead of mounting a fresh one. A sync fails in that case.
         self.settle().map_err(|error| {
             format!(
                 "{} is still without power; another mount namespace may hold it: {error}",

@@ -1,8 +1,8 @@
 //! The `flood` scenario: clients without an account must not delay forms, whichever listener they flood (P8).
 //!
-//! Invariant: the check is a ratio within one run. The baseline is the worse of two quiet periods, one before and one
-//! after the floods. A period is repeated if the disk stalled for the harness too. The last attempt always counts, so a
-//! flood that causes such stalls still fails.
+//! Invariant: write latency under a flood is compared with the worse of two quiet periods of the same run, one before
+//! and one after the floods. A period is repeated if the harness's own flushes stalled, which points to the machine's
+//! disk. The last attempt always counts, so a flood that causes such stalls still fails.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -27,7 +27,7 @@ const SLOWDOWN_MAX: u32 = 3;
 /// Requests a second below which a flood proves nothing.
 const REQUESTS_PER_S_MIN: u64 = 20;
 
-/// A longer flush of the harness's own file counts as a disk stall. Virtual disks stall every few minutes.
+/// If a flush of the harness's own file takes longer than this, the disk stalled. Virtual disks do every few minutes.
 const STALL: Duration = Duration::from_millis(50);
 /// Maximum attempts at one period. The last attempt counts even if the disk stalled.
 const ATTEMPTS_MAX: u32 = 3;

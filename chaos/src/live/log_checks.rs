@@ -41,7 +41,7 @@ fn members(fleet: &Fleet) -> Vec<Visitor> {
     all.filter(|(place, _)| places.contains(place)).map(|(_, node)| node).collect()
 }
 
-/// Whether the feature level includes the log.
+/// Whether the cluster's feature level is high enough for the transparency log.
 pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, RunError> {
     let (_, node) = fleet.numbered().pop().ok_or_else(|| harness("no nodes"))?;
     Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)

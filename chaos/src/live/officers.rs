@@ -24,9 +24,9 @@ pub(super) const OFFICERS: u64 = 8;
 pub(super) const RACED: u64 = 6;
 /// Number of stations per officer that no other officer writes to.
 pub(super) const OWN: u64 = 24;
-/// The photographers' first station. Their stations follow those of the session workload.
+/// The first station of the photo workload. Its stations follow those of the officers and of the session workload.
 pub(super) const PHOTOGRAPHED_FIRST: u64 = RACED + (OFFICERS + 1) * OWN;
-/// Number of the photographers' stations.
+/// Number of stations of the photo workload.
 pub(super) const PHOTOGRAPHED: u64 = 18;
 /// All stations that are written to.
 pub(super) const STATIONS: u64 = PHOTOGRAPHED_FIRST + PHOTOGRAPHED;

@@ -65,7 +65,7 @@ struct Inner {
     clocks_wrong_us: u64,
 }
 
-/// A request in flight: client, subject and start time.
+/// A request in flight: client, station and start time.
 #[derive(Clone, Debug)]
 pub(super) struct Call {
     pub(super) client: String,
@@ -78,7 +78,7 @@ impl Record {
         Self { began: Instant::now(), inner: RefCell::default(), checkpoints: RefCell::default() }
     }
 
-    /// Begins the history of a new epoch with the writes that were acknowledged up to `index`.
+    /// Resets the record after a restore or recovery. Only the writes acknowledged up to `index` are kept.
     pub(super) fn keep_through(&self, index: u64) {
         let (kept, forms) = (self.acknowledged(), self.inner.borrow().forms);
         drop((self.inner.take(), self.checkpoints.take()));
@@ -183,7 +183,7 @@ impl Record {
         inner.note(call, kind, now, (ended, revision, index));
     }
 
-    /// Records a write that was or had to be refused before validation. It must have no effect.
+    /// Records a write that must have no effect, because it was refused or its session had ended.
     pub(super) fn barred(&self, value: u64) {
         self.inner.borrow_mut().sent.refused.insert(value);
     }
@@ -325,7 +325,7 @@ impl Record {
         self.inner.borrow().acknowledged.clone()
     }
 
-    /// The outcome of every value.
+    /// The outcome of every write, by form number.
     pub(super) fn sent(&self) -> WriteOutcomes {
         self.inner.borrow().sent.clone()
     }
@@ -370,7 +370,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn single_try_write_does_not_count_as_abandoned() {
+    fn unanswered_single_try_write_does_not_count_as_abandoned() {
         let unknown = |kind: &'static str| {
             let record = Record::new();
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };

@@ -1,4 +1,4 @@
-//! Counts a node's log again, and compares the result with the signed totals and with the totals that the node serves.
+//! Recounts the votes in a node's transparency log, and compares the result with the signed and the served totals.
 //!
 //! Invariant: the numbers come from the log's files alone. Call only after writes have stopped.
 
@@ -17,7 +17,7 @@ use super::record::Record;
 use super::visitor::Visitor;
 use crate::checkers::Violation;
 
-/// Recounts the first `size` entries, and checks the root of the totals at the size that `totals` names.
+/// Recounts the first `size` entries. On reaching the size of the checkpoint `totals`, checks its signed totals root.
 async fn count(
     node: &Visitor,
     contest: ContestId,

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use super::{RunError, harness};
 use crate::checkers::maintenance::RequestFailure;
 
-/// Same as in the `rakit` command: a lost SYN is resent after one second, and a planned restart may take as long.
+/// Connect timeout, as in the `rakit` command. It allows for a resent SYN (one second) and for a planned restart.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
 
 /// HTTP over TCP, with TLS where the URL says so.
@@ -33,7 +33,7 @@ pub(super) type HttpClient = Client<HttpTransport>;
 /// A failed request: port, time and kind of failure.
 type Attempt = (u16, Instant, RequestFailure);
 
-/// Failed requests kept. A run with more has failed anyway.
+/// Maximum number of failed requests to remember. A run with more has failed anyway.
 const MISSED_MAX: usize = 10_000;
 
 /// Classifies a failure.

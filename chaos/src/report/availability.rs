@@ -12,7 +12,7 @@ const WAIT_US: u64 = 100_000;
 /// A period in which writes were pending and none was answered.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Gap {
-    /// Start: the last answer, or the first request after it.
+    /// Start: the previous answer or, if no write was pending then, the next request.
     pub from_us: u64,
     /// End: the next answer, or the end of the run.
     pub to_us: u64,
@@ -38,13 +38,13 @@ pub struct Availability {
 struct PendingWrites<'w> {
     /// Writes not yet sent, the next one last.
     later: Vec<&'w Operation>,
-    /// Pending writes: their start times, ordered by end time.
+    /// Pending writes as (start, end). `ends` has the same writes as (end, start).
     waiting: BTreeSet<(u64, u64)>,
     ends: BTreeSet<(u64, u64)>,
 }
 
 impl<'w> PendingWrites<'w> {
-    /// Orders the writes by start time.
+    /// `writes` must be sorted by start time.
     fn of(writes: &[&'w Operation]) -> Self {
         let later = writes.iter().rev().copied().collect();
         Self { later, waiting: BTreeSet::new(), ends: BTreeSet::new() }

@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn doubled_latency_is_nine_units_higher() {
+    fn doubled_latency_is_drawn_nine_units_higher() {
         assert_eq!(height_of(10), 0);
         assert_eq!(height_of(1_000), 0);
         assert_eq!(height_of(2_000), 9);
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn late_times_are_clamped_to_axis() {
+    fn times_after_end_of_run_are_drawn_at_end_of_axis() {
         let scale = Scale(1_000);
         assert_eq!((scale.x(0), scale.x(1_000), scale.x(9_000)), (LEFT, LEFT + WIDTH, LEFT + WIDTH));
         assert_eq!(scale.column(9_000), usize::try_from(COLUMNS - 1).unwrap());

@@ -75,7 +75,7 @@ async fn sms_page_filters_rejections_and_flags_silent_gateway() {
 }
 
 #[tokio::test]
-async fn displayed_sms_code_submits_a_partial_form() {
+async fn sms_code_shown_in_back_office_can_submit_a_partial_form() {
     let world = with_sms().await;
     let (mut admin, gateway) = (signed_in(&world, "admin").await, world.token("gerbang").await);
     let send = async |code: &str| {

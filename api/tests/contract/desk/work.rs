@@ -1,4 +1,4 @@
-//! Second readings, steps on a form, bulk certification and the transaction lookup.
+//! Back office pages: second readings, holds and releases, bulk certification and the transaction lookup.
 
 use std::sync::atomic::Ordering;
 
@@ -9,7 +9,7 @@ use super::browser::Browser;
 use super::signed_in;
 use crate::world::{Reply, SECOND, STATION, World, form, tally};
 
-/// The boxes of a form as the page names them.
+/// The input fields of a form: for each box, its name on the page (a JSON pointer) and its value.
 fn boxes(form: &Value) -> Vec<(String, String)> {
     fn walk(value: &Value, pointer: &str, found: &mut Vec<(String, String)>) {
         match value {
@@ -31,7 +31,7 @@ async fn read(browser: &mut Browser<'_>, form: &Value) -> Reply {
     browser.fill(&path, (&path, "revisi"), &fields).await
 }
 
-/// A reading that does not add up: it is stored only after the box is ticked.
+/// Submits a reading that does not add up, expects the 422, and resubmits it with the confirmation box ticked.
 async fn confirmed(browser: &mut Browser<'_>, form: &Value) -> Reply {
     let asked = read(browser, form).await;
     assert!(asked.status == 422 && asked.text.contains("= 206, tetapi kotak ini berisi 200."), "{asked:?}");
@@ -75,7 +75,7 @@ async fn revote_page_starts_empty_and_asks_to_confirm_flags() {
 }
 
 #[tokio::test]
-async fn second_reading_is_blind_and_keeps_typed_input() {
+async fn second_reading_page_hides_stored_numbers_and_keeps_typed_input() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let blank = reader.get(&format!("/meja/formulir/ppwp/{STATION}/baca")).await;
@@ -149,7 +149,7 @@ async fn typed_reading_survives_end_of_session() {
     let fields: Vec<_> = boxes.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
     let over = reader.answer(&open, (&path, "revisi"), &fields).await;
     assert!(over.status == 401 && over.text.contains("target=\"_blank\""), "{over:?}");
-    // The user signs in again in another tab. The open page does not have the new token.
+    // The user signs in again in another tab. The page that is already open still has the old session's CSRF token.
     assert_eq!(reader.sign_in("pembaca", crate::world::PASSWORD).await.status, 303);
     let asked = reader.answer(&over, (&path, "revisi"), &[]).await;
     assert!(asked.status == 403 && asked.text.contains("sebelum pembaca masuk"), "{asked:?}");

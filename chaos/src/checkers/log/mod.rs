@@ -43,7 +43,7 @@ impl SignedCheckpoint {
     }
 }
 
-/// One of a node's two checkpoint files, as one process serves it.
+/// Where a checkpoint was read: the node, its process, and the path (`/log/checkpoint` or `/log/totals`).
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Source {
     pub node: u64,
@@ -98,8 +98,8 @@ impl Checkpoints {
         self.roots.get(origin).and_then(BTreeMap::last_key_value).map_or(0, |(size, _)| *size)
     }
 
-    /// Checks the first checkpoint after a restore or recovery. Its origin must be new. It must name a recorded log as
-    /// its predecessor, with the tree head of the `kept` entries.
+    /// Checks the first checkpoint after a restore or recovery. Its origin must be new. Its `previous` field must name
+    /// a recorded origin, and the tree head of the entries `kept` from that old log.
     pub fn check_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Violation> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {

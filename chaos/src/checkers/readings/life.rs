@@ -1,7 +1,7 @@
 //! A model of a form's life cycle: which role may take which step, and the resulting state.
 //!
-//! Invariant: written from `docs/running/forms.md`, independently of the product's code. It identifies forms by number
-//! and knows no fields, so the caller decides whether a change is large.
+//! Invariant: written from `docs/running/forms.md`, independently of the product's code. One number stands for a form's
+//! whole content, so the model sees no votes, and the caller decides whether a change is large.
 
 /// Identifies an account.
 pub type Person = u64;
@@ -12,7 +12,7 @@ pub type LargeChangeRule = fn(u64, u64) -> bool;
 pub enum Role {
     /// Reports and corrects.
     Officer,
-    /// Reads a second time.
+    /// Enters second readings.
     Reviewer,
     /// Holds, releases, approves, certifies.
     Certifier,
@@ -20,7 +20,7 @@ pub enum Role {
     Chief,
 }
 
-/// The level of a certification, highest first.
+/// The region level of a certification, highest first.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Level {
     Nation,
@@ -50,13 +50,13 @@ impl Level {
 pub enum FormAction {
     /// Reports or corrects the form, with or without a reason.
     Write {
-        /// The form's number.
+        /// The number that stands for the form's content.
         value: u64,
         reason: bool,
     },
     /// Enters a second reading.
     Read {
-        /// The number of the form as read.
+        /// The number that stands for the content that the reviewer entered.
         value: u64,
     },
     /// Excludes the form from the totals.

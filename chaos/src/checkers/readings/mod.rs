@@ -1,5 +1,5 @@
 //! Second readings and certification: each acknowledged step is in every node's history, was permitted for its account,
-//! and had the modelled effect. No author reviews their own form. The certified form is the agreed one.
+//! and had the modelled effect. No author reviews their own form. Certification does not change a form's content.
 //!
 //! Invariant: an unanswered step may be missing or appear at any position. A refusal must be correct for some state
 //! that the form had between the request and the answer.
@@ -39,11 +39,11 @@ pub struct Entry {
     pub kind: String,
     /// The form's revision after the event.
     pub revision: u32,
-    /// The form's number after the event.
+    /// The number that stands for the form's content after the event.
     pub value: u64,
-    /// The number of the form as read, if the event stores it.
+    /// For a review: the number that stands for the content that the reviewer entered.
     pub reading: Option<u64>,
-    /// For a certification: its level.
+    /// For a certification: its region level.
     pub level: Option<String>,
     pub index: u64,
 }
@@ -179,7 +179,7 @@ impl MatchedHistory {
     }
 }
 
-/// Whether a step was acknowledged as that event.
+/// Whether `step` was acknowledged with the log index of `entry`, and can cause an event of that kind.
 fn is_acknowledged_as(step: &Step, entry: &Entry) -> bool {
     let kinds: &[&str] = match step.asked.action {
         FormAction::Write { .. } => &["report", "correction"],
@@ -193,7 +193,7 @@ fn is_acknowledged_as(step: &Step, entry: &Entry) -> bool {
         && kinds.contains(&entry.kind.as_str())
 }
 
-/// The form that a step produces, if it matches both the event and the step's answer.
+/// Applies `step` to the model and returns the new form. Fails if that contradicts `entry` or the step's response.
 fn made(
     before: Option<&Form>,
     step: &Step,

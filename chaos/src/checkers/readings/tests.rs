@@ -86,7 +86,7 @@ fn altered_form_or_history_is_detected() {
         change(&mut other);
         check(&steps, &other, never)
     };
-    // The certified form differs from the agreed one.
+    // The certified form differs from the one that both readings agreed on.
     assert!(wrong(|held| held.history[2].value = 11).is_some());
     assert!(wrong(|held| held.value = 11).is_some());
     assert!(wrong(|held| held.state = "reviewed".to_owned()).is_some());
@@ -129,14 +129,14 @@ fn unanswered_step_appears_at_most_once() {
 }
 
 #[test]
-fn refusal_must_match_some_concurrent_state() {
+fn refusal_must_fit_a_state_that_form_had_during_request() {
     let (mut steps, shown) = certified();
     steps.push(step(5, 4, 1, FormAction::Certify(Level::Nation), refused("invalid-state")));
     assert!(check(&steps, &shown, never).unwrap().contains("was refused"));
-    // The same refusal is correct before the form was written.
+    // A refusal to certify is correct if the form had not been reported yet.
     steps[4] = step(0, 4, 1, CERTIFY, refused("stale-revision"));
     assert_eq!(check(&steps, &shown, never), None);
-    // During a concurrent step, either result is correct.
+    // A request that overlaps another step may see the form before or after that step.
     steps[4] = Step { called_us: 12, ended_us: 22, ..step(0, 2, 1, CERTIFY, refused("forbidden")) };
     assert_eq!(check(&steps, &shown, never), None);
     steps[4] =

@@ -1,4 +1,4 @@
-//! P12: one form by SMS counts once.
+//! P12: a form sent by SMS is counted exactly once.
 //!
 //! Invariant: the checker knows what each gateway received, not how the gateway parsed it. A form must be stored if an
 //! intact copy of each part reached one gateway. It may be stored if only damaged copies arrived, because a typed
@@ -48,7 +48,7 @@ pub struct Delivery {
     pub part: Option<(usize, usize)>,
     /// Whether the network changed it.
     pub damaged: bool,
-    /// Whether it was sent after the gateways had passed on all first forms.
+    /// Whether it is a correction that was sent again, after the gateways had forwarded all first revisions.
     pub resent: bool,
 }
 
@@ -68,10 +68,10 @@ impl SmsAnswer {
     }
 }
 
-/// A form that was also sent online, with the key of its SMS.
+/// A form that was also sent over HTTP, with the same idempotency key as its SMS.
 #[derive(Clone, Debug)]
 pub struct OnlineWrite {
-    /// The position of the form.
+    /// The position of the form in `SmsHistory::forms`.
     pub form: usize,
     /// The revision, log index and digest of the receipt, or the refusal.
     pub receipt: Result<(u32, u64, String), String>,
@@ -151,8 +151,8 @@ impl SmsHistory {
         parts.into_keys().collect()
     }
 
-    /// The pairs (form, gateway) for which the gateway must pass the form on and confirm it. A correction may overtake
-    /// its first form, so a correction is included only after it was sent again.
+    /// The pairs (form, gateway) for which the gateway must forward the form and send a receipt. A correction that
+    /// arrives before revision 1 is rightly rejected, so a correction is included only after it was sent again.
     fn due(&self, stored: &Revisions<'_>) -> BTreeSet<(usize, usize)> {
         self.complete(|delivery, form| {
             let before = || RevisionId { revision: form.id.revision - 1, ..form.id.clone() };

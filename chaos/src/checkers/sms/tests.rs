@@ -58,7 +58,7 @@ fn history() -> SmsHistory {
     }
 }
 
-/// The kinds of violations after a change.
+/// Applies `change` to the valid history, and returns the kinds of violations that the checker finds.
 fn kinds(change: impl FnOnce(&mut SmsHistory)) -> Vec<String> {
     let mut history = history();
     change(&mut history);
@@ -77,7 +77,7 @@ fn valid_sms_history_passes() {
 }
 
 #[test]
-fn form_is_due_once_intact_parts_reach_one_gateway() {
+fn form_must_be_stored_once_all_parts_reach_one_gateway_intact() {
     assert_eq!(kinds(without_correction), ["lost form"]);
     let excuses: [fn(&mut Delivery); 2] = [|it| it.resent = false, |it| it.damaged = true];
     for excuse in excuses {

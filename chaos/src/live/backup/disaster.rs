@@ -1,7 +1,7 @@
 //! Destroys a majority of the nodes under write load and recovers from the remaining node.
 //!
-//! Invariant: the survivor is killed first, so that it lacks acknowledged writes. A recovery without loss proves
-//! nothing.
+//! Invariant: the node that keeps its data (the survivor) is killed first, so that it misses acknowledged writes. A
+//! recovery that loses nothing would not test the announced loss.
 
 use serde_json::Value;
 

@@ -1,7 +1,7 @@
 //! A transient disk error: a flush fails, the node restarts on the same mount, and later on a new one.
 //!
-//! Invariant: the failed flush covers several pages, and the node's answer is needed for a majority. So a node that
-//! treats its page cache as durable acknowledges forms that only the leader's disk holds.
+//! Invariant: the failed flush covers several pages, and the leader needs this node for a majority. If the restarted
+//! node mistook its page cache for durable data, it would acknowledge forms that only the leader's disk holds.
 
 use std::fs::DirEntry;
 
@@ -14,7 +14,7 @@ use crate::live::officers::{OFFICERS, first_own};
 use crate::live::runner::Stage;
 use crate::live::{RunError, batches, harness, violation};
 
-/// Fails a flush of a follower, while no officer writes. Returns with all nodes up.
+/// Makes a follower's flush fail, and returns its position once all nodes are up again. Call while no officer writes.
 pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let Stage { fleet, officers, record, say, .. } = stage;
     wait_for_segments(fleet).await?;

@@ -29,7 +29,7 @@ const BEFORE_MORE: u64 = 60;
 const JITTER_MS: u64 = 40;
 /// Writes acknowledged while a minority is down, and again once all nodes are up.
 const BETWEEN: u64 = 10;
-/// Reads that a resumed node may leave unanswered before reading stops. Each takes the client's full deadline.
+/// Limit for unanswered reads of a resumed node. The harness stops there, because each takes the client's deadline.
 const UNANSWERED_MAX: u64 = 3;
 
 /// Rounds between two snapshots. The log is purged after each, so that faults also hit recycled segments.

@@ -19,7 +19,7 @@ pub(super) struct Round {
     pub(super) led: bool,
     /// Whether the disk failed before the process.
     pub(super) disk_first: bool,
-    /// Writes acknowledged before the fault, and from it to the end of the round.
+    /// Writes acknowledged in this round, before and after the fault began.
     pub(super) before: u64,
     pub(super) after: u64,
     /// Time from starting the nodes until all were ready.

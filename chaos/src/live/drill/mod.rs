@@ -1,7 +1,7 @@
 //! The `drill` scenario: every feature is in use while an operator follows each runbook under load.
 //!
-//! Invariant: users get no new credentials during the drill. After each runbook they continue with the tokens, sheets,
-//! secrets and keys that they had before it. When you add a feature to Rakit, add its user to `users`.
+//! Invariant: users get no new credentials during the drill. After each runbook they continue with the same tokens,
+//! printed codes, secrets and keys. When you add a feature to Rakit, add a client of that feature to `users`.
 
 mod phone;
 mod plan;

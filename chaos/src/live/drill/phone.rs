@@ -1,4 +1,4 @@
-//! An officer's phone and sheet.
+//! An officer's phone, and the printed sheet with the officer's codes.
 
 use api_contract::client::Call;
 use api_contract::dto::text::parse_hex;

@@ -79,7 +79,7 @@ async fn loaded(
     stage.under_load(Load::Paced, 0, script).await
 }
 
-/// Repeats a command, as the runbooks' `until` does.
+/// Repeats a command until it succeeds, like the shell's `until` loops in the runbooks.
 async fn until_done(fleet: &Fleet, args: &[&str]) -> Result<(), RunError> {
     let mut reason = String::new();
     let attempt = async || {
@@ -98,7 +98,7 @@ async fn replace_leader(fleet: &mut Fleet) -> Result<(), RunError> {
     until_done(fleet, &["node", "replace", &fleet.id(lost).to_string(), &new.to_string()]).await
 }
 
-/// Follows `docs/operating/lost-majority.md`. The survivor has a form but not yet its photo.
+/// Follows `docs/operating/lost-majority.md`. One photo is deleted from the survivor, as if it had not yet arrived.
 async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), RunError> {
     let script = async |stage: &mut Stage<'_>| disaster::inject(&mut stage.fleet, stage.record, writes).await;
     let survivor = stage.under_load(Load::Abandoned, 0, script).await?;
@@ -134,7 +134,8 @@ async fn begin_epoch(
     checks::exact_writes(&stage.fleet, stage.record, 0, kept).await?;
     log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
     stage.record.keep_through(kept);
-    // Sign in again, so that the load continues even if sessions were lost. The phones of `users` detect such a loss.
+    // The load signs in again, so that it continues even if sessions were lost. The phones in `users` keep their old
+    // tokens, so they detect such a loss.
     let operator = stage.fleet.officers(0);
     sign_in(&operator).await?;
     stage.officers.set_token(operator.token());

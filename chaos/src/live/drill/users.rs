@@ -39,14 +39,14 @@ pub(super) struct Users {
     stations: Range<u64>,
     /// Stations at which a form of these users was accepted.
     reported: Vec<String>,
-    /// The station and send time of the practice SMS. The phone network delivers that SMS again after each runbook.
+    /// The station and send time of an SMS from the rehearsal. It is delivered after each runbook and must be rejected.
     practice: (String, u64),
     photos: Vec<String>,
     lost_photos: BTreeSet<String>,
     /// For a recovery or restore: the number of lost photos that the command announced, if any.
     announced: Vec<Option<u64>>,
     edge: Option<usize>,
-    /// A station that had a repeated vote. An option is then disqualified too.
+    /// The station that had a revote, if any. If set, one option of the contest is disqualified too.
     repeated: Option<String>,
 }
 
@@ -104,7 +104,7 @@ async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, RunE
 }
 
 impl Users {
-    /// Hands out the sheets, rehearses, amends the contest, and registers the witness.
+    /// Issues the officers' printed codes, registers the witness, runs a rehearsal, and amends the contest.
     pub(super) async fn prepare(stage: &mut Stage<'_>, runbooks: usize) -> Result<Self, RunError> {
         let Stage { fleet, officers: admin, record, .. } = stage;
         let gateway = json!({"username": GATEWAY, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
@@ -163,7 +163,7 @@ impl Users {
         as_admin(fleet, &["contests", "disqualify", country::CONTEST, "--number", "3"]).await
     }
 
-    /// Lets an edge join, unless the last one is still a member.
+    /// Adds an edge node, unless the previous edge node is still a member.
     pub(super) async fn keep_edge(&mut self, fleet: &mut Fleet) -> Result<(), RunError> {
         if self.edge.is_none_or(|edge| !fleet.members().contains(&edge)) {
             self.edge = Some(fleet.join_and_start(&Guest { edge: true, ..Guest::default() }).await?.0);
@@ -294,8 +294,8 @@ impl Users {
     }
 }
 
-/// Publishes the current keys. With these keys, the witness must cosign the log that the edge serves, and the verifier
-/// must accept that log.
+/// Fetches the transparency log's current key list from the leader. With these keys, the witness must cosign the log
+/// that the edge serves, and the verifier must accept that log.
 async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunError> {
     let (http, keys) = (http(fleet)?, fleet.folder().join("keys"));
     let voter = fleet.spec(fleet.require_leader().await?)?;
@@ -314,7 +314,7 @@ async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunErr
                 .await
                 .map(drop);
         last.as_ref().ok()?;
-        // The verdict is open while the edge's files catch up with the last forms.
+        // The verifier fails until the edge's files include the last forms, so this step is retried too.
         let mut verify =
             kit::command::rakit(fleet.rakit(), ["verify", "results", edge, "--strict", "--keys"]);
         last = operator::succeed(verify.arg(&keys), "a recount").await.map(drop);

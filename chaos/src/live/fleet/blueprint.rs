@@ -1,4 +1,4 @@
-//! The configuration of a fleet.
+//! The configuration of a fleet, which is a test cluster of real processes.
 //!
 //! Invariant: anything not set here keeps the default of the program under test and of this machine.
 
@@ -11,8 +11,8 @@ use crate::live::{CommonArguments, country};
 pub(in crate::live) struct Blueprint {
     /// The program under test.
     pub(in crate::live) rakit: PathBuf,
-    /// Programs assigned round-robin to the initial nodes; the first one creates their data. If empty, the program
-    /// under test.
+    /// Binaries assigned round-robin to the initial nodes. The first binary also runs `rakit init`. If the list is
+    /// empty, all nodes run the program under test.
     pub(in crate::live) founders: Vec<PathBuf>,
     /// Parent directory for the fleet's files.
     pub(in crate::live) parent_dir: PathBuf,

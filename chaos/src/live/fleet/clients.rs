@@ -40,7 +40,7 @@ impl Fleet {
         (0..count).map(client).collect()
     }
 
-    /// An officer client for all nodes and `guests` future ones, not signed in.
+    /// An officer client that is not signed in. It knows all current nodes and the next `guests` nodes that will join.
     pub(in crate::live) fn officers(&self, guests: usize) -> HttpClient {
         HttpClient::new(Arc::clone(&self.transport), settings_of(self.officer_urls(guests), 30_000, 7_000))
     }
@@ -94,13 +94,13 @@ impl Fleet {
     fn once(&self, url: &str) -> HttpClient {
         const PATIENCE_MS: u64 = 3_000;
         let settings = settings_of(vec![url.to_owned()], PATIENCE_MS, PATIENCE_MS);
-        // Jitter shortens a pause by at most half, so this pause always exceeds the deadline.
+        // Disable retries with a backoff that outlasts the deadline, even after jitter has halved it.
         let pause_ms = PATIENCE_MS * 2;
         let settings = ClientSettings { backoff_first_ms: pause_ms, backoff_ms_max: pause_ms, ..settings };
         HttpClient::new(Arc::clone(&self.transport), settings)
     }
 
-    /// Clients for polling each node, which do not wait.
+    /// Clients for polling each node, with a deadline of 300 ms.
     pub(in crate::live) fn probes(&self) -> Vec<NodeProbe> {
         let probe = |node: &Node| NodeProbe {
             id: node.spec.id,

@@ -14,8 +14,8 @@ impl Fleet {
         std::fs::remove_dir_all(self.data_of(place)?).map_err(harness)
     }
 
-    /// Runs `rakit restore` after all members are destroyed, and starts its nodes at the next positions. Returns what
-    /// it printed.
+    /// Runs `rakit restore`, appends the restored nodes to the fleet and starts them. Returns the command's JSON
+    /// output. Call after all members are destroyed.
     pub(in crate::live) async fn restore(&mut self, backups: &str, nodes: usize) -> Result<Value, RunError> {
         let made = self.folder().join("made");
         std::fs::rename(&made, made.with_extension("old")).map_err(harness)?;

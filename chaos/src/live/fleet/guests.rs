@@ -37,7 +37,7 @@ impl Fleet {
         first
     }
 
-    /// Opens an invitation.
+    /// Runs `rakit node invite`, which writes the invitation file `NAME.json`.
     pub(in crate::live) async fn host(&self, name: &str, edge: bool) -> Result<Invitation, RunError> {
         let mut invite = self.command(&["--json", "node", "invite"]);
         invite.args(edge.then_some("--edge"));
@@ -71,7 +71,7 @@ impl Fleet {
         Ok(id)
     }
 
-    /// Invites, joins and starts a new node, and waits until it follows. Returns its position and ID.
+    /// Invites, joins and starts a new node, and waits until it is ready. Returns its position and ID.
     pub(in crate::live) async fn join_and_start(&mut self, guest: &Guest) -> Result<(usize, u64), RunError> {
         // An edge gets an officer listener too, so that it can be promoted.
         let place = self.add_empty(&Guest { edge: false, ..guest.clone() })?;

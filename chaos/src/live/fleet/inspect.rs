@@ -46,7 +46,7 @@ impl Fleet {
         }
     }
 
-    /// Separate public clients for polling the members. They do not wait.
+    /// Separate public clients for polling the members, with a deadline of 300 ms.
     pub(in crate::live) fn status_clients(&self) -> Vec<HttpClient> {
         self.nodes.iter().filter(|node| node.member).map(|node| self.client(&node.spec.public, 300)).collect()
     }

@@ -50,12 +50,12 @@ pub(super) struct Fleet {
 }
 
 impl Fleet {
-    /// Creates and starts the cluster. Also returns a signed-in officer client and, if disks cannot lose power here,
-    /// the reason.
+    /// Creates and starts the cluster. Also returns a signed-in officer client and, if this machine cannot simulate
+    /// power loss, the reason.
     pub(super) async fn build(blueprint: &Blueprint) -> Result<(Self, HttpClient, Option<String>), RunError> {
         let folder = tempfile::Builder::new().prefix("rakit-chaos-").tempdir_in(&blueprint.parent_dir);
         let folder = folder.map_err(harness)?;
-        // This thread stays in the hub namespace until `hosts` is dropped.
+        // This thread stays in the clients' network namespace (the hub) until `hosts` is dropped.
         let mut hosts = blueprint.hosts.then(|| Hosts::new(blueprint.nodes)).transpose().map_err(harness)?;
         let base_port = ports::free(setup::PORT_PLACES).map_err(harness)?;
         let names = hosts.iter().flat_map(|_| (0..blueprint.nodes).map(Hosts::address)).collect::<Vec<_>>();
@@ -106,13 +106,13 @@ impl Fleet {
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
         fleet.wait_founded().await?;
-        // A program without `rakit init --level` creates the cluster at level 1.
+        // An older release has no `rakit init --level`, and creates the cluster at feature level 1.
         fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
     }
 
-    /// Adds a node without starting it. Its log is outside its directory, which may lose power.
+    /// Adds a node without starting it. Its log file is outside its directory, so that a power loss drops no lines.
     fn add(&mut self, kind: &str, spec: kit::node::Node) -> &mut Node {
         let place = self.nodes.len();
         let log = self.folder.path().join(format!("node-{place}.log"));
@@ -121,7 +121,8 @@ impl Fleet {
         self.nodes.push_mut(Node::new(format!("{kind}-{place}"), spec, &self.transport))
     }
 
-    /// Loads the country, signs in, and makes the data durable even if a bug is injected.
+    /// Loads the sample country and signs in. Then syncs the disks, because an injected bug may disable the nodes' own
+    /// flushes.
     async fn found(&self, officers: &HttpClient, stations: u64) -> Result<(), RunError> {
         let operator = self.operators().next().ok_or_else(|| harness("no nodes"))?;
         operator.define_regions(Uuid::new_v4(), &country::regions(stations)).await.map_err(harness)?;
@@ -238,7 +239,7 @@ impl Fleet {
         false
     }
 
-    /// Whether a node's process has ended by itself.
+    /// Whether a node has no running process: it has exited, was killed or was never started.
     pub(super) fn ended(&mut self, node: usize) -> bool {
         let process = self.nodes.get_mut(node).and_then(|node| node.process.as_mut());
         process.is_none_or(|process| process.ended().is_some())

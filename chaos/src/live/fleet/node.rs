@@ -19,7 +19,7 @@ use crate::live::{RunError, violation};
 const READY_MAX: Duration = Duration::from_mins(1);
 /// Deadline for one readiness check.
 const POLL_MS: u64 = 300;
-/// Deadline for reading one page. A node that lost acknowledged writes never reaches the requested index.
+/// Deadline for one read. It ends the wait for a `min_index` that a node never reaches because it lost writes.
 const READ_MS: u64 = 10_000;
 
 /// A node, whether running or not.
@@ -34,7 +34,7 @@ pub(super) struct Node {
     /// Whether it is a member. Only members are queried.
     pub(super) member: bool,
     pub(super) public: HttpClient,
-    /// A second public client, for polls that do not wait.
+    /// A second public client, with a short deadline for polling.
     pub(super) status_client: HttpClient,
     pub(super) operator: HttpClient,
     ops: HttpClient,

@@ -1,4 +1,4 @@
-//! Changes the programs and ports of nodes and the feature level, for rollouts.
+//! Support for rollouts: changes a node's binary, releases its held ports, and raises the cluster's feature level.
 //!
 //! Invariant: changes of a node take effect at its next start.
 
@@ -20,7 +20,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Waits until the first node has carried out its founding plan, which includes the first account.
+    /// Waits until the first node has applied and deleted `founding.json`, which creates the cluster's first account.
     pub(super) async fn wait_founded(&self) -> Result<(), RunError> {
         let plan = self.data_of(0)?.join("founding.json");
         let founded = poll(PATIENCE, async || (!plan.exists()).then_some(())).await;
@@ -38,7 +38,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Restarts all members with the program under test, and raises the level to its newest.
+    /// Restarts all members with the program under test, and raises the feature level to the newest one.
     pub(in crate::live) async fn finish_upgrade(&mut self) -> Result<(), RunError> {
         let (members, rakit) = (self.members(), self.rakit.clone());
         let active = self.operator(0)?.cluster().await.map_err(harness)?.value.level.max(1);

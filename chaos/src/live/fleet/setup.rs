@@ -13,7 +13,7 @@ use crate::live::disk::PowerDisk;
 use crate::live::links::LinkProxy;
 use crate::live::{RunError, harness};
 
-/// Guests for which there are ports.
+/// Number of nodes that can join later (guests). Their ports are reserved in advance.
 pub(super) const GUESTS_MAX: usize = 20;
 /// Size of the port range in nodes: three initial nodes, the guests, and one for the harness.
 pub(super) const PORT_PLACES: u16 = 24;
@@ -40,7 +40,7 @@ pub(super) fn sockets(
 
 /// A node's peer listen address when a proxy occupies the advertised one.
 fn behind(base_port: u16, place: usize) -> String {
-    /// Beyond the ports that `rakit init` gives a node.
+    /// Offset from the node's first port. It lies above the ports that `rakit init` gives the node.
     const BEHIND: u16 = 5;
     let [public, ..] = ports::of(base_port, place);
     format!("127.0.0.1:{}", public + BEHIND)

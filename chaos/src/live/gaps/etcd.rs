@@ -18,8 +18,8 @@ use crate::live::transport::{HttpClient, HttpTransport};
 use crate::live::window::{Window, progress};
 use crate::live::{RunError, harness};
 
-/// A member that forwards a put to a dead leader blocks for 5 s plus two election timeouts, so the client fails over
-/// sooner.
+/// Timeout of one attempt. It is short, because an etcd member that forwards a put to a dead leader blocks for 5 s plus
+/// two election timeouts.
 const ATTEMPT_MS: u64 = 1_000;
 /// Length of an encoded value, matching the size of a form.
 const VALUE_LETTERS: usize = 900;
@@ -78,5 +78,5 @@ async fn write(client: &HttpClient, record: &Record, writer: u64, stop: &Cell<bo
     Ok(())
 }
 
-/// Writes acknowledged before and after each event.
+/// Number of acknowledged writes to wait for before and after each kill or leadership transfer.
 pub(super) const AROUND: u64 = 30;

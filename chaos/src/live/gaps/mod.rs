@@ -19,7 +19,7 @@ use super::{CommonArguments, RunError, on_one_thread, violation};
 
 /// Limit for the gap of a leadership transfer.
 const HANDOVER_MUST: Duration = Duration::from_millis(250);
-/// Limits for the median and the longest gap after a leader kill, with profile `lan`.
+/// Limits for the median and the 99th percentile of the gaps after a leader kill, with profile `lan`.
 const KILL_MEDIAN_MUST: Duration = Duration::from_millis(800);
 const KILL_SLOWEST_MUST: Duration = Duration::from_millis(1_500);
 
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn transfer_gap_above_limit_is_violation() {
+    fn leadership_transfer_gap_above_limit_is_violation() {
         let gaps: Vec<Duration> = (1..=100).map(Duration::from_millis).collect();
         let mut measured =
             Gaps { handovers: gaps, kills: vec![Duration::from_millis(700)], ..Gaps::default() };

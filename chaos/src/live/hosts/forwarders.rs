@@ -1,4 +1,4 @@
-//! Forwards ports from the hub to the loopback of each node's namespace, to reach the operator listeners.
+//! Forwards ports from the clients' namespace (the hub) to each node's loopback, to reach the operator listeners.
 //!
 //! Invariant: a forwarder carries no peer traffic, so partitions never affect it.
 

@@ -164,7 +164,7 @@ mod tests {
             let hosts = Hosts::new(3)?;
             assert!(reaches(&hosts, 0, 1) && reaches(&hosts, 2, 1));
             hosts.set(&[(0, 1)], Drops::All)?;
-            // A one-way cut blocks both the host's requests and its replies.
+            // A one-way cut drops host 0's replies too, so no connection between the two works in either direction.
             assert!(is_cut(&hosts, 0, 1) && is_cut(&hosts, 1, 0) && reaches(&hosts, 2, 1));
             hosts.heal()?;
             assert!(reaches(&hosts, 0, 1));

@@ -46,7 +46,7 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
         format!("a witness missed the new key: {report:?}")
     })?;
 
-    // The fork has two of three signatures. That would be a majority if the stolen key were still valid.
+    // The stolen key and one valid key sign the fork. That would be a majority if the stolen key were still valid.
     let mirror = super::lies::serve(fleet, log.forked().signed(&keys)?).await?;
     let after = history.current.refuses(fleet, &mirror.url, "signature").await?;
     Ok([before, vec![format!("after the replacement, {after}")]].concat())
@@ -83,7 +83,7 @@ async fn cosigned_ms(fleet: &Fleet, name: &str) -> Option<u64> {
     Some(SignedCheckpoint::parse(note.as_str()?.as_bytes()).ok()?.statement.at.0)
 }
 
-/// The first node's page about the log.
+/// The first node's public page about the transparency log.
 async fn page(fleet: &Fleet) -> Option<String> {
     String::from_utf8(file(&first(fleet).ok()?, "/periksa").await.ok()?.into()).ok()
 }
@@ -93,7 +93,7 @@ async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
     Some(page(fleet).await?.split_once(&format!("{name}: sampai "))?.1.split_once('<')?.0.to_owned())
 }
 
-/// Sets all clocks ahead, and waits for the log time to catch up. Each entry advances it by a limited step.
+/// Sets all clocks ahead, and waits for log time to catch up. Each Raft entry advances log time by a limited step.
 async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), RunError> {
     let node = fleet.public(0)?;
     let before = node.status().await.map_err(violation)?.value.index;

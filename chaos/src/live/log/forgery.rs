@@ -42,7 +42,7 @@ impl LogCopy {
         fork
     }
 
-    /// The same log with a `totals` line that is not the root of its sums.
+    /// The same log with a wrong root hash in the checkpoint's `totals` line.
     pub(super) fn with_other_totals(&self) -> Self {
         Self { statement: Statement { totals: Some([7; 32]), ..self.statement.clone() }, ..self.clone() }
     }

@@ -13,7 +13,7 @@ use crate::live::{RunError, harness, violation};
 /// Writes between two cosignatures.
 pub(super) const WRITES_LATER: u64 = 20;
 
-/// A log at two sizes, and a witness of each.
+/// Two copies of the same log, an earlier and a later one, each cosigned by a different witness.
 pub(super) struct History {
     pub(super) early: LogCopy,
     pub(super) late: LogCopy,

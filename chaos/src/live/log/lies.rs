@@ -14,10 +14,10 @@ use crate::live::fleet::Fleet;
 use crate::live::log_files::{self, file};
 use crate::live::{RunError, country, harness, violation};
 
-/// The verdicts of the outsiders that detected a bug.
+/// One line from each witness or verifier that detected the injected bug.
 pub(super) type Verdicts = Result<Vec<String>, RunError>;
 
-/// Starts a mirror of the first node with these files.
+/// Starts a mirror of the first node that serves `files` in place of the node's own.
 pub(super) async fn serve(fleet: &Fleet, files: Files) -> Result<Mirror, RunError> {
     Mirror::start(first(fleet)?, files).await
 }
@@ -70,7 +70,7 @@ pub(super) async fn wrong_total(fleet: &Fleet, history: &History) -> Verdicts {
 }
 
 pub(super) async fn old_checkpoint(fleet: &Fleet, history: &History) -> Verdicts {
-    // Ed25519 is deterministic, so these are signatures that the nodes have published.
+    // Ed25519 is deterministic, so signing the old checkpoint again yields signatures that the nodes really published.
     let mirror = serve(fleet, history.early.signed(&majority(fleet, &history.early)?)?).await?;
     Ok(vec![history.current.refuses(fleet, &mirror.url, "went-back").await?])
 }

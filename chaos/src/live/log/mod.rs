@@ -1,4 +1,4 @@
-//! The `log` scenario: injects bugs into what the transparency log shows, and checks that outsiders notice each.
+//! The `log` scenario: falsifies the transparency log, and checks that a witness or `rakit verify` detects each case.
 //!
 //! Invariant: witnesses and verifier first accept the honest log, so that a rejection is due to the injected bug.
 
@@ -58,7 +58,7 @@ pub struct Plan {
 /// Writes before the first cosignature: more than one tile.
 const WRITES_EARLY: u64 = 260;
 
-/// Runs the plan. Reports each step to `say`, and returns one line for each verdict of an outsider.
+/// Runs the plan. Reports each step to `say`, and returns one line for each verdict of a witness or the verifier.
 ///
 /// # Errors
 /// An injected bug that was not detected, another broken promise, or a harness failure.
@@ -100,7 +100,7 @@ async fn prepare(stage: &mut Stage<'_>) -> Result<History, RunError> {
     let late = grow(stage, WRITES_LATER).await?;
     current.cosigns(&stage.fleet).await?;
     outsiders::verified(&stage.fleet, &stage.fleet.spec(0)?.public).await?;
-    // An honest mirror, to show that outsiders do not reject a mirror as such.
+    // Control case: the verifier must accept a mirror that serves the true log.
     let mirror = lies::serve(&stage.fleet, late.signed(&lies::majority(&stage.fleet, &late)?)?).await?;
     outsiders::verified(&stage.fleet, &mirror.url).await?;
     (stage.say)(&format!("witnesses cosigned {} and {} entries", early.entries.len(), late.entries.len()));

@@ -1,4 +1,4 @@
-//! Runs the programs of outsiders, `rakit witness` and `rakit verify`, and compares their verdicts with the expected.
+//! Runs `rakit witness` and `rakit verify`, as an outsider would, and checks that they report the expected verdict.
 //!
 //! Invariant: the exit code and the kind of fault must both be the documented ones.
 

@@ -69,7 +69,7 @@ pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), 
     Ok(())
 }
 
-/// When the leader dies in that round, in percent of the time that the change takes.
+/// When to kill the leader in `round`, in percent of the time that the change takes.
 fn share(round: u32) -> Option<u32> {
     SHARES.get(round as usize % SHARES.len()).copied()
 }

@@ -13,7 +13,7 @@ use crate::live::record::Record;
 use crate::live::window::{Window, progress};
 use crate::live::{CommonArguments, RunError, operator, require, violation};
 
-/// Writes acknowledged before and after each change.
+/// Number of acknowledged writes to wait for before and after each change.
 const AROUND: u64 = 20;
 
 /// The arguments of `members`.
@@ -41,7 +41,7 @@ pub(super) struct MembersRun<'a> {
 }
 
 impl MembersRun<'_> {
-    /// Runs one step and measures the writes from before it until after it.
+    /// Runs one step and reports its effect on writes: retries, latency and the longest gap.
     pub(super) async fn measured<T>(
         &mut self,
         what: &str,

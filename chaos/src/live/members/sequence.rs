@@ -64,7 +64,7 @@ async fn shrink(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     Ok(())
 }
 
-/// Replaces a dead voter by a guest in one change, then restarts the dead node.
+/// Replaces a dead voter by a new node in one change, then restarts the dead node.
 async fn replace_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let dead = stage.measured("a dead voter is replaced", async |stage| {
         let leader = stage.fleet.require_leader().await?;

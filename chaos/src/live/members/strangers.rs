@@ -116,10 +116,10 @@ fn set(invitation: &mut Value, key: &str, text: &str) -> Result<(), RunError> {
     Ok(())
 }
 
-/// A voter loses its data. It cannot return under its old ID, but joins under a new one and replaces itself.
+/// A voter loses its data. It cannot return under its old ID, so it joins under a new ID that replaces the old one.
 pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
-    // Pick a guest: the initial nodes keep their certificates elsewhere.
+    // Pick a node that joined later, because the initial nodes keep their certificates in another directory.
     let guests = stage.fleet.members().into_iter().filter(|place| *place >= super::super::fleet::NODES);
     let place =
         guests.into_iter().find(|place| *place != leader).ok_or_else(|| harness("no guest follows"))?;

@@ -56,7 +56,7 @@ async fn never_started(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> 
     stage.order(&["node", "remove", &id]).await
 }
 
-/// With two of five nodes dead, changes that need either of them are refused.
+/// With two of five nodes dead, removing a running node and transferring leadership to a dead one must be refused.
 pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
     let others: Vec<usize> = stage.fleet.members().into_iter().filter(|place| *place != leader).collect();
@@ -64,7 +64,7 @@ pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError
     stage.fleet.kill(*first);
     stage.fleet.kill(*second);
     let [dead, living] = [first, living].map(|place| stage.fleet.id(*place).to_string());
-    // Until the leader notices the dead nodes, it may accept the command, since the remaining nodes are a majority.
+    // Wait for the leader to notice the dead nodes. Until then it counts them as online and may accept a removal.
     unreachable(stage, [*first, *second]).await?;
     stage.refuses(&["node", "remove", &living], "majority").await?;
     let leads = stage.fleet.id(leader).to_string();
@@ -83,7 +83,7 @@ async fn unreachable(stage: &MembersRun<'_>, gone: [usize; 2]) -> Result<(), Run
     noticed.await.ok_or_else(|| violation("dead nodes are shown as reachable"))
 }
 
-/// With three voters, removing one must be forced.
+/// With three voters, removing one must be refused unless `--force` is given.
 pub(super) async fn with_three(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let numbers = numbers(stage).await?;
     let [one, .., leader] = numbers.as_slice() else { return Err(harness("too few nodes")) };

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness};
 
-/// Long enough for the node to check its disk, and to exit if it cannot continue.
+/// How long the disk stays full: enough for the node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
 
 /// What a node logs when a write to a database finds no space.

@@ -12,7 +12,7 @@ use crate::live::{RunError, harness, violation};
 
 /// Deadline for another node to become leader.
 const TAKEOVER_MAX: Duration = Duration::from_secs(3);
-/// The node ends after ten seconds without a flush; twice that on a busy machine.
+/// Deadline for the node to exit. It exits after ten seconds without a flush; the rest allows for a busy machine.
 const END_MAX: Duration = Duration::from_secs(20);
 const PACE: Duration = Duration::from_millis(10);
 

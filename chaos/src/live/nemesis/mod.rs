@@ -13,7 +13,7 @@ use std::time::Duration;
 use super::fleet::Fleet;
 use super::{RunError, require};
 
-/// Far longer than any election.
+/// How long the leader is paused: far longer than any election.
 const PAUSE: Duration = Duration::from_secs(10);
 
 /// A fault of the `crash` scenario.

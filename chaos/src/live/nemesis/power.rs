@@ -1,7 +1,7 @@
 //! Power loss: the process dies and unflushed writes are lost.
 //!
-//! Invariant: no node sees the result of a flush that overlaps the cut. ext4 can report success for such a flush and
-//! lose its data, which a disk without power cannot do.
+//! Invariant: no node sees the result of a flush that overlaps the power cut. ext4 can report success for such a flush
+//! and still lose its data. After a real power loss, the flush would never return.
 
 use std::time::Duration;
 

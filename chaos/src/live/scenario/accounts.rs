@@ -47,7 +47,7 @@ impl AdminClient<'_> {
         let line = content(ADMIN, "account_created", username, &defined(role));
         match self.issue_code(call, line).await? {
             CodeIssued { code: Some(code), .. } => Some(code),
-            // The first answer was lost, and the code with it.
+            // The first response was lost, and a replay does not repeat the code. Issue a new one.
             CodeIssued { code: None, .. } => self.reset(username, role).await,
         }
     }
@@ -162,7 +162,7 @@ pub(super) async fn sign_out(
             Answer::None => perhaps = true,
             Answer::Accepted | Answer::Unauthenticated => {
                 if answer == Answer::Accepted || perhaps {
-                    // An unanswered earlier call ended the session, unless another client did meanwhile.
+                    // A 401 after an unanswered try is recorded as unknown: that try or another client ended it.
                     record.acted(signed_out(username), called_us, answer == Answer::Accepted);
                 }
                 return if perhaps { Answer::Accepted } else { answer };

@@ -39,11 +39,11 @@ pub(super) struct AudienceObservations {
 pub(super) struct AudienceClients {
     /// An officer client for each node, for the session workload.
     officers: Vec<HttpClient>,
-    /// The same for the one-time code workload.
+    /// An officer client for each node, for the one-time code workload.
     codes: Vec<HttpClient>,
-    /// The same for the auditor.
+    /// An officer client for each node, for the auditor.
     archive: Vec<HttpClient>,
-    /// The photographer's client, then the administrator's.
+    /// The client that uploads photos, then the administrator's client.
     signed_in: [HttpClient; 2],
     /// Clients of the staff, who stay signed in. The auditor's is last.
     staff: Vec<HttpClient>,

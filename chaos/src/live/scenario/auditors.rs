@@ -1,4 +1,4 @@
-//! An auditor who reads the audit log from changing nodes, and finally reads all of it from each node.
+//! An auditor who follows the audit log, asking a random node for each page. At the end it reads each node's whole log.
 //!
 //! Invariant: earlier reads are a prefix of every later read. Only lines about this run's accounts and sessions are
 //! checked.
@@ -46,7 +46,7 @@ pub(super) struct AuditorContext<'r> {
 pub(super) struct AuditProgress {
     lines: Vec<Line>,
     next: Option<String>,
-    /// Lines after the cursor, which the next page repeats.
+    /// Lines from the last page, which had no `next` cursor. The next request returns them again.
     tail: Vec<Line>,
 }
 
@@ -116,7 +116,8 @@ pub(super) async fn finish(context: AuditorContext<'_>, read: &AuditProgress, mu
         inject_bug(context.injected, place, &names, &mut lines);
         let ours: Vec<Line> = lines.iter().filter(|line| is_ours(line, &names)).cloned().collect();
         let sightings = record.refusals().into_iter().map(|(name, (least, most))| {
-            // A killed node loses the failed sign-ins of its last seconds.
+            // A killed node loses the failed sign-ins of its last seconds. Only `STRANGER` fails after all faults, so
+            // only that name has a lower bound.
             let least = if name == STRANGER { least } else { 0 };
             let seen: Vec<Line> =
                 lines.iter().filter(|line| line.content.event == SIGHTING).cloned().collect();

@@ -21,7 +21,7 @@ use crate::checkers::revocation::{Answer, Tokens};
 use crate::live::transport::HttpClient;
 use crate::rng::Rng;
 
-/// Between two rounds.
+/// Pause between two rounds.
 const PACE: Duration = Duration::from_millis(600);
 /// Role of the new accounts.
 const ROLE: &str = "officer";
@@ -31,7 +31,7 @@ const PATIENCE: usize = 5;
 const WRONG_MAX: u32 = 80;
 /// Closed tokens kept for the final check.
 const KEPT_MAX: usize = 30;
-/// Sessions closed after the cluster has settled, to measure how long their tokens keep working.
+/// Number of sessions to close after the cluster has settled, to measure how long their tokens keep working.
 const LAST_ROUNDS: u64 = 2;
 /// How long a token is polled after its session ends.
 const LAST_MAX: Duration = Duration::from_secs(5);
@@ -282,8 +282,8 @@ impl CodesContext<'_> {
         }
     }
 
-    /// Reads with a token. A node that accepts it is asked again, because the first read made it catch up with the log.
-    /// Returns `None` if the node restarted in between.
+    /// Reads with a token. A lagging node may accept a closed token, but that read makes it catch up. So if the first
+    /// read is accepted, a second one decides. Returns `None` if the node restarted in between.
     async fn read(&self, place: usize, token: &str) -> Option<Answer> {
         let process = || self.probes.get(place).map(|node| node.process.load(Ordering::Relaxed));
         let before = process();

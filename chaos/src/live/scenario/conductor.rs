@@ -1,7 +1,7 @@
 //! Injects faults in sequence and waits for recovery after each.
 //!
-//! Invariant: the seed determines the order, targets and durations of faults. Failures during planned maintenance are
-//! reported by step.
+//! Invariant: the seed determines the order, targets and durations of faults. Requests that fail during planned
+//! maintenance are reported with the rollout step in which they failed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -167,7 +167,7 @@ async fn elapsed_when(began: Instant, holds: impl AsyncFn() -> bool) -> Option<u
     Some(millis(began.elapsed()))
 }
 
-/// Failed requests, grouped by the command's step at that time; "none" if there are none.
+/// Summarises failed requests by the rollout step in which each failed. Returns "none" if no request failed.
 fn by_step(missed: &[(Instant, RequestFailure)], steps: &[(Instant, String)]) -> String {
     let mut all: BTreeMap<usize, Vec<RequestFailure>> = BTreeMap::new();
     for (at, missed) in missed {

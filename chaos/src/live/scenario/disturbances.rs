@@ -1,4 +1,4 @@
-//! Disturbances that overlap a fault: a flood of readers, a backup, or a second fault.
+//! Disturbances that overlap a fault: a flood of readers, a backup, or slow links.
 //!
 //! Invariant: a disturbance and its fault never wait for each other. A disturbance ends on drop.
 

@@ -1,4 +1,4 @@
-//! Readers who follow the change feed across changing nodes.
+//! Clients that follow the change feed and switch between nodes.
 //!
 //! Invariant: a reader has one cursor and one request in flight. At the end it reads past all acknowledged writes.
 
@@ -80,7 +80,7 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
     for change in &page.changes {
         let named =
             country::number_of_station(&change.station).filter(|_| change.contest == country::CONTEST);
-        // Forms with second readings are checked by their histories instead.
+        // For stations with second readings, only the index is tracked here. The `readings` checker does the rest.
         if let Some(station) = named.filter(|station| *station >= READ_FIRST) {
             steps.push((station, change.index));
             continue;

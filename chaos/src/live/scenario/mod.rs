@@ -152,7 +152,7 @@ async fn play(
     report: &mut RunReport,
     say: &mut dyn FnMut(&str),
 ) -> Result<(), RunError> {
-    // A scanner without any signature does not start.
+    // The blind scanner gets a signature that matches no upload, because it does not start without any.
     let virus =
         if plan.bugs.contains(&ScenarioBug::BlindScanner) { "in no upload" } else { photographers::VIRUS };
     let parent = plan.common.parent_dir();

@@ -26,7 +26,7 @@ use crate::rng::Rng;
 
 /// The text that the scanner of a live scenario detects.
 pub(super) const VIRUS: &str = "RAKIT-CHAOS-HARMLESS-VIRUS";
-/// Between two photos.
+/// Pause between two photos.
 const PAUSE: Duration = Duration::from_millis(100);
 /// Percentage of uploads that are infected.
 const INFECTED_PERCENT: u64 = 20;
@@ -140,7 +140,7 @@ async fn upload(
     Ok(())
 }
 
-/// Requests a photo at an index that includes the form naming it.
+/// Requests a photo with `index` as `min_index`. The index must cover the form that names the photo.
 async fn fetch(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     match node.attachment(&format!("{name}?min_index={index}")).await {
         Ok(answer) => PhotoAnswer::Bytes(name_of(&answer.value)),

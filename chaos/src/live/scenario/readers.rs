@@ -17,9 +17,9 @@ use crate::live::{checks, country};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Between two reads of one reader.
+/// Pause between two reads of one reader.
 const PAUSE: Duration = Duration::from_millis(4);
-/// The same for sums, which are larger.
+/// Pause between two reads of a region's results. It is longer, because these responses are larger.
 const PAUSE_SUMS: Duration = Duration::from_millis(20);
 /// A reader with this timeout keeps reading while a node is paused or partitioned.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(100);

@@ -31,7 +31,7 @@ use crate::steps::FormSnapshot;
 
 /// The first of the stations whose forms are read a second time.
 pub(super) const READ_FIRST: u64 = STATIONS;
-/// Number of those stations: all those of a few villages.
+/// Number of stations whose forms are read a second time.
 pub(super) const READ: u64 = 24;
 const _: () = assert!(READ_FIRST + READ <= country::STATIONS);
 /// Pause between a worker's steps.

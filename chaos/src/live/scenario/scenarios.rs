@@ -175,15 +175,15 @@ impl Scenario {
         matches!(self, Self::Upgrades | Self::Interruptions)
     }
 
-    /// How many of `nodes` one fault goes through in turn.
+    /// The number of nodes that one fault visits in sequence: all `nodes` for a rollout, otherwise 1.
     pub(super) fn in_turn(self, nodes: usize) -> u64 {
         if self.rolls_through_nodes() { nodes as u64 } else { 1 }
     }
 
     /// The minimum number of faults for a run of `seconds`, when `elapsed_seconds` have passed since its start.
     ///
-    /// Timers set the length of a rollout, and a rollout with a hung node takes three times as long. A seed that draws
-    /// such faults gets up to 50 % more time to reach a verdict. Slower rollouts still leave the verdict open.
+    /// A rollout mostly waits on timers, and takes three times as long with a hung node. So a rollout scenario runs up
+    /// to 50 % longer to reach enough faults for a verdict. If it still has too few, the verdict stays open.
     pub(super) fn faults_wanted(
         self,
         kinds: usize,
@@ -197,7 +197,7 @@ impl Scenario {
         usize::try_from(for_verdict).unwrap_or(usize::MAX).max(each_kind)
     }
 
-    /// The nodes' initial programs, assigned round-robin, if there is another release.
+    /// The binaries that the nodes start with, assigned round-robin. Empty if all start with the program under test.
     pub(super) fn founders(self, rakit: &Path, other: Option<&PathBuf>) -> Vec<PathBuf> {
         match (self, other) {
             (Self::Upgrades | Self::Interruptions, Some(other)) => vec![other.clone()],
@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_rollout_scenarios_run_until_enough_faults() {
+    fn only_rollout_scenarios_are_extended_to_reach_minimum_fault_count() {
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 120), 8);
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 3, 10, 10), 1);
         assert_eq!(Scenario::Upgrades.faults_wanted(4, 3, 10, 10), 4);

@@ -27,7 +27,7 @@ pub(super) fn memory(record: &Record) -> String {
     most.iter().map(of).collect::<Vec<_>>().join(", ")
 }
 
-/// A checker, its promise, the unit of its checks, and their minimum number.
+/// A checker's name, its promise, the label for what its checks count, and the minimum number of checks.
 struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 
 /// The minimum number of checks for a verdict.
@@ -36,11 +36,11 @@ enum MinimumChecks {
     /// Per run, whatever its length.
     Run(u64),
     Minute(u64),
-    /// Faults per minute, scaled down if each fault goes through more than three nodes in turn.
+    /// Faults per minute. A rollout through more than three nodes takes longer, so the minimum is then scaled down.
     Faults(u64),
 }
 
-/// Nodes that a fault may go through in turn before the minimum is scaled down.
+/// The minimum number of faults is scaled down for rollouts through more nodes than this.
 const IN_TURN: u64 = 3;
 
 impl MinimumChecks {
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn fault_minimum_shrinks_above_three_nodes() {
+    fn required_fault_count_shrinks_when_rollout_covers_over_three_nodes() {
         let least = |in_turn| Faults(6).of(100, in_turn);
         assert_eq!([least(1), least(3), least(5)], [10, 10, 6]);
         assert_eq!(Minute(6).of(100, 5), 10);

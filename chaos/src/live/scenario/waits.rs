@@ -1,6 +1,6 @@
 //! Measures the write gaps around each kind of fault.
 //!
-//! Invariant: a gap belongs to the last fault that began before it.
+//! Invariant: a gap belongs to the last fault that began before the gap ended.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::live::record::Record;
 use crate::live::window::percentile;
 use crate::report::{Gap, RunReport, Waits};
 
-/// The longest gap of each fault, by name.
+/// The longest gap of each injected fault, grouped by the fault's name.
 fn gaps_by_name(report: &RunReport) -> BTreeMap<String, Vec<Gap>> {
     let gaps = report.availability();
     let mut by_name: BTreeMap<String, Vec<Gap>> = BTreeMap::new();

@@ -60,12 +60,12 @@ impl Silence {
         self.alone.get()
     }
 
-    /// Records a round of checks during which the survivor stayed alone.
+    /// Records a completed round of checks on the survivor, during which all other nodes stayed dead.
     pub(super) fn visited(&self) {
         self.visits.set(self.visits.get() + 1);
     }
 
-    /// The number of such rounds.
+    /// The number of rounds that `visited` has recorded.
     pub(super) fn visits(&self) -> u64 {
         self.visits.get()
     }
@@ -80,7 +80,7 @@ impl Silence {
     }
 }
 
-/// A node to poll: its ID, public and operator clients that do not wait, and its PID.
+/// A node to poll: its ID, its public and operator clients with a short deadline, and its PID.
 pub(in crate::live) struct NodeProbe {
     pub(in crate::live) id: u64,
     pub(in crate::live) public: HttpClient,
@@ -155,7 +155,8 @@ pub(super) async fn watch(
     stretches
 }
 
-/// One poll. The age is checked only if the node was unreachable from before the request until after the answer.
+/// Polls the node once, checks its reported age and returns its role. The age is also compared with the time without
+/// peer contact, if no peer could reach the node from before the request until after the answer.
 async fn poll(place: usize, node: &NodeProbe, record: &Record, silence: &Silence) -> Role {
     let since = silence.since(place);
     let (silent, asked_us) = (since.map(|since| since.elapsed()), record.now_us());

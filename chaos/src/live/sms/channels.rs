@@ -1,6 +1,6 @@
-//! The two ways to a gateway: the spool directory of `gammu-smsd`, and a provider's HTTP posts.
+//! The two channels that deliver SMS to a gateway: the spool directory of `gammu-smsd`, and a provider's HTTP posts.
 //!
-//! Invariant: each hands a message over once, and retries only as its real counterpart does.
+//! Invariant: each simulated channel delivers a message once, and retries only when the real one would.
 
 use std::ffi::OsString;
 use std::fs::File;

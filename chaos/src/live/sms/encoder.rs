@@ -1,4 +1,4 @@
-//! Writes messages of the entry app and printed codes, as `docs/reference/sms.md` defines them.
+//! Encodes the entry app's SMS and the officers' printed codes, as `docs/reference/sms.md` defines them.
 //!
 //! Invariant: it shares no code with the product, so a run also checks the reference.
 
@@ -149,7 +149,7 @@ impl AppWrite<'_> {
     }
 }
 
-/// The digest that the cluster stores of a one-time code without hyphens.
+/// The digest under which the cluster stores a one-time code. Pass `code` without hyphens.
 pub(in crate::live) fn code_digest(username: &str, code: &str) -> [u8; 32] {
     Sha256::digest(format!("{username}\0{code}")).into()
 }

@@ -28,7 +28,7 @@ fn spawn(arguments: &[OsString], log: &Path) -> Result<Child, RunError> {
 }
 
 impl Gateway {
-    /// Starts the gateway of an account without waiting for it. `channel` has the flags of its modem or provider.
+    /// Starts a gateway as the account `name`, without waiting. `channel` has the flags for its modem or provider.
     pub(in crate::live) fn start(
         fleet: &Fleet,
         name: &'static str,
@@ -74,7 +74,7 @@ impl Gateway {
         Ok(())
     }
 
-    /// A violation about a panic or an error in its log.
+    /// Returns a violation if the gateway has logged a panic or an error.
     pub(in crate::live) fn check_log(&self) -> Result<Option<String>, RunError> {
         let log = std::fs::read(&self.log).map_err(harness)?;
         let detail = node_logs::check(0, &String::from_utf8_lossy(&log), &[]);

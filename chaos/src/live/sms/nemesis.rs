@@ -1,6 +1,6 @@
 //! Kills gateways and a node while messages arrive.
 //!
-//! Invariant: the seed determines each target, and the progress of the traffic at which it is killed.
+//! Invariant: the seed determines each target, and the number of traffic events after which it is killed.
 
 use std::time::Duration;
 

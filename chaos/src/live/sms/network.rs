@@ -1,6 +1,6 @@
 //! A mobile network that loses, repeats, delays and damages messages.
 //!
-//! Invariant: a damaged copy differs in one character, and the formats promise to detect that or to tolerate it.
+//! Invariant: a damaged copy differs in one character. The SMS formats promise to detect or tolerate such damage.
 
 use super::encoder::has_checksum;
 use super::typing::Message;
@@ -15,7 +15,7 @@ const LOST_PERCENT: u64 = 5;
 /// The chance of each further copy.
 const COPY_PERCENT: u64 = 20;
 const COPIES_MAX: usize = 3;
-/// Percentage of duplicates that reach the other gateway.
+/// Percentage of duplicates that reach the other gateway instead of the intended one.
 const STRAY_PERCENT: u64 = 30;
 const DELAYED_PERCENT: u64 = 20;
 const DAMAGED_PERCENT: u64 = 5;

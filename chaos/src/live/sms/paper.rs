@@ -1,6 +1,6 @@
 //! The two ballots of a run, and the numbers that an officer reads from the paper.
 //!
-//! Invariant: every paper passes all rules that refuse or hold a form.
+//! Invariant: no generated form breaks a rule that would refuse or hold it.
 
 use api_contract::dto::form::{Ballots, Form, People, Turnout, Votes};
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ const BALLOTS_RECEIVED: u32 = 255;
 /// A contest that is held at every station.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Ballot {
-    /// The three pairs of the sample country.
+    /// The three candidate pairs of the sample country.
     President,
     /// 160 candidates, whose form needs several messages.
     Council,
@@ -114,7 +114,7 @@ impl Paper {
         boxes.as_slice().try_into().map_err(harness)
     }
 
-    /// The form that a typed message gives.
+    /// The partial form that a typed SMS produces: votes and their sums only.
     pub(super) fn partial_form(&self) -> Form {
         let votes = self.named_votes().into_iter().map(|(option, votes)| (option, votes.into()));
         Form {
@@ -129,7 +129,7 @@ impl Paper {
         }
     }
 
-    /// The form in the entry app.
+    /// The complete form, as the entry app sends it.
     pub(super) fn whole_form(&self) -> Form {
         let (used, none) = (self.total(), people(0));
         let unused = BALLOTS_RECEIVED - used;

@@ -1,6 +1,6 @@
 //! Loads the villages, contests and accounts of a run, and gets the officers' credentials.
 //!
-//! Invariant: an account serves at most one small village, so a run stays below the limits for each account.
+//! Invariant: an account serves at most one small village, so a run stays below the rate limits per account.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +28,7 @@ pub(super) const GATEWAYS: [&str; 2] = ["gerbang-gammu", "gerbang-http"];
 const STATIONS_PER_VILLAGE: usize = 20;
 /// Every nth station has its own account.
 const OWN_ACCOUNT_EVERY: usize = 4;
-/// Rows in one request.
+/// Maximum number of regions, stations or accounts in one request.
 const ROWS_MAX: usize = 1_000;
 const SIGN_INS_MAX: usize = 8;
 /// The one-time code of every officer. Its digest includes the user name, so the digests differ.

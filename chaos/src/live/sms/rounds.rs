@@ -30,7 +30,7 @@ const BACKLOG_MAX: usize = 2_000;
 /// Longest wait for the gateways' queues after a round.
 const DRAIN_MAX: Duration = Duration::from_mins(10);
 const REPORT_POLL: Duration = Duration::from_millis(100);
-/// Distinct gateway reports to observe. The third is certain to have been made after the wait began.
+/// Number of distinct gateway reports to wait for. The first two may describe the time before the wait began.
 const REPORTS_FRESH: usize = 3;
 
 /// Delivers the phones' messages and online writes, and records the answers.
@@ -47,7 +47,7 @@ pub(super) struct Courier<'r> {
     pub(super) progress_max: Cell<usize>,
     /// Upper bound for the number of files in the inbox.
     pub(super) backlog: Cell<usize>,
-    /// Posts whose response had no answer, with their ids.
+    /// Posted messages, with their IDs, whose HTTP response did not contain an SMS answer.
     pub(super) unanswered: RefCell<Vec<(usize, Arrival)>>,
 }
 
@@ -67,7 +67,7 @@ impl Courier<'_> {
         Ok(count)
     }
 
-    /// Posts a message. Returns the message for a later retry if the response has no answer.
+    /// Posts a message. Returns the message for a later retry if the HTTP response contains no SMS answer.
     async fn post(&self, (id, arrival): (usize, Arrival)) -> Result<Option<(usize, Arrival)>, RunError> {
         let sent_at = self.traffic.timestamp(arrival.sent_s)?;
         let Some(text) = self.provider.post(id, &arrival, sent_at).await? else {

@@ -19,7 +19,7 @@ use crate::checkers::sms::{Delivery, RevisionId, SentForm, SmsHistory, receipt_c
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// First forms are sent within this time.
+/// All forms of revision 1 are sent within this time after the count begins.
 const COUNTING_S: u64 = 4 * HOUR_S;
 /// All messages of the first round have arrived by this time.
 const END_S: u64 = COUNTING_S + HOUR_S + DELAY_S_MAX;
@@ -124,7 +124,7 @@ impl Traffic {
 
     fn new_form(&mut self, station: &Station, paper: Paper, source: Source) -> PhoneForm {
         let rng = &mut self.rng;
-        // The reason makes a large ballot take two, three or four messages.
+        // A `reason` text of varying length makes a council form take two, three or four messages.
         let reason = (paper.ballot == Ballot::Council && rng.coin())
             .then(|| "Dicocokkan dengan C.Hasil dan saksi. ".repeat(rng.index(6) + 1));
         PhoneForm {

@@ -1,4 +1,4 @@
-//! Types a presidential form in the many ways that the reference allows.
+//! Generates hand-typed SMS for a presidential form, in the many spellings that `docs/reference/sms.md` allows.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ const SEPARATORS: [&str; 10] = [" ", " ", " ", ",", ", ", "\n", "#", ".", "  ", 
 #[derive(Clone, Debug)]
 pub(super) struct Message {
     pub(super) text: String,
-    /// The bytes that name the station and the revision of a typed form. No check covers them.
+    /// The bytes that name the station and the revision of a typed form. Damage there would go undetected.
     pub(super) unchecked: Range<usize>,
 }
 
@@ -50,7 +50,7 @@ fn station_words(station: &str, is_own: bool, rng: &mut Rng) -> String {
     }
 }
 
-/// The message for a first form, or for the correction of revision 1. `is_own` if the code is the station's own.
+/// The SMS for a first form, or for a correction of revision 1. Set `is_own` if `code` is of the station's own account.
 pub(super) fn typed(
     code: &str,
     station: &str,

@@ -1,7 +1,8 @@
 //! A TCP proxy in front of a node's peer listener. It counts inbound bytes, stops at a limit, and can close all
 //! connections.
 //!
-//! Invariant: bytes are counted when forwarded and never parsed, since peers use TLS. No byte beyond the limit passes.
+//! Invariant: bytes are counted when forwarded and never parsed, since peers use TLS. Forwarding stops at the byte
+//! limit, but each connection may exceed it by one buffer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -14,7 +14,7 @@ use crate::live::{RunError, violation};
 const SLOWER_MAX: u32 = 5;
 /// Write latency up to this is always accepted.
 const SLOW_MAX: Duration = Duration::from_millis(500);
-/// Allowed traffic in addition to the snapshot and log entries: once, plus once per interruption.
+/// Traffic allowed on top of the snapshot and log entries: `OVERHEAD_BYTES` once, and `LOST_BYTES` per interruption.
 const OVERHEAD_BYTES: u64 = 8 * 1024 * 1024;
 const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
@@ -37,8 +37,8 @@ pub struct Report {
     /// Time from the start of the empty node until the last byte arrived. `ready_in` runs until the node was ready.
     pub(super) transferred_in: Duration,
     pub(super) ready_in: Duration,
-    /// Bytes counted by the proxy, reported as sent by the nodes, and already present when the snapshot was last
-    /// offered.
+    /// Bytes that the proxy counted (`passed`), that the nodes reported as sent (`sent`), and that the receiver already
+    /// had when the snapshot was last offered (`resumed`).
     pub(super) passed_bytes: u64,
     pub(super) sent_bytes: u64,
     pub(super) resumed_bytes: u64,
@@ -63,7 +63,7 @@ impl Report {
         if self.leader_kills == 0 && self.cuts > 0 && self.resumed_bytes == 0 {
             return Err(violation("the receiver says that nothing was resumed"));
         }
-        // A leader kill may cause more than one election.
+        // Leader changes are checked only in runs without a leader kill, since one kill may cause several elections.
         if enforce_limits && self.leader_changes > 0 && self.leader_kills == 0 {
             let age_ms = self.age_during_ms;
             return Err(violation(format!(
@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn restarted_or_disruptive_transfer_is_violation() {
+    fn snapshot_transfer_that_resends_data_or_disturbs_cluster_is_violation() {
         let mebibyte = 1024 * 1024;
         let within =
             |millis| WriteFigures { percentile_99: Duration::from_millis(millis), ..WriteFigures::default() };

@@ -1,7 +1,7 @@
 //! Joins an empty node, interrupts its snapshot transfer, and measures the effect on writes and heartbeats.
 //!
-//! Invariant: the proxy passes only the bytes due before the next interruption, so every interruption hits a running
-//! transfer.
+//! Invariant: the proxy stops forwarding at the byte count of the next interruption, so the transfer cannot finish
+//! before it is interrupted.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use crate::live::{RunError, harness, require, violation};
 
 /// Writes before the transfer that set the latency baseline.
 const USUAL_WRITES: u64 = 2_000;
-/// Deadlines for the log purge, for one part of the transfer, and for the rest.
+/// Deadlines for the log purge, for each part of the transfer, and for the new node to become ready.
 const PURGE_MAX: Duration = Duration::from_mins(1);
 const PART_MAX: Duration = Duration::from_mins(5);
 const READY_MAX: Duration = Duration::from_mins(15);

@@ -23,16 +23,16 @@ const UNHEALTHY: i32 = 3;
 const PRECONDITION: i32 = 5;
 /// Maximum reruns of the command after a failure.
 const ATTEMPTS: usize = 5;
-/// The command's timeout in seconds, for a node that will not start and for one that will.
+/// Values for `--patience` in seconds: a short one if a node is planned not to start, otherwise a long one.
 const PATIENCE_S: [&str; 2] = ["8", "120"];
-/// Long enough for a node to check its disk, and to exit if it cannot continue.
+/// How long a disk stays full: enough for the node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum RolloutFailure {
     /// The command is killed, or gets a Ctrl-C.
     Command,
-    /// A node is killed, during any node's turn.
+    /// A node is killed. It need not be the node that the rollout is working on.
     Node,
     /// A node's disk is full for a while.
     Disk,
@@ -75,7 +75,7 @@ impl RolloutFailure {
     }
 }
 
-/// Runs an interrupted rollout: to the other release if there is one, otherwise for settings.
+/// Runs a rollout with an injected failure. It rolls out the other release if there is one, otherwise new settings.
 pub(super) async fn interrupted(
     fault: &PlannedFault,
     fleet: &mut Fleet,
@@ -89,7 +89,7 @@ pub(super) async fn interrupted(
     let fails = wrong == RolloutFailure::Start && other.is_none();
     let release = if fails { Some(NO_RELEASE) } else { other };
     let args = release.map_or(SETTINGS, |release| ["--apply", "--release", release]);
-    // With this bug the failure comes in the last turn, so that there is saved progress to lose.
+    // With `ForgottenRound`, the failure comes at the last node, so that there is saved progress to lose.
     let forgets = releases.injected.has(ScenarioBug::ForgottenRound);
     let mishap = wrong.drawn(fault, &mut rng, all.len(), fails, forgets);
     let back = fails || (release.is_some() && rng.coin());

@@ -1,4 +1,4 @@
-//! The kinds of faults, their properties, and one planned injection.
+//! The kinds of faults, their properties, and the parameters of a single injection.
 
 use std::time::Duration;
 
@@ -172,7 +172,7 @@ impl Kind {
         self.traits().needs
     }
 
-    /// Limit for the write gap around it, if one is promised.
+    /// The longest allowed time without an acknowledged write during this fault, if a limit is promised.
     pub(in crate::live::scenario) const fn gap_max_ms(self) -> Option<u64> {
         self.traits().gap_max_ms
     }

@@ -17,16 +17,16 @@ use crate::live::{Fault, RunError, harness, require, violation};
 /// Deadline for a graceful stop, including leadership transfer and final flush.
 const STOP_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Longest wait for the checks of a survivor. They report missing answers themselves.
+/// Longest wait for a round of checks on the survivor. A timeout is no error here: the checks report missing answers.
 const VISIT_MAX: Duration = Duration::from_secs(40);
 /// The clock offset, larger than any node tolerates.
 const SKEW_SECONDS: i64 = 600;
 
-/// Divides the downtime so that a killed node returns before the others notice.
+/// Divisor of the downtime for a quick restart, in which the killed node returns before the others notice.
 const QUICK: u32 = 8;
 
 /// Kills the targets with SIGKILL and restarts them. `KillAll` restarts them at once. Otherwise they stay down for
-/// `hold`, or in the first variant for a fraction of it, which may be too short for an election.
+/// `hold`, or with `first_variant` for a fraction of it, which may be too short for an election.
 pub(super) async fn kill(fault: &PlannedFault, fleet: &mut Fleet) -> Result<(), RunError> {
     fault.nodes.iter().for_each(|node| fleet.kill(*node));
     if fault.kind != Kind::KillAll {
@@ -50,7 +50,7 @@ pub(super) async fn leave_one(
     while silence.visits() == before && began.elapsed() < VISIT_MAX {
         sleep(POLL_INTERVAL).await;
     }
-    // End the silence before any node can send the survivor new data.
+    // Stop treating the survivor as unreachable before any node can send it new data.
     silence.ends();
     fleet.start(&fault.nodes).await.map(drop)
 }

@@ -14,10 +14,10 @@ use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// The steps of a node's turn, in order, as prefixes of the command's output lines.
+/// The steps that a rollout takes for each node, in order, as prefixes of the command's output lines.
 const STEPS: [&str; 5] = ["checking", "draining", "drained", "restarting", "waiting until"];
 
-/// A point in a rollout: the turn, counted from 0, and its step.
+/// A point in a rollout: the node's position in the rollout order (`turn`, from 0), and a step for that node.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Moment {
     turn: usize,
@@ -50,7 +50,7 @@ impl Moment {
     }
 }
 
-/// The failure injected at that point.
+/// The failure to inject at a `Moment`.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum MishapAction {
     /// The command receives this signal.
@@ -76,7 +76,7 @@ pub(super) enum Start {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Mishap {
     Nothing,
-    /// This failure at this point, for at most this duration.
+    /// The action starts at the given moment and lasts at most the given duration.
     During(Moment, MishapAction, Duration),
     /// A node does not come up. The number says how many nodes are restarted before it.
     Start(usize, Start),
@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rollout_moment_matches_turn_and_step() {
+    fn injection_point_is_reached_once_rollout_prints_its_turn_and_step() {
         const OUTPUT: &str = "node 2: checking (new settings)
 node 2: draining
 node 2: drained, load balancers notice
@@ -210,7 +210,7 @@ node 3: draining
     }
 
     #[test]
-    fn only_chosen_restart_fails() {
+    fn injected_start_failure_hits_only_the_chosen_restart() {
         let mishap = Mishap::Start(1, Start::Hangs);
         assert_eq!(
             [0, 1, 2].map(|started| mishap.start(started)),

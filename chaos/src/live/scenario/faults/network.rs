@@ -112,7 +112,7 @@ pub(super) enum LinkFault {
     Lose,
 }
 
-/// Applies the fault, waits, and heals it. Registers the targets in `silence` while nothing reaches them.
+/// Applies the fault, waits, and heals it. Meanwhile `silence`, if given, lists the targets as unreachable.
 pub(super) async fn inject(
     fault: &PlannedFault,
     fleet: &Fleet,
@@ -147,7 +147,7 @@ pub(super) async fn inject(
         fault.nodes.iter().for_each(|node| silence.begins(*node));
     }
     sleep(fault.hold).await;
-    // End the silence before traffic resumes.
+    // Stop treating the targets as unreachable before traffic resumes.
     if let Some(silence) = silence {
         silence.ends();
     }

@@ -65,13 +65,13 @@ pub(super) struct RolloutDriver<'r> {
 /// The result of one run of the command.
 pub(super) struct RolloutOutput {
     pub(super) ended: CommandOutput,
-    /// Nodes whose turn it announced.
+    /// Nodes that the command began to work on.
     pub(super) turns: Vec<u64>,
-    /// Nodes that it reported done.
+    /// Nodes that the command reported as done.
     pub(super) done: Vec<u64>,
-    /// Nodes that its hook asked to restart.
+    /// Nodes that the command's hook asked to restart.
     pub(super) started: Vec<u64>,
-    /// Whether the planned failure occurred before it exited.
+    /// Whether the planned failure occurred before the command exited.
     pub(super) injected: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Clients that download export files: CSV and JSON, compressed and plain.
 //!
-//! Invariant: all rows are kept until the final count can check them. A node may report that it cannot build a file or
-//! has no space for it; that is no violation.
+//! Invariant: all rows are kept, and are compared with the recomputed count at the end. A node may report that it
+//! cannot build a file or has no space for it; that is no violation.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::live::visitor::Visit;
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Between two files.
+/// Pause between two files.
 const PAUSE: Duration = Duration::from_millis(180);
 /// Timeout for one file. A node builds them one at a time.
 const PATIENCE: Duration = Duration::from_secs(6);
@@ -76,7 +76,7 @@ pub(super) async fn collect(context: VisitorContext<'_>, mut rng: Rng) -> Vec<Fi
         };
         if visit.status != 200 {
             context.record.did(call, "read-file", OperationOutcome::Refused, 0, 0);
-            // The request is valid, so this refusal is a violation.
+            // The request is valid, so a 4xx is a violation.
             let detail = format!("node {}: {path} is refused with {}", visitor.id, visit.status);
             context.record.checked("files", (400..500).contains(&visit.status).then_some(detail));
             continue;

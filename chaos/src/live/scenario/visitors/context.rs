@@ -1,4 +1,4 @@
-//! The context and the choices that all visitors share.
+//! The context and helpers that all public clients (visitors) share.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Clients that follow a region's event stream across changing nodes, and reconnect with their last event ID.
+//! Clients (listeners) that follow a region's event stream, and reconnect to random nodes with their last event ID.
 //!
 //! Invariant: a listener has one connection at a time. At the end each must receive the final state from every node.
 
@@ -21,9 +21,9 @@ use crate::rng::Rng;
 
 /// Range of a connection's duration, in milliseconds.
 const STAY_MS: (u64, u64) = (200, 3_000);
-/// Between two connections.
+/// Pause between two connections.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How often a listener on a quiet stream checks whether to leave.
+/// How often a client on a quiet stream checks whether it is time to disconnect.
 const TICK: Duration = Duration::from_millis(100);
 /// Deadline for a settled node to send its final state.
 const REST_MAX: Duration = Duration::from_secs(20);
@@ -92,7 +92,7 @@ pub(super) async fn finish(
 }
 
 impl EventListener {
-    /// One connection to a node.
+    /// Connects to a node and checks its events for the duration `stay`.
     async fn stay(&mut self, context: VisitorContext<'_>, visitor: &Visitor, stay: Duration) {
         let (last, called_us) = (self.stream.last(), context.record.now_us());
         let call = (format!("listener at node {}", visitor.id), self.region.clone(), called_us);

@@ -24,7 +24,7 @@ use crate::live::country;
 use crate::live::transport::HttpClient;
 use crate::rng::Rng;
 
-/// Changes per request. `ATTEMPTS` limits the failovers to another node.
+/// Page size for reading the change feed. `ATTEMPTS` limits the failovers to another node.
 const CHANGES: usize = 1_000;
 const ATTEMPTS: usize = 12;
 

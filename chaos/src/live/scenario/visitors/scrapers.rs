@@ -19,7 +19,7 @@ use crate::live::visitor::{Visit, Visitor};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Between two files.
+/// Pause between two files.
 const PAUSE: Duration = Duration::from_millis(120);
 /// Percentage of requests for station files.
 const STATIONS_PERCENT: u64 = 30;

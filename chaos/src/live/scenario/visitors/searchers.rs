@@ -17,11 +17,11 @@ use crate::live::visitor::{Visit, Visitor};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Between two searches.
+/// Pause between two searches.
 const PAUSE: Duration = Duration::from_millis(60);
-/// Deadline for a settled node to answer searches. It loads the names at start-up.
+/// Deadline for a settled node to answer searches. After a start, it must first build its search index.
 const REST_MAX: Duration = Duration::from_secs(20);
-/// Error code of a node that has not loaded the names.
+/// Error code of a node that has not built its search index yet.
 const NOT_YET: &str = "overloaded";
 
 pub(super) fn path(text: &str) -> String {
@@ -42,7 +42,7 @@ pub(super) fn read(visit: &Visit) -> Answer {
 /// Searches until stopped.
 pub(super) async fn search(context: VisitorContext<'_>, mut rng: Rng) {
     let (searches, checker) = (country::searches(), RefCell::new(Search::default()));
-    // Draw half of the queries from the region names at the front, since stations far outnumber them.
+    // Region queries come first in `searches`. Draw half of all queries from them, since stations far outnumber them.
     let names = searches.iter().take_while(|(_, code)| code.len() < 13).count();
     while !context.stop.get() {
         sleep(PAUSE).await;

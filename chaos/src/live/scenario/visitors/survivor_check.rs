@@ -1,7 +1,7 @@
 //! A client that requests every public resource from the last surviving node.
 //!
-//! Invariant: an answer counts only if the node was alone from before the request until after the answer. A missing
-//! answer in that time is checked too.
+//! Invariant: an answer counts only if all other nodes were dead from before the request until after the answer. A
+//! missing answer in that time is a violation.
 
 use std::time::Duration;
 
@@ -138,7 +138,7 @@ impl SurvivorCheck<'_> {
             let called_ms = self.silent_ms();
             let visit = self.visitor.get(address, headers, PATIENCE).await;
             if visit.is_none() && began.elapsed() < PATIENCE {
-                // A stale keep-alive connection proves nothing.
+                // Retry: the request may have failed only because its keep-alive connection was stale.
                 sleep(PACE).await;
                 continue;
             }

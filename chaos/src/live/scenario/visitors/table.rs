@@ -50,7 +50,7 @@ pub(super) fn json(bytes: &[u8]) -> Result<Table, String> {
     Ok((Some(file.as_of.index), file.stations.into_iter().map(row).collect()))
 }
 
-/// Reads the format `csv`; names here need no quotes.
+/// Reads the format `csv`. Quoted cells are not supported, because no name in the sample country needs quotes.
 pub(super) fn csv(bytes: &[u8]) -> Result<Table, String> {
     let text = std::str::from_utf8(bytes).map_err(|error| format!("it is no text: {error}"))?;
     let text = text.strip_suffix("\r\n").ok_or("it is torn: its last line has no end")?;

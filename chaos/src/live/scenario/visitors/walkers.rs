@@ -1,7 +1,7 @@
 //! Clients that page through all flagged forms, requesting each page from a random node.
 //!
-//! Invariant: a page counts only if its index is one at which all expected forms are flagged. A node that has just
-//! started may lag behind that index.
+//! Invariant: a page is ignored if it predates the log index at which the last expected form was flagged. A node that
+//! has just started may lag that far behind.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::live::scenario::bugs::ScenarioBug;
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Between two pages.
+/// Pause between two pages.
 const PAUSE: Duration = Duration::from_millis(40);
 /// Range of page sizes.
 const LIMIT: (u64, u64) = (2, 11);
@@ -46,7 +46,7 @@ pub(super) async fn walk(context: VisitorContext<'_>, mut rng: Rng) {
     }
 }
 
-/// Walks through one region. `None` if the walk did not finish.
+/// Reads all pages of one region's flagged forms. `None` if it did not reach the last page.
 async fn through(context: VisitorContext<'_>, region: &str, rng: &mut Rng) -> Option<Walk> {
     let (mut walk, mut next) = (Walk::default(), None);
     let mut attempts: u32 = 0;
