@@ -39,7 +39,7 @@ pub struct StateMemory {
 }
 
 impl Default for StateMemory {
-    /// The filter has 14 bits for each key of a general election. A step of preloading takes about 0.1 s.
+    /// These sizes give the Bloom filter 14 bits per key in a general election. A preload step takes about 0.1 s.
     fn default() -> Self {
         Self {
             buffer_bytes_max: 48 << 20,
@@ -84,7 +84,7 @@ impl Default for Options {
     }
 }
 
-/// Ends the process with exit code 5, after which the shipped units do not restart it.
+/// Ends the process with exit code 5. The shipped systemd units do not restart a node after this code.
 ///
 /// Runs no exit handlers. RocksDB's handlers wait for its threads, which may be blocked on the disk.
 pub fn exit_after_disk_failure() -> ! {

@@ -1,4 +1,4 @@
-//! Disk space reserved for writes that must succeed on a full disk: votes, marks, the end of a flush.
+//! Disk space reserved for writes that must succeed on a full disk: Raft votes, log marks, the rest of a running flush.
 //!
 //! Invariant: the reserve is released before it is needed, and recreated only when there is plenty of space.
 

@@ -5,9 +5,9 @@
 
 use std::ops::ControlFlow;
 
-/// Rows between two rests: about a millisecond of work.
+/// Rows read between two pauses: about a millisecond of work.
 pub const ROWS_BETWEEN_RESTS: u64 = 1_000;
-/// Niceness of threads that only check.
+/// Niceness of the threads that scrub or verify data.
 const BACKGROUND_NICENESS: i32 = 15;
 
 /// Called after each [`ROWS_BETWEEN_RESTS`] rows. It may sleep to throttle the pass, or end it.
@@ -46,6 +46,6 @@ impl<'a> RowCounter<'a> {
 
 /// Lowers the priority of the calling thread. Returns whether that worked.
 pub fn in_background() -> bool {
-    // On Linux a process id of none means this thread alone.
+    // On Linux, `None` selects only the calling thread, not the whole process.
     rustix::process::setpriority_process(None, BACKGROUND_NICENESS).is_ok()
 }

@@ -32,7 +32,7 @@ pub(crate) fn create<E: Engine>(engine: &E, disk: &E::Disk, identity: &Identity)
     MarkFile::create(disk, mark).map_err(StoreError::file(format!("writing {MARK_FILE}")))
 }
 
-/// Creates the log of a node whose state already covers a position.
+/// Creates an empty log that continues after `position`, for a node whose state includes all entries up to there.
 pub(crate) fn create_at<E: Engine>(
     engine: &E,
     disk: &E::Disk,
@@ -53,13 +53,13 @@ pub(crate) struct LogInspection {
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<LogId>,
     pub(crate) last: Option<LogId>,
-    /// Describes flushed data that is missing.
+    /// Describes the loss, if the log lacks data that `SYNCED` records as flushed.
     pub(crate) broken: Option<String>,
     /// The first entry that is missing or cannot be read.
     pub(crate) hole: Option<StoreError>,
 }
 
-/// Reads a log and compares it with its mark.
+/// Reads a log and compares it with the `SYNCED` mark.
 pub(crate) fn inspect<E: Engine>(stored: &StoredLog<E>) -> Result<(LogInspection, MarkFile), StoreError> {
     let disk = &stored.disk;
     let dir = || disk.root().display().to_string();
@@ -75,7 +75,7 @@ pub(crate) fn inspect<E: Engine>(stored: &StoredLog<E>) -> Result<(LogInspection
     Ok((LogInspection { vote, purged, last, broken, hole }, file))
 }
 
-/// Opens the log on a database whose identity was checked; `replayed` names its write-ahead logs for messages.
+/// Opens the log. The caller has checked the database's identity. `replayed` names its WAL files, for error messages.
 pub(crate) fn open<E: Engine>(
     engine: E,
     replayed: &str,
@@ -159,8 +159,8 @@ impl Entries {
         if let Some(segments) = &stored.segments {
             let after = |last: Option<LogId>| last.map(LogId::next_index);
             let next = segments.index.first().or(after(segments.positions.last));
-            // If no entry is in the database or purged, the segments must begin at the log's first index, which is 0 or
-            // 1.
+            // If the database has no entry and nothing was purged, the segments must begin at the log's first index,
+            // which is 0 or 1.
             let end = after(entries.last).or(next.map(|next| next.min(1)));
             if let Some(index) = end.filter(|end| Some(*end) != next) {
                 entries.broken.get_or_insert(StoreError::LogBroken { index, detail: "an entry is missing" });

@@ -8,7 +8,7 @@ use crate::directory::{self, LOG};
 use crate::engine::{Disk as _, Engine};
 
 impl<E: Engine> Log<E> {
-    /// The first file that the next start needs and the disk lacks. Call it from a thread that may block.
+    /// The first missing file among those that a restart needs. Call it from a thread that may block.
     pub fn missing_file(&self) -> io::Result<Option<String>> {
         let disk = &self.shared.disk;
         let segments = || self.shared.ends.lock().segments.as_ref().map(Appender::needed_files);
@@ -22,7 +22,7 @@ impl<E: Engine> Log<E> {
             return Ok((!has_log).then(|| format!("{LOG}/*.log")));
         };
         for name in needed {
-            // A purge may have recycled it meanwhile.
+            // Check that the segment is still needed: a purge may have recycled it meanwhile.
             if !disk.exists(&name)? && segments().is_some_and(|needed| needed.contains(&name)) {
                 return Ok(Some(name));
             }

@@ -21,8 +21,8 @@ pub(super) enum Source {
 }
 
 impl<E: Engine> Log<E> {
-    /// Entries from `first` (included) to `end` (excluded) that are there, in order, up to `bytes_max` of
-    /// payload but at least one. Purged ones are left out. Each is checked against its checksum.
+    /// Reads the entries in `first..end`, in order, and verifies their checksums. Purged entries are left out. Stops
+    /// at the end of the log, or at `bytes_max` of payload. The first entry is returned even if it is larger.
     pub fn read(&self, first: u64, end: u64, bytes_max: usize) -> Result<Vec<LogEntry>, StoreError> {
         self.read_from(Source::Memory, first..end, bytes_max)
     }
@@ -110,7 +110,7 @@ impl ReadBatch {
         }
     }
 
-    /// Takes the next entry, unless it exceeds the limit.
+    /// Adds the next entry, unless the batch would exceed `bytes_max`. The first entry is always added.
     fn push(&mut self, entry: LogEntry) -> ControlFlow<()> {
         self.bytes += entry.payload.size();
         if self.bytes > self.bytes_max && !self.entries.is_empty() {

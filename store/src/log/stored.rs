@@ -25,7 +25,7 @@ impl<E: Engine> StoredLog<E> {
         Ok(Self { database, disk: disk.clone(), segments: recover(disk, &identity.incarnation)? })
     }
 
-    /// A position from the last group, or else from the database.
+    /// Reads the vote or a log position: from the last group if there are segments, otherwise from the database.
     fn position<T>(
         &self,
         key: &[u8],
@@ -54,7 +54,7 @@ impl<E: Engine> StoredLog<E> {
         self.position(&keys::PURGED, "purged mark", codec::decode_log_id, |positions| positions.purged)
     }
 
-    /// The key after the last entry that counts in the database. Later ones were replaced or truncated in the segments.
+    /// The key after the database's last valid entry. The segments have replaced or truncated any later entries.
     pub(super) fn database_end(&self) -> Vec<u8> {
         let Some(segments) = &self.segments else { return keys::ENTRIES_END.to_vec() };
         let end = segments.positions.last.map_or(0, LogId::next_index);
@@ -81,8 +81,8 @@ impl<E: Engine> StoredLog<E> {
         Ok(())
     }
 
-    /// Describes data that the mark covers and the log lacks. A log that grew or was truncated since has a larger
-    /// sequence and is fine.
+    /// Describes the loss, if the log lacks data that `mark` records as flushed. A log that grew or was truncated after
+    /// the mark was written has a larger sequence number and passes.
     pub(crate) fn missing(&self, mark: Mark, vote: Option<Vote>, last: Option<LogId>) -> Option<String> {
         let sequence =
             self.segments.as_ref().map_or_else(|| self.database.sequence(), |found| found.sequence);

@@ -15,7 +15,7 @@ use crate::engine::{Batch, Engine, EngineError};
 use crate::error::StoreError;
 use crate::keys;
 
-/// Shortest time between two rounds of upkeep. `SYNCED` may lag behind the log by as much.
+/// Minimum time between two rounds of upkeep. `SYNCED` may lag this far behind the log.
 const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
 
 /// Runs one flush for all waiting callbacks, if there are any.
@@ -36,8 +36,8 @@ enum FlushOutcome {
     Group { group: SealedGroup, opened_segment: bool },
 }
 
-/// Makes all writes durable and calls `done`. Upkeep tasks are queued afterwards, because waking their thread takes
-/// time.
+/// Makes all writes durable and calls `done`. Queues the upkeep tasks only afterwards, so that waking the upkeep thread
+/// does not delay `done`.
 fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
     let worker = &shared.worker;
     let flushed = worker.timed(|| {

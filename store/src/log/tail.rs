@@ -1,7 +1,7 @@
 //! The newest entries, in memory: replication reads them from here.
 //!
 //! Invariant: the entries are contiguous and end with the log's last entry, or there are none. Their payloads stay
-//! within the limit, except for a single larger entry and for entries that wait for their flush.
+//! within `bytes_max`, except for a single larger entry and for entries that wait for their flush.
 
 use std::collections::VecDeque;
 
@@ -40,7 +40,7 @@ impl Tail {
         self.entries.push_back(entry);
     }
 
-    /// Drops the oldest entries beyond the limit, as far as they can be read from disk.
+    /// Drops the oldest entries while the tail exceeds `bytes_max`. Keeps entries that are not on disk yet.
     pub(super) fn trim(&mut self, on_disk: impl Fn(u64) -> bool) {
         while self.bytes > self.bytes_max && self.entries.len() > 1 && self.first().is_some_and(&on_disk) {
             self.drop_first();

@@ -1,4 +1,4 @@
-//! The log's work that no answer waits for: `SYNCED`, deleting purged entries, and spare segments.
+//! The log's background work: writing `SYNCED`, deleting purged entries, and preparing spare segments.
 //!
 //! Invariant: nothing reads below the purged mark, so deletion can be late or skipped. Each step writes one range
 //! tombstone, never one per entry.
@@ -62,7 +62,7 @@ fn delete<E: Engine>(engine: &E, end: Vec<u8>) -> Result<(), EngineError> {
     engine.write(&batch)
 }
 
-/// Deletes all entries of the log database and frees their space. The database gets no later write that would free it.
+/// Deletes all entries of the log database. Flushes and compacts it too, because no later write would trigger that.
 fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
     let mut holds_entries = false;
     engine.scan(&keys::entry(0), &keys::ENTRIES_END, Direction::Forward, &mut |_, _| {

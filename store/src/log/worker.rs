@@ -13,7 +13,7 @@ use crate::clock::LogClock;
 use crate::codec::Mark;
 use crate::entry::FlushCallback;
 
-/// Work that no answer waits for.
+/// Pending background work. No writer waits for it.
 #[derive(Default)]
 pub(super) struct UpkeepTasks {
     /// The newest durable position, for `SYNCED`.
@@ -106,7 +106,7 @@ impl Worker {
         (self.clock.now_us)()
     }
 
-    /// Reports a disk failure to the hook, once.
+    /// Reports the first disk failure to the `fatal` hook, and ignores later ones.
     pub(super) fn fail(&self, what: &str) {
         if !self.failed.swap(true, Ordering::AcqRel) {
             (self.fatal)(what);

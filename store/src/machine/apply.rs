@@ -51,7 +51,7 @@ fn decide_all<E: Engine>(
     Ok(answers)
 }
 
-/// Adds a hash point, and drops the oldest beyond the limit.
+/// Adds a hash point, and keeps only the newest `POINTS_MAX`.
 fn add_hash_point(points: &mut Vec<SumsPoint>, point: SumsPoint, chunk: &mut Chunk) {
     chunk.add(&keys::hash_point(point.index), Some(&codec::encode_sums(&point.sums)));
     points.push(point);
@@ -80,7 +80,7 @@ fn updated_catalog<E: Engine>(
         }
     }
     let mut catalog = before.catalog().clone();
-    // Build new contests from the rows before the round too. The loop below applies the round's changes.
+    // Add new contests with the regions as they were before the round. The loop below applies the round's changes.
     catalog.add(added, |code| before.region(code))?;
     for (key, stored) in &round.watched {
         if catalog.depends_on(key)
@@ -139,7 +139,7 @@ impl<E: Engine> Machine<E> {
             let proposal = codec::decode_proposal(&frame)
                 .map_err(|source| StoreError::Undecodable { index: id.index, source })?;
             answers.push(decide_all(&mut round, self.levels(), id, &proposal)?);
-            // Nodes compare their hashes right after an entry with a mark.
+            // Record a hash point after each `Command::Mark`. Nodes compare their state hashes at these indexes.
             if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
                 let mut chunk = round.encode(&mut sums);
                 let point = SumsPoint { index: id.index, sums: sums.clone() };
@@ -152,8 +152,8 @@ impl<E: Engine> Machine<E> {
         chunks.into_iter().try_for_each(|chunk| buffer.push(chunk))?;
 
         let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
-        // An election's sums keep the time of their last change. Reload them when a rehearsal is cleared, to reset that
-        // time.
+        // The catalog keeps the time at which each election's sums last changed. Reload the catalog once a rehearsal's
+        // forms are removed, to reset that time.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let contests = round.contests();
         let catalog = updated_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());

@@ -11,7 +11,7 @@ const NAMES_MAX: usize = 20_000;
 /// The attachments that forms referenced since the last poll.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum NewAttachments {
-    /// These, and no others.
+    /// The complete list of newly referenced attachments.
     These(Vec<AttachmentId>),
     /// Unknown: any attachment that the state references may be new.
     Any,

@@ -1,9 +1,9 @@
 //! A cache of the decoded rows that most requests read, shared by the apply thread and all views.
 //!
-//! Each key has one cell, which remembers the last log index that changed any of its keys.
+//! Each key maps to one cell, and keys may share a cell. A cell records the last log index that changed any of them.
 //!
-//! Invariant: a reader gets a row only if its cell is unchanged since both the reader's index and the row's. No method
-//! waits: a cell in use counts as a miss.
+//! Invariant: a lookup hits only if the cell's last change is no later than the reader's log index and the index at
+//! which the row was read. No method waits: a locked cell counts as a miss.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +16,7 @@ use xxhash_rust::xxh3::xxh3_64;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Slot {
     pub(super) row: Option<Arc<Row>>,
-    /// What the database's row under this key adds to the state hash; 0 if it has none.
+    /// The stored row's contribution to the state hash; 0 if no row is stored under this key.
     pub(super) stored_hash: u128,
 }
 
@@ -68,7 +68,7 @@ impl RowCache {
         (cell.changed_index.load(Ordering::Acquire) <= index.min(*read_in)).then(|| slot.clone())
     }
 
-    /// Offers a row that was read from the database at a log index.
+    /// Caches a row that was read from the database at `index`, unless its cell is locked or has changed since.
     pub(super) fn offer(&self, key: &RowKey, slot: &Slot, index: u64) {
         let current = |cell: &&Cell| cell.changed_index.load(Ordering::Acquire) <= index;
         if let Some(mut content) = self.cell(key).filter(current).and_then(|cell| cell.content.try_lock()) {

@@ -1,4 +1,4 @@
-//! Files that can be computed from the state again. They only shorten a start.
+//! Derived files: they can be recomputed from the state, and exist only to speed up a start.
 //!
 //! Invariant: such a file is in no hash, snapshot or backup. Its reader must check it.
 
@@ -12,7 +12,7 @@ use crate::engine::{Disk as _, Engine};
 
 /// Bytes between two syncs. Syncing a large file at once would delay the log's flush.
 const UNSYNCED_BYTES_MAX: usize = 1024 * 1024;
-/// With less free space no file is written: the log needs it more.
+/// Below this free disk space no derived file is written, to leave the space to the log.
 const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
 
 impl<E: Engine> Machine<E> {

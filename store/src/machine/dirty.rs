@@ -6,7 +6,7 @@ use tally::ids::ContestId;
 use tally::region::RegionCode;
 use tally::row::RowKey;
 
-/// Most regions that are named one by one.
+/// Maximum number of listed regions. Beyond it, all regions count as dirty.
 const REGIONS_MAX: usize = 20_000;
 
 /// Regions whose sums or complaints changed.
@@ -14,11 +14,11 @@ const REGIONS_MAX: usize = 20_000;
 pub enum Dirty {
     /// Exactly these regions.
     Regions(BTreeSet<(ContestId, RegionCode)>),
-    /// Too many to name, or master data changed: everything.
+    /// All regions, because too many changed to list them, or because master data changed.
     All,
 }
 
-/// Collects the regions unsorted. The reader sorts them, which keeps that work off the apply thread.
+/// Collects the regions unsorted. The caller of `finish` sorts them, which keeps that work off the apply thread.
 pub(super) struct DirtyRegions {
     /// `None` means that all regions are dirty.
     regions: Option<Vec<(ContestId, RegionCode)>>,
@@ -46,8 +46,8 @@ impl DirtyRegions {
         }
         match key {
             RowKey::Aggregate(contest, region) => regions.push((*contest, *region)),
-            // A station's page is checked along with its village. The version shows whether the village's own page
-            // changed.
+            // The publisher checks a station's page when its village is dirty. It sees from the village's version
+            // whether the village's own page changed too.
             RowKey::Complaints(station, contest) => regions.push((*contest, station.village())),
             RowKey::Region(_)
             | RowKey::Station(_)

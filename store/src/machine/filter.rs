@@ -1,6 +1,6 @@
 //! A Bloom filter of the keys that are usually absent when a form is applied. It is never stored.
 //!
-//! Invariant: a key is added before the database gets it. The filter answers only after it has all earlier keys too.
+//! Invariant: a key is added before the database gets it. The filter excludes no key until preloading has finished.
 //! It describes the newest state, so views do not use it.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

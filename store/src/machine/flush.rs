@@ -1,6 +1,6 @@
 //! Moves the write buffer to the database.
 //!
-//! Invariant: the rows, their position and their sums are stored together or not at all. So the database always holds the
+//! Invariant: the rows, the applied position and the hash sums are stored atomically. So the database always holds the
 //! state of one log index. After a failed flush nothing more is flushed or applied.
 
 use std::sync::Arc;
@@ -23,7 +23,7 @@ impl<E: Engine> StateSnapshot<E> {
         let (mut closed, mut chunk) = (self.clone(), Chunk::with_capacity(2));
         chunk.add(&keys::APPLIED, Some(&codec::encode_applied(&record)));
         chunk.add(&keys::SUMS, Some(&codec::encode_sums(&self.sums)));
-        // A failed round may have added to the open table.
+        // A failed round may have left rows in the open table. Use a new table, so that those rows stay invisible.
         if has_failed {
             closed.buffer.close();
         }
@@ -115,7 +115,7 @@ impl<E: Engine> Machine<E> {
         self.shared.entries_since_flush.load(Ordering::Acquire)
     }
 
-    /// The size of their rows in the write buffer.
+    /// Bytes in the write buffer that are not flushed yet.
     pub fn bytes_since_flush(&self) -> u64 {
         self.shared.bytes_since_flush.load(Ordering::Acquire)
     }

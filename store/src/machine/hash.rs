@@ -18,7 +18,7 @@ use crate::{codec, keys};
 pub(super) const POINTS_MAX: usize = 64;
 /// Buckets of rows that belong to no regency: small tables, change feed, requests, nation and provinces.
 const BUCKETS_BEFORE_REGENCIES: u64 = 4;
-/// Buckets that the regencies share, by their number modulo this.
+/// Number of buckets for the regencies. A regency's code modulo this number selects its bucket.
 const REGENCY_BUCKETS: u64 = 60;
 
 const _: () = assert!(BUCKETS_BEFORE_REGENCIES + REGENCY_BUCKETS == 64 && BUCKETS == 64);
@@ -31,7 +31,7 @@ pub struct HashPoint {
     pub hash: u128,
 }
 
-/// The sums at a remembered index.
+/// The state hash and its bucket sums at a hash point.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct SumsPoint {
     /// Index of the last entry applied.
@@ -188,8 +188,9 @@ pub struct Sums {
     pub forms: u64,
 }
 
-/// Whether a row is the audit line of a node's start after a restore or recovery, which gives all nodes new numbers.
-/// Starts in the first epoch stay in the content hash, so that a backup keeps the hash that earlier releases printed.
+/// Whether a row is the audit record of a node's start after a restore or recovery. The content hash omits these,
+/// because a restore renumbers all nodes and so adds such records. It includes the starts of the first epoch, so that a
+/// backup keeps the hash that earlier releases printed.
 fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
     let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
     let row = codec::decode_row(&key, value);

@@ -110,7 +110,7 @@ struct Shared<E: Engine> {
     _lock: Arc<<E::Disk as Disk>::Lock>,
 }
 
-/// The state. Clones are the same state.
+/// A handle to the state machine. Clones share one state.
 pub struct Machine<E: Engine> {
     shared: Arc<Shared<E>>,
 }
@@ -126,7 +126,7 @@ impl<E: Engine> Machine<E> {
         self.shared.identity
     }
 
-    /// The feature levels that this build knows: it never has a state above or below them.
+    /// The feature levels that this build supports. The state's level is always within them.
     pub fn levels(&self) -> Levels {
         self.shared.levels
     }
@@ -140,18 +140,18 @@ impl<E: Engine> Machine<E> {
         View::of(self.shared.state.load_full())
     }
 
-    /// Hash of all rows now.
+    /// The running hash of all rows, at the last applied index.
     pub fn state_hash(&self) -> HashPoint {
         self.shared.state.load_full().hash()
     }
 
-    /// The sums at the last 64 hash points, oldest first: after each entry in which the leader marked time.
+    /// The sums at the last 64 hash points, oldest first. Each entry with a `Command::Mark` adds a point.
     pub fn hash_points(&self) -> Arc<Vec<SumsPoint>> {
         Arc::clone(&self.shared.state.load().points)
     }
 
-    /// The hash of all rows, by reading them all: slow. Equals [`Self::state_hash`] of the same index, or the
-    /// state is damaged.
+    /// Recomputes the hash by reading all rows, which is slow. If the result differs from [`Self::state_hash`] at the
+    /// same index, the state is damaged.
     pub fn recompute_hash(&self) -> Result<HashPoint, StoreError> {
         let state = self.shared.state.load_full();
         Ok(HashPoint { index: state.index(), hash: recompute(&state.rows())?.hash })

@@ -31,7 +31,7 @@ use crate::options::{Options, StateMemory};
 use crate::records::StateSums;
 use crate::snapshot::SnapshotDirectory;
 
-/// Sizes a table of the write buffer for the keys between two regular flushes.
+/// A table of the write buffer gets one key per this many bytes of buffer: enough for the keys between regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
 
 /// Makes the state of a new node: no rows.
@@ -51,7 +51,7 @@ pub(crate) fn read_applied<R: Reader>(reader: &R) -> Result<AppliedRecord, Store
     Ok(record.map_err(StoreError::damaged("applied mark"))?.unwrap_or_default())
 }
 
-/// Reads the running sums, whose hash the applied record repeats. They are zero if no row was ever written.
+/// Reads the running sums and checks them against the hash in `applied`. They are zero if no row was ever written.
 pub(crate) fn read_sums<R: Reader>(reader: &R, applied: &AppliedRecord) -> Result<StateSums, StoreError> {
     let value = reader.get(&keys::SUMS)?;
     let sums = value.map(|value| codec::decode_sums(&value)).transpose();
@@ -63,7 +63,7 @@ pub(crate) fn read_sums<R: Reader>(reader: &R, applied: &AppliedRecord) -> Resul
     Ok(sums)
 }
 
-/// The remembered sums, oldest first.
+/// Reads the stored hash points, oldest first.
 pub(crate) fn read_points<R: Reader>(reader: &R) -> Result<Vec<SumsPoint>, StoreError> {
     let mut points = Vec::new();
     let mut broken = None;
@@ -138,7 +138,7 @@ fn core<E: Engine>(
     Ok((Core { engine, directory, recent, failure: None }, Arc::new(state)))
 }
 
-/// Refuses a database of a level that this build does not know.
+/// Refuses a database whose feature level this build does not know.
 pub(crate) fn check_level_of<R: Reader>(
     database: &R,
     root: &Path,
@@ -165,7 +165,7 @@ pub(crate) fn check_level(
     })
 }
 
-/// Opens the state on a database whose identity was checked; refuses one of a feature level that is not known.
+/// Opens the state. The caller has checked the database's identity. Refuses an unknown feature level.
 pub(crate) fn open<E: Engine>(
     engine: E,
     directory: String,
@@ -200,7 +200,7 @@ pub(crate) fn open<E: Engine>(
 }
 
 impl<E: Engine> Machine<E> {
-    /// Directory of the state database now.
+    /// Directory of the current state database.
     pub(crate) fn directory(&self) -> String {
         self.shared.core.lock().directory.clone()
     }

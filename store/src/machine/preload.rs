@@ -1,6 +1,6 @@
 //! Fills the table of stations and the filter of keys from a database that was just opened, step by step.
 //!
-//! Invariant: applying and reading give the same results before, during and after this. They only read less.
+//! Invariant: preloading changes no result of applying or reading. It only saves database reads.
 
 use std::ops::ControlFlow;
 

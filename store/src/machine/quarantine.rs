@@ -39,7 +39,7 @@ impl<E: Engine> Machine<E> {
         if self.is_quarantined() {
             return Ok(());
         }
-        // Memory first: a disk that refuses the file must not let the state be served.
+        // Set it in memory first, so that the node stops serving even if writing the file fails.
         self.shared.quarantine.store(Some(Arc::new(reason.to_owned())));
         let text = format!("{PREFIX}{reason}\n");
         self.disk().write_whole(FILE, text.as_bytes()).map_err(StoreError::file(format!("writing {FILE}")))

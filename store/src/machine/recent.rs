@@ -1,6 +1,6 @@
-//! The stored bytes of the sums and village summaries that changed last. Only the apply thread uses them.
+//! A cache of the encoded aggregates and village summaries that changed last. Only the apply thread uses it.
 //!
-//! Invariant: every write of such a row passes through here, so a row that is found is that of the newest state.
+//! Invariant: every write of such a row updates the cache, so a cached row is never stale.
 
 use tally::row::{RowKey, RowMap};
 

@@ -50,7 +50,7 @@ impl<E: Engine> Base<'_, E> {
         self.lookup.slot(&self.rows, self.index, key)
     }
 
-    /// A contest or station that is held in memory, where its hash is not available.
+    /// A contest or station from memory. The row comes without its hash, so it serves only for reading.
     fn resident(&self, key: &RowKey) -> Option<Row> {
         if let RowKey::Contest(id) = key {
             return self.contests.get(id).cloned().map(Row::Contest);
@@ -72,7 +72,7 @@ enum Status {
 pub(super) struct Round<'a, E> {
     base: Base<'a, E>,
     rows: RowMap<(Slot, Status)>,
-    /// The changed rows that contests and catalog may depend on, as they were before the round.
+    /// The old values of those changed rows that the contests or the catalog may depend on.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
     /// Whether the current item is a step on a form. Such an item writes events, change feed rows and request queue

@@ -1,6 +1,6 @@
 //! Reads rows: from a cache that has them, otherwise from the database.
 //!
-//! Invariant: the database that a caller passes has the content of the log index that it passes.
+//! Invariant: callers pass a `database` that holds the state at exactly the log index `index`.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;

@@ -20,7 +20,7 @@ impl<E: Engine> Machine<E> {
     /// Reads every row of the last flush. Each checksum must hold, and the rows must add up to the running sums of that
     /// index.
     pub fn scrub(&self, pause: Rest<'_>) -> ScrubResult {
-        // A view would keep its write buffer in memory for the whole pass.
+        // Read only the flushed state. A view would keep its write buffer in memory for the whole pass.
         let stored = Arc::clone(&self.shared.state.load().stored);
         let index = stored.id.map_or(0, |id| id.index);
         let mut counter = RowCounter::new(pause);

@@ -1,7 +1,7 @@
-//! The stations in memory, 16 bytes each. Those with a name and withdrawn ones are only in the database.
+//! The stations in memory, 16 bytes each. A station that has a name or is withdrawn is only in the database.
 //!
 //! Invariant: a reader gets a station only if its village is unchanged since the reader's log index. No reader waits: a
-//! table in use counts as a miss.
+//! locked table counts as a miss.
 
 use indexmap::IndexMap;
 use parking_lot::RwLock;
@@ -57,7 +57,7 @@ impl StationTable {
         })
     }
 
-    /// Offers a station that was read from the database at a log index.
+    /// Caches a station that was read from the database at log index `at`, unless its village has changed since.
     pub(super) fn offer(&self, station: &Station, at: u64) {
         let mut villages = self.0.write();
         let village = villages.entry(station.code.village()).or_default();

@@ -59,7 +59,7 @@ impl<E: Engine> Machine<E> {
         })?;
         let damaged = self.snapshots().verify(should_continue)?;
         if !damaged.is_empty() {
-            // Lagging followers need a new snapshot: a remaining one may end before the purged entries.
+            // Build a new snapshot for lagging followers. The log may be purged beyond the snapshots that remain.
             self.build_snapshot()?;
         }
         Ok(damaged)

@@ -84,7 +84,7 @@ pub struct AttachmentMetadata {
     pub scan: Option<Scan>,
 }
 
-/// The record in one slot of the trailer.
+/// The record in one of the two slots at the end of an attachment's file.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentRecord {
     /// Grows with each update, and so identifies the newer slot.

@@ -10,14 +10,14 @@ use crate::entry::LogId;
 pub struct SnapshotMeta {
     pub cluster: [u8; 16],
     pub epoch: u64,
-    /// Last entry in it.
+    /// The last log entry that the snapshot includes.
     pub applied: Option<LogId>,
     pub membership_id: Option<LogId>,
     /// The membership, as the cluster layer encoded it.
     pub membership: Option<Bytes>,
     /// State hash.
     pub hash: u128,
-    /// Lowest feature level that can read it.
+    /// The state's feature level. A node must know this level to read the snapshot.
     pub level: u32,
 }
 
@@ -48,7 +48,7 @@ pub enum ObjectKind {
     State,
 }
 
-/// One object: bytes known by their SHA-256.
+/// One file of a backup, addressed by its SHA-256.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BackupObject {
     pub kind: ObjectKind,

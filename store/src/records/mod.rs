@@ -1,6 +1,6 @@
 //! Plain data types that `codec` stores on behalf of attachments, the state, snapshots and backups.
 //!
-//! They are defined below `codec`, so that it does not depend on the modules that use it. Those modules re-export them.
+//! They are defined here, so that `codec` does not depend on the modules that call it. Those modules re-export them.
 
 mod attachment;
 mod manifest;

@@ -1,4 +1,4 @@
-//! Counts the attachments that a history names and that no data directory holds.
+//! Counts the attachments that the state references but that no data directory holds.
 
 use std::ops::ControlFlow;
 
@@ -10,7 +10,7 @@ use crate::engine::{Direction, Disk, OpenMode, Purpose, Reader as _};
 use crate::error::StoreError;
 use crate::{attachments, codec, directory, keys};
 
-/// Counts the attachments that the state on `disk` names and that none of `holders` has. No node may run on `disk`.
+/// Counts the attachments that the state on `disk` references but none of `holders` has. No node may run on `disk`.
 /// `None` if attachments are in a bucket, which only a running node checks.
 pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>, StoreError> {
     let rows = disk.open(&directory::current(disk)?, Purpose::State, OpenMode::ReadOnly)?;

@@ -2,9 +2,8 @@
 //!
 //! Invariant: the source is only read. The rows of the count are copied unchanged. The ledger's names and counters are
 //! replaced, and an epoch record names the origin. Sessions stay, unless the plan ends them.
-//! Index, term and node numbers jump ahead, so
-//! old numbers never refer to anything new. The format marker is written last, so no node serves a directory left by a
-//! crash.
+//! The log index, the term and the node numbers jump ahead, so that the new epoch reuses none of the old values.
+//! The format marker is written last, so no node serves a directory left by a crash.
 
 mod attachments;
 mod survivor;
@@ -53,7 +52,7 @@ pub struct EpochPlan {
 pub struct NewEpoch {
     /// Where the new log begins. The state includes everything up to this position.
     pub position: LogId,
-    /// Hashes and counts of the resulting rows. The content hash is that from before any session was ended.
+    /// Hashes and counts of the resulting rows. The content hash is computed before any session is ended.
     pub sums: Sums,
 }
 
@@ -91,7 +90,7 @@ pub fn recover<D: Disk>(disk: &D, survivor: &Survivor<D>, plan: &EpochPlan) -> R
     establish(disk, plan, |state, lock| survivor.copy_and_replay(disk, state, lock))
 }
 
-/// `fill` creates a state database in a directory and returns the sums of its rows.
+/// Creates the data directory of a new epoch. `fill` creates the state database and returns the sums of its rows.
 fn establish<D: Disk>(
     disk: &D,
     plan: &EpochPlan,
@@ -140,7 +139,7 @@ fn rewrite<E: Engine>(engine: &E, plan: &EpochPlan, record: EpochRecord) -> Resu
     sums(engine)
 }
 
-/// Does for every account what `EndSessions` does for one. Returns the state hash afterwards.
+/// Ends the sessions of all accounts, as `EndSessions` does for one. Returns the new state hash.
 fn end_sessions<E: Engine>(engine: &E) -> Result<u128, StoreError> {
     let ledger = founded_ledger(engine)?;
     let mut batch = Batch::new();

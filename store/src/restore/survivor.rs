@@ -170,7 +170,8 @@ impl<D: Disk> Survivor<D> {
 /// Why a log cannot be used.
 struct LogFault {
     text: String,
-    /// False if another release, user or attempt may be able to read the log. Recovery must not discard such a log.
+    /// False if the log may be readable with another release, as another user, or on a retry. Recovery must not discard
+    /// such a log.
     is_damage: bool,
 }
 
@@ -242,7 +243,7 @@ fn continue_with_log<D: Disk>(
 fn attachments_of(entry: &LogEntry) -> Vec<AttachmentId> {
     let Payload::Proposal(frame) = &entry.payload else { return Vec::new() };
     let mut named = Vec::new();
-    // An entry that cannot be decoded is a fault in the report.
+    // Skip an entry that cannot be decoded. The report lists it as a fault.
     for item in codec::decode_proposal(frame).into_iter().flat_map(|proposal| proposal.items) {
         if let Command::OnForm { step: FormStep::Attach { attachments, .. }, .. } = item.command {
             named.extend(attachments);
@@ -259,7 +260,7 @@ fn moves_attachments(entry: &LogEntry) -> bool {
     items.iter().any(|item| matches!(item.command, Command::SetStorage { .. }))
 }
 
-/// Index of the first entry there is.
+/// Index of the log's first entry; 0 if the log is empty.
 fn first_index<E: Engine>(log: &StoredLog<E>) -> Result<u64, StoreError> {
     let mut found = 0;
     log.entries(0, &mut |key, _| {

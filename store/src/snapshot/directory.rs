@@ -16,13 +16,13 @@ use crate::error::StoreError;
 /// Number of snapshots that are kept.
 const KEPT: usize = 2;
 
-/// A whole snapshot on disk.
+/// A complete snapshot on disk.
 struct StoredSnapshot<E: Engine> {
     disk: E::Disk,
     manifest: Manifest,
 }
 
-/// A whole snapshot on this node. It stays on disk while a handle lives.
+/// A complete snapshot on this node. It stays on disk while a handle lives.
 pub struct SnapshotHandle<E: Engine> {
     kept: Arc<StoredSnapshot<E>>,
 }
@@ -43,7 +43,7 @@ impl<E: Engine> SnapshotHandle<E> {
         path(&[SNAPSHOTS, &self.kept.manifest.id, STATE])
     }
 
-    /// Bytes of a file from an offset: `length`, but at most [`CHUNK_BYTES_MAX`], and fewer at its end.
+    /// Reads up to `length` bytes of a file from `offset`. One call returns at most [`CHUNK_BYTES_MAX`].
     pub fn read(&self, file: &str, offset: u64, length: usize) -> Result<Bytes, StoreError> {
         let manifest = &self.kept.manifest;
         if manifest.file(file).is_none() {
@@ -62,7 +62,7 @@ pub(crate) struct SnapshotDirectory<E: Engine> {
     kept: Mutex<Vec<Arc<StoredSnapshot<E>>>>,
     /// Held while a snapshot is built or finished: one at a time.
     pub(crate) building: Mutex<()>,
-    /// Upgradable while a received snapshot is being verified and installed.
+    /// The claim on the staging directory. It is alive while a received snapshot is being verified and installed.
     staged: Mutex<Weak<()>>,
 }
 

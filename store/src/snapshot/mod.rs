@@ -17,7 +17,7 @@ pub const CHUNK_BYTES_MAX: usize = 8 * 1024 * 1024;
 pub(crate) const STATE: &str = "state";
 /// The manifest inside a snapshot's directory.
 pub(crate) const MANIFEST: &str = "MANIFEST";
-/// A snapshot that is not whole yet; removed at the next start.
+/// The directory of a snapshot that is not complete yet; removed at the next start.
 pub(crate) const UNFINISHED: &str = "unfinished";
 
 pub(crate) fn path(parts: &[&str]) -> String {

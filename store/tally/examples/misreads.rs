@@ -1,12 +1,13 @@
-//! Measures the rules and repairs against real rows, read from standard input as CSV:
+//! Measures the rules and repairs against real station results, read from standard input as CSV rows:
 //!
 //! ```text
 //! zcat FILE | cargo run --release -p tally --example misreads -- pairs     # columns feb_*, mar_*: before and after
 //! zcat FILE | cargo run --release -p tally --example misreads -- rows      # columns of published rows
 //! ```
 //!
-//! `pairs` reports, for each row whose two values differ, whether a rule stops the first and whether the second is
-//! proposed. `rows` reports how often each rule flags rows whose sums all hold, and the other rows.
+//! `pairs` takes the rows whose votes changed between February and March. It reports whether a rule stops the February
+//! votes, and whether a repair proposes the March votes. `rows` reports how often each rule raises a flag, separately
+//! for rows whose sums all hold and for the other rows.
 #![allow(
     clippy::print_stdout,
     clippy::unwrap_used,
@@ -53,7 +54,7 @@ fn contest() -> Contest {
     }
 }
 
-/// A row by its columns; an empty cell is a number that was not published.
+/// A CSV row, read by column name. An empty cell is a count that was not published.
 struct Row<'a> {
     columns: &'a BTreeMap<String, usize>,
     cells: Vec<&'a str>,
@@ -238,7 +239,7 @@ fn flagged() {
 }
 
 fn main() {
-    // Every box has a field number: the largest option of a contest is far below the limit.
+    // Check that the last of the three options has a `Field`.
     assert!(Field::votes(2).is_some());
     match std::env::args().nth(1).as_deref() {
         Some("pairs") => pairs(),

@@ -166,7 +166,7 @@ pub const SECRET_BYTES_MAX: usize = 64;
 /// The first use of a one-time code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct CodeUse {
-    /// The client's key for the attempt that used it, so that the client can retry after a lost answer.
+    /// The idempotency key of the sign-in that used the code, so that the client can retry after a lost answer.
     pub attempt: RequestKey,
     /// The last session that the code opened.
     pub session: SessionId,

@@ -1,7 +1,7 @@
 //! Sums of a region in a contest, kept up to date form by form (promise P5).
 //!
-//! Invariant: an aggregate is the sum of its children's, down to the stations. A form enters every ancestor
-//! of its station in the same decision that stores it, and leaves by the exact inverse.
+//! Invariant: a region's aggregate is the sum over its children, down to the stations. The decision that stores a form
+//! also adds it to every region above its station. Removing the form subtracts exactly the same amounts.
 
 use alloc::vec::Vec;
 

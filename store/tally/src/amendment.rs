@@ -90,7 +90,7 @@ pub enum Obstacle {
     RegionHasForms(RegionCode),
     /// The contest has forms, so it can neither gain nor lose an option.
     OptionsHaveForms,
-    /// The target is the subject itself, or has a different level or kind.
+    /// The target of the amendment is its subject itself, or has a different region level or kind.
     TargetUnfit,
     /// The new code or identifier is in use.
     CodeTaken,
@@ -145,7 +145,7 @@ pub struct MasterData {
     pub index: u64,
     /// The rehearsal, until its last form is removed.
     pub rehearsal: Option<Rehearsal>,
-    /// Remembered requests before this sequence point to events of a rehearsal, which are gone.
+    /// Remembered requests with a lower sequence number are invalid: they refer to the removed events of a rehearsal.
     pub first_valid_request: u64,
     /// When the last rehearsal ended. A form read before then belongs to the rehearsal, whatever its count kind.
     pub rehearsal_ended_at: Option<LogTime>,

@@ -62,7 +62,7 @@ pub enum RejectionKind {
     SignInBlocked,
     /// An account made a request outside its role or scope.
     Denied,
-    /// An account wrote more than its limit allows (R30).
+    /// An account exceeded its rate limit for writes (R30).
     TooMany,
 }
 

@@ -73,7 +73,7 @@ impl Zone {
     }
 }
 
-/// The time of a full local hour on that day at a domestic station. `None` abroad, where polling is on other days.
+/// The log time of `hour`:00 local time on `day` at a station. `None` abroad, where polling is on other days.
 pub fn local_hour(station: StationCode, day: Day, hour: u8) -> Option<LogTime> {
     if station.abroad() {
         return None;

@@ -99,7 +99,7 @@ pub enum Proof {
     Code {
         /// SHA-256 over the name and the code.
         digest: [u8; 32],
-        /// The client's key for the attempt, or a random one.
+        /// The idempotency key of the sign-in, or a random key if the client sent none.
         attempt: RequestKey,
     },
 }
@@ -174,7 +174,7 @@ pub enum Command {
     },
     /// Removes the caller's second factor, or sets one after the gateway has checked a code made with it.
     SetSecondFactor(Option<SecondFactor>),
-    /// Gives the calling officer this random SMS key, unless it has one. From level 9 on.
+    /// Stores this random SMS key for the calling officer, unless the account has a key. From level 9 on.
     SetSmsKey([u8; 32]),
     /// Begins or finishes a move of the attachments. From level 9 on.
     SetStorage {
@@ -257,11 +257,11 @@ pub enum FormStep {
         /// The reviewer's reading.
         form: Form,
     },
-    /// Certifies a form at a level.
+    /// Certifies a form at a region level.
     Certify {
         /// The revision the caller saw.
         revision: u32,
-        /// The level to certify at; `None` means the level of the caller's scope.
+        /// The region level to certify at; `None` means the level of the caller's scope.
         level: Option<Level>,
         reason: String,
     },

@@ -86,12 +86,12 @@ pub struct Contest {
 }
 
 impl Contest {
-    /// Whether a station holds this contest.
+    /// Whether this contest is held at a station.
     pub fn held_at(&self, station: StationCode) -> bool {
         self.regions.iter().any(|region| region.contains(station.village()))
     }
 
-    /// Whether a region has, or could have, stations that hold this contest.
+    /// Whether this contest is held in all or part of a region. The region need not have stations.
     pub fn held_in(&self, region: RegionCode) -> bool {
         self.regions.iter().any(|held| held.contains(region) || region.contains(*held))
     }

@@ -49,7 +49,7 @@ fn optional<T>(json: &mut String, part: Option<T>, write: impl Fn(&mut String, T
     }
 }
 
-/// Writes the digits by hand: the formatting machinery would cost as much as the hash.
+/// Writes a number in decimal. Avoids `core::fmt`, which would cost as much as the hash.
 fn count(json: &mut String, number: u32) {
     if number >= 10 {
         count(json, number / 10);
@@ -57,7 +57,7 @@ fn count(json: &mut String, number: u32) {
     json.extend(char::from_digit(number % 10, 10));
 }
 
-/// Writes a JSON object. Each member is the literal text that precedes a count, and the count.
+/// Writes a JSON object of counts. Each member pairs a count with the literal JSON text that precedes it.
 fn counts<const N: usize>(json: &mut String, members: [(&str, u32); N]) {
     for (before, number) in members {
         json.push_str(before);

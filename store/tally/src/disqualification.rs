@@ -15,7 +15,7 @@ pub const DISQUALIFIED_MAX: usize = 100;
 pub enum Recipient {
     /// The option itself.
     Option,
-    /// The party whose own line has this position.
+    /// The candidate's party. The value is the position of the party's own option on the ballot.
     Party(usize),
     /// None: the votes do not count.
     Void,

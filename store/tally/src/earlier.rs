@@ -32,7 +32,7 @@ pub struct Contestant {
     pub name: String,
     /// The votes in the earlier election.
     pub votes: u32,
-    /// The ballot number in the current election to compare with.
+    /// The ballot number of the current party or candidate that this contestant is compared with.
     pub number_now: Option<u32>,
 }
 

@@ -59,6 +59,6 @@ pub struct EpochRecord {
     pub committed: u64,
     /// State hash at `index`, before anything was changed.
     pub hash: u128,
-    /// The abandoned voters; empty for a restored backup.
+    /// The Raft voters that the recovery gave up; empty for a restored backup.
     pub given_up: Vec<NodeId>,
 }

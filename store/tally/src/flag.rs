@@ -47,7 +47,7 @@ pub const SAME_ELSEWHERE: RuleId = RuleId(26);
 /// R27: the correction needs a second person's approval.
 pub const LARGE_CHANGE: RuleId = RuleId(27);
 
-/// R31: the form was sent ahead of its photos. An officer announces that by confirming this rule.
+/// R31: the form was sent ahead of its photos. An officer announces the photos by confirming this rule.
 pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 
 /// A set of rules, as bits.

@@ -94,7 +94,8 @@ impl Form {
         .filter_map(|(missing, field)| missing.then_some(field))
     }
 
-    /// The known rows of male, female and total, each with its first box. The other two boxes follow that box.
+    /// The form's known lines of male, female and total, each with the `Field` of its male box. The next two field
+    /// numbers are the female and total boxes.
     pub fn people_rows(&self) -> impl Iterator<Item = (Field, People)> + use<> {
         [
             (Field(0), self.registered),

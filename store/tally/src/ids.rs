@@ -65,7 +65,7 @@ pub const CONTEST_ID_BYTES_MAX: usize = 24;
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct ContestId([u8; CONTEST_ID_BYTES_MAX]);
 
-/// Compares bytes. Equality is tested first: most row keys hold the same contest, and that test needs no `memcmp` call.
+/// Byte order. Tests equality first, which needs no `memcmp` call and is the usual result when row keys are compared.
 impl Ord for ContestId {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {

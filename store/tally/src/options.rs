@@ -24,7 +24,7 @@ pub struct ContestOption {
 }
 
 impl ContestOption {
-    /// Whether this is a party's own line: the votes for the party that name no candidate.
+    /// Whether this is a party's own line on the ballot. It gets the votes for the party that name no candidate.
     pub fn is_party(&self) -> bool {
         self.party.as_ref() == Some(&self.name)
     }
@@ -104,7 +104,7 @@ mod tests {
     use crate::tests::fixtures;
 
     #[test]
-    fn order_by_id_follows_changes_of_the_list() {
+    fn option_order_by_id_is_recomputed_after_list_changes() {
         let first = fixtures::contest().options[0].clone();
         let mut options =
             Options::from(["9", "10", "B"].map(|id| ContestOption { id: id.into(), ..first.clone() }));

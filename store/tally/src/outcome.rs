@@ -22,7 +22,7 @@ pub struct Answer {
 /// The result of a command.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Outcome {
-    /// A form was accepted, held or released.
+    /// A step on a form succeeded: for example a report, a review, a hold or a certification.
     Tallied {
         receipt: Receipt,
         /// State of the form now.
@@ -46,7 +46,7 @@ pub enum Outcome {
         /// When it ends, in log time.
         expires_at: LogTime,
     },
-    /// Success without details: marks, closed sessions, founding.
+    /// Success without details, for commands such as `Mark`, `CloseSession` and `Found`.
     Done,
     /// A node number was allocated.
     NodeAllocated(NodeId),
@@ -71,7 +71,7 @@ pub enum Refusal {
     StationUnknown,
     /// No such contest (R01).
     ContestUnknown,
-    /// The station does not hold the contest (R01).
+    /// The contest is not held at the station (R01).
     ContestNotHeld,
     /// The request key was already used for a different request.
     IdempotencyMismatch,

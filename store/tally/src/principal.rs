@@ -2,16 +2,17 @@
 
 use crate::ids::{AccountId, LogTime, SessionId};
 
-/// The sender of a command. Its rights are checked against the rows at the entry's log time.
+/// The sender of a command. Its rights are checked when the entry is applied, against the stored accounts and sessions.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Principal {
-    /// The system itself: first account, time marks, node numbers. No user request can act as it.
+    /// The system itself. It creates the first account, advances log time and allocates node numbers. No user request
+    /// can act as the system.
     System,
     /// An operator at the ops listener (loopback or a client certificate of this cluster).
     Operator,
     /// An account, through one of its sessions.
     Session { account: AccountId, session: SessionId },
-    /// An anonymous member of the public. Nothing distinguishes one from another.
+    /// An anonymous member of the public. All of them share this one principal.
     Public,
     /// An officer whose SMS a node has verified. It can only report and correct.
     Sms {

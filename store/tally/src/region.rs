@@ -1,7 +1,7 @@
 //! The tree of regions: nation, province, regency, district, village; stations hang below villages.
 //!
-//! Invariant: a code names its parent. A code's digits are its parent's digits and some of its own, so the
-//! ancestors of anything are computed, never looked up.
+//! Invariant: a code begins with the digits of its parent's code. So the regions above a region or station are computed
+//! from its code, never looked up.
 #![warn(clippy::arithmetic_side_effects)]
 
 use alloc::string::String;
@@ -224,11 +224,11 @@ pub struct Region {
     pub code: RegionCode,
     /// Its name in Indonesian.
     pub name: String,
-    /// Stations in it that are not withdrawn, whatever contests they hold.
+    /// The number of its stations that are not withdrawn, regardless of contest.
     pub stations: u64,
     /// Voters in the register at those stations, as far as known.
     pub registered: u64,
-    /// How many of the stations have a known register.
+    /// The number of those stations whose count of registered voters is known.
     pub stations_registered: u64,
     /// Log index that changed this row last.
     pub index: u64,

@@ -48,7 +48,7 @@ pub enum RowKey {
     Attachment(AttachmentId),
     /// The summary of a village's forms.
     Neighbourhood(ContestId, RegionCode),
-    /// A line of the audit log, by log index, item and number within it.
+    /// A record of the audit log, by log index, item, and number among the item's records.
     Audit(u64, u16, u32),
     /// The origin of an epoch after the first.
     Epoch(u64),
@@ -66,7 +66,7 @@ pub enum RowKey {
     SetAside(ContestId, StationCode),
     /// An earlier election's result in a region; from level 5 on.
     EarlierResult(ContestId, RegionCode),
-    /// The transparency log; from level 7 on, like those below.
+    /// The transparency log. This key, `LogNode` and `Signatures` exist from level 7 on.
     Log,
     /// A hash of the transparency log's tree, by tile level and position.
     LogNode(u8, u64),
@@ -76,8 +76,8 @@ pub enum RowKey {
     Storage,
 }
 
-/// A map of rows. It iterates in insertion order, so results do not depend on the hasher. Sorted maps would take a
-/// quarter of the time to apply an entry.
+/// A map of rows. It iterates in insertion order, so results do not depend on the hasher. A sorted map is too slow: it
+/// would account for a quarter of the apply time.
 pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
 
 /// An empty map with the capacity `rows`.
@@ -102,7 +102,7 @@ pub enum Row {
     Change(Change),
     Request(RequestRecord),
     RequestQueue(QueuedRequest),
-    /// The event that named the attachment first.
+    /// The first event that referenced the attachment.
     Attachment(Change),
     Neighbourhood(Neighbourhood),
     Audit(AuditRecord),
@@ -196,7 +196,7 @@ pub enum RememberedAnswer {
     Outcome(Outcome),
 }
 
-/// A request in the queue of those that will expire.
+/// An entry in the expiry queue of remembered requests.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct QueuedRequest {
     /// The account that owns the key.

@@ -70,7 +70,7 @@ impl Quotient {
 pub struct Allocation {
     /// The quotients that win a seat, largest first.
     pub winners: Vec<Quotient>,
-    /// The largest quotients without a seat, all equal. If seats are left, these tie for them.
+    /// The largest quotients that win no seat. They are all equal. If `winners` leaves seats open, they tie for those.
     pub runners_up: Vec<Quotient>,
 }
 

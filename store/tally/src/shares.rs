@@ -46,7 +46,7 @@ impl Shares {
         }
     }
 
-    /// The shares of a region. `None` if any of its forms is partial, because the sums do not record the missing part.
+    /// The shares of a region. `None` if any form is partial, because the sums do not record which part it lacks.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
         let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
         (sums.partial == 0).then_some(Self {

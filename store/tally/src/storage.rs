@@ -10,7 +10,7 @@ pub const BUCKET_URL_BYTES_MAX: usize = 256;
 /// A kind of storage, or the move from one to the other.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Storage {
-    /// Every voter stores every attachment.
+    /// Every Raft voter stores every attachment.
     #[default]
     Nodes,
     /// New attachments go to the bucket. Older ones may still be on the nodes.
@@ -58,7 +58,7 @@ mod tests {
     use super::StorageChoice;
 
     #[test]
-    fn only_the_running_move_can_be_finished() {
+    fn storage_move_must_begin_before_it_can_finish() {
         let all = [Nodes, MovingToBucket, Bucket, MovingToNodes];
         let after = |storage, url| {
             let choice = StorageChoice { storage, url: "s3://a".into(), index: 1 };

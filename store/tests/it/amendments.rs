@@ -193,7 +193,7 @@ fn every_obstacle() -> Vec<Answer> {
         .into()
 }
 
-/// The four rows with a new field, and the new rows.
+/// The four kinds of rows that feature level 4 extends, and the kinds that it adds.
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     for (index, entry) in (1..).zip(country()) {

@@ -1,4 +1,4 @@
-//! Attachments on both disks, and on one that stops at any step.
+//! Attachments in memory, on a real disk, and on a disk that fails at each step in turn.
 
 use sha2::{Digest as _, Sha256};
 use store::attachments::{AttachmentRecord, Condition, TRAILER_BYTES, Totals};
@@ -54,7 +54,7 @@ fn all<F: Disk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
     }
 }
 
-/// Counts until the totals are exact, and compares them with what is there.
+/// Recounts until the totals are exact, and compares them with the stored attachments.
 fn check_totals<F: Disk>(files: &AttachmentFiles<F>) -> Totals {
     while files.recount_next_shard().unwrap() {}
     let totals = files.totals();

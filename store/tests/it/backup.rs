@@ -204,7 +204,7 @@ fn verification_names_backup_file_with_flipped_byte() {
     assert_eq!(directory.faults(&directory.manifest(id).unwrap()).unwrap(), []);
 }
 
-/// The state was flushed, more is in the log only, and the process died.
+/// Recovers from a stopped node whose flushed state has the first `applied` entries. The rest are only in its log.
 fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) {
     let (log, machine) = create_on(disk, identity, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();
@@ -291,7 +291,7 @@ fn survivor_with_log_gap_recovers_from_state_only() {
 }
 
 #[test]
-fn open_log_reports_deleted_file() {
+fn log_reports_file_deleted_while_it_is_open() {
     for (segment_bytes, deleted) in [(None, "log"), (Some(4_096), "segments"), (None, "IDENTITY")] {
         let place = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(place.path());

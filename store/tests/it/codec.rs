@@ -1,5 +1,5 @@
-//! Every format round-trips, refuses invalid bytes, and never changes. The golden files hold the bytes of a release: if
-//! one differs, add a new format byte, never a new golden file.
+//! Every format round-trips, refuses invalid bytes, and never changes. The golden files hold released bytes. If an
+//! encoding differs from its golden file, give the encoding a new format byte; never replace the file.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -24,7 +24,7 @@ use tally::station::TallyState;
 use crate::fixture::{form, founding, ppwp, proposal, proposals, reports, station, submission};
 use crate::golden::{golden, golden_values};
 
-/// A proposal with each command that the founding and the reports do not have.
+/// The founding, one report, and a proposal with the commands that those two lack.
 fn every_command() -> Vec<Proposal> {
     let account = AccountDefinition {
         username: "petugas".to_owned(),
@@ -179,7 +179,7 @@ fn epoch() -> EpochRecord {
     }
 }
 
-/// A row of each kind: what a small history leaves, and an account with its session.
+/// A row of each kind: the rows of a short history, plus an account, its session, audit records and an epoch record.
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     let mut asked = reports(1);
@@ -292,7 +292,7 @@ fn backup_manifest_matches_golden_bytes() {
     assert!(BackupManifest::decode(&upwards.encode()).is_err());
 }
 
-/// Opens one row's frame under each kind of key.
+/// Decodes the bytes as each kind of row.
 fn decode_as_every_kind(bytes: &[u8]) {
     for (key, _) in every_row() {
         drop(decode_row(&key, bytes));

@@ -18,12 +18,12 @@ use crate::fixture::{
 };
 use crate::steps::{CrashMode, StepDisk, Steps};
 
-/// More steps than anything here takes.
+/// Upper bound for the disk steps of any operation in these tests.
 const STEPS_MAX: u64 = 200;
 
 const OTHER: Identity = Identity { node: 3, incarnation: [8; 16], ..IDENTITY };
 
-/// No background threads, and a failed flush is an ordinary error, because this disk fails permanently.
+/// Options without background threads. A failed flush does not end the process, because these tests cause failures.
 fn driven() -> Options {
     let (fatal, segment_bytes): (store::Fatal, _) = (Arc::new(|_| ()), Some(600));
     Options { flusher: Flusher::Driven, fatal, segment_bytes, levels: LEVELS_NEXT, ..Options::default() }

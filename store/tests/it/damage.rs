@@ -36,8 +36,8 @@ enum OpenOutcome {
 const FLIPS: [usize; 4] = [0, 333, 640, 999];
 const CUTS: [usize; 2] = [0, 700];
 
-/// A node that did everything once: tables, write-ahead logs and manifests in both databases, a purged log, an
-/// installed state, a snapshot.
+/// A data directory with every kind of file: SST files, write-ahead logs and manifests in both databases, a purged log,
+/// a state installed from a snapshot, and a snapshot.
 struct Fixture {
     place: tempfile::TempDir,
     entries: Vec<LogEntry>,
@@ -60,7 +60,7 @@ fn fixture() -> Fixture {
     machine.apply(all[..6].to_vec()).unwrap();
     machine.flush().unwrap();
     drop((log, machine));
-    // Opening turns the write-ahead log so far into a table.
+    // Reopening flushes the write-ahead log into an SST file.
     let (log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let snapshot = machine.build_snapshot().unwrap();
     let mut receiving = machine.receive_snapshot(snapshot.manifest().clone()).unwrap();

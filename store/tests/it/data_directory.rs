@@ -1,4 +1,4 @@
-//! A data directory that should not be opened is refused, with what to do, and left as it is.
+//! An unusable data directory is refused and left unchanged. The error tells the operator what to do.
 
 use store::engine::Disk;
 use store::{ExpectedIdentity, Identity, MemoryDisk, Options, RocksDisk, StoreError, create_on, open_on};
@@ -18,7 +18,7 @@ fn opening_missing_directory_creates_nothing() {
 }
 
 #[test]
-fn existing_directory_refuses_second_create_or_owner() {
+fn data_directory_refuses_second_creation_and_concurrent_open() {
     let directory = tempfile::tempdir().unwrap();
     let (log, machine) = store::create(directory.path(), &IDENTITY).unwrap();
     assert_eq!((log.identity(), machine.identity()), (IDENTITY, IDENTITY));

@@ -74,7 +74,7 @@ pub(crate) fn rocks() -> (Rocks, OpenStore<RocksDisk>) {
     (Rocks { disk, _directory: directory }, opened)
 }
 
-/// A callback and the place where its result arrives.
+/// A flush callback, and the channel that receives its result.
 pub(crate) fn flushed() -> (FlushCallback, mpsc::Receiver<io::Result<()>>) {
     let (sender, receiver) = mpsc::channel();
     (Box::new(move |result| drop(sender.send(result))), receiver)
@@ -197,13 +197,13 @@ pub(crate) fn proposals() -> impl Strategy<Value = Vec<Proposal>> {
         .prop_map(|entries| (0..).zip(entries).map(|(number, items)| proposal(100 + number, items)).collect())
 }
 
-/// A level that only the release after this one knows.
+/// A feature level that this build does not know, as a later release would add it.
 pub(crate) const LEVEL_NEXT: u32 = tally::LEVEL_NEWEST + 1;
 
-/// The levels of that release.
+/// The feature levels of a release that knows `LEVEL_NEXT`.
 pub(crate) const LEVELS_NEXT: tally::Levels = tally::Levels { newest: LEVEL_NEXT, ..tally::Levels::KNOWN };
 
-/// A proposal to raise the feature level to the next.
+/// A proposal that raises the feature level step by step to `LEVEL_NEXT`.
 pub(crate) fn raise_level(number: u64) -> Proposal {
     let levels = tally::Levels::KNOWN.oldest + 1..=LEVEL_NEXT;
     sample::proposal(
@@ -231,7 +231,7 @@ pub(crate) fn reports(count: u64) -> Vec<Proposal> {
     (0..count).map(|number| proposal(50 + number, vec![item(report(number))])).collect()
 }
 
-/// The leader marks time: a hash point.
+/// A proposal with `Command::Mark`. Applying it records a hash point.
 pub(crate) fn mark(number: u64) -> Proposal {
     sample::proposal(Principal::System, 1_000 + number, vec![item(Command::Mark)])
 }

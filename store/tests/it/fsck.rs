@@ -17,7 +17,7 @@ use crate::fixture::{
     OpenStore, STATIONS, append, apply, entries, founding, mark, memory, ppwp, reports, rocks,
 };
 
-/// Entries of a small count, in the log and in the state, and a snapshot of it.
+/// Appends and applies the entries of a small election, then builds a snapshot.
 fn fill<E: Engine>(log: &Log<E>, machine: &Machine<E>) {
     let mut all = founding();
     all.extend(reports(STATIONS));

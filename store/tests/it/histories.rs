@@ -13,9 +13,9 @@ use crate::fixture::{entries, machine_with};
 use crate::golden::golden;
 
 const SEEDS: u32 = 48;
-/// About 150 entries.
+/// Length of a random script in 32-byte blocks. It gives about 150 log entries.
 const SCRIPT_BLOCKS: u32 = 48;
-/// All commands, steps on a form, amendments and commands of the transparency log.
+/// The number of kinds of commands, counting each form step, amendment and transparency log command separately.
 const COMMAND_KINDS: usize = 47;
 
 fn generate(level: u32, seed: u32) -> Vec<Proposal> {
@@ -41,7 +41,7 @@ fn replay(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<S
     let (mut digest, mut accepted) = (Sha256::new(), BTreeSet::new());
     for seed in 0..SEEDS {
         let (machine, proposals) = (machine_with(memory), generate(level, seed));
-        // A hash is recorded after every twelfth entry, where rounds of all sizes end.
+        // Record the hash after every twelfth entry. A round always ends there, whatever the size of the rounds.
         for (proposals, entries) in proposals.chunks(12).zip(entries(1, &proposals).chunks(12)) {
             let answers = entries.chunks(round).flat_map(|part| machine.apply(part.to_vec()).unwrap());
             for (proposal, answers) in proposals.iter().zip(answers) {

@@ -1,4 +1,4 @@
-//! A release that does not know the active feature level changes nothing. Each level's bytes stay as released.
+//! A release changes no data whose feature level it does not know. The encodings of each level never change.
 
 use store::engine::Disk as _;
 use store::{MemoryDisk, Options, StoreError, create_on, open_on};

@@ -1,4 +1,4 @@
-//! The log against a plain list, on both engines and in both formats, through restarts and power losses.
+//! Compares the log with a plain list: on both engines, with and without segments, across restarts and power losses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -227,7 +227,7 @@ fn power_loss_drops_only_unacknowledged_writes() {
 fn log_reopens_after_vote_changes_within_one_term() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, driven()).unwrap();
-    // The first vote's mark is flushed at once. The second vote is for another node, and its mark is flushed later.
+    // `SYNCED` records the first vote durably at once, but not the second, which is for another node in the same term.
     let votes = [Vote { term: 5, node: 2, committed: false }, Vote { term: 5, node: 1, committed: true }];
     for vote in votes {
         log.save_vote(vote, Box::new(drop)).unwrap();

@@ -126,7 +126,7 @@ proptest! {
 }
 
 #[test]
-fn failed_write_stops_machine_without_scrub_finding() {
+fn failed_write_stops_machine_and_leaves_stored_state_sound() {
     let disk = StepDisk::new(MemoryDisk::new());
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
     let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
@@ -162,7 +162,7 @@ fn restart_resumes_from_last_flush() {
 }
 
 #[test]
-fn crash_in_memory_reverts_to_last_flush() {
+fn memory_engine_reverts_to_last_flush_after_crash() {
     let (disk, (log, machine)) = founded();
     machine.flush().unwrap();
     let flushed = machine.state_hash();

@@ -20,7 +20,7 @@ fn options() -> Options {
 }
 
 fn entries(indexes: std::ops::Range<u64>) -> Vec<LogEntry> {
-    // An odd size gives a membership, which the store does not decode.
+    // With an odd size, `entry` builds a membership entry, whose payload the store does not decode.
     indexes.map(|index| entry(index, 1, 281)).collect()
 }
 

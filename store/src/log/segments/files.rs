@@ -3,7 +3,7 @@
 //! Overwriting allocated blocks changes no metadata that a flush must wait for. On a file system with a journal, a flush
 //! after growing a file takes several times as long.
 //!
-//! Invariant: a spare holds no group of any future segment. Segments are removed oldest first.
+//! Invariant: old data in a spare file is never valid in the segment that reuses it. Segments are removed oldest first.
 
 use std::io;
 
@@ -14,7 +14,7 @@ use crate::engine::Disk;
 use crate::engine::disk::DataFile;
 
 const SPARE_PREFIX: &str = "spare-";
-/// Maximum of spares. Purged segments beyond it are deleted.
+/// Maximum number of spare files. Further purged segments are deleted instead of recycled.
 const SPARES_MAX: usize = 16;
 /// Bytes in one write while prefilling. Larger writes make the page cache track, and flush, larger units.
 const FILL_BYTES: usize = 4_096;
@@ -57,7 +57,7 @@ impl Spares {
         Ok(())
     }
 
-    /// Fills a new spare with zeros if there is none. Without one the next segment grows, which is only slower.
+    /// Creates a zero-filled spare if none is left. Failure is harmless: the next segment then grows, which is slower.
     pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
         if !self.0.lock().is_empty() || !has_free_space(disk) {
             return;

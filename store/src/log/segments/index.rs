@@ -37,7 +37,7 @@ impl Place {
     }
 }
 
-/// The value of one entry.
+/// The position and length of one encoded entry.
 #[derive(Clone, Copy, Debug)]
 struct Location {
     place: Place,
@@ -101,7 +101,7 @@ pub(in crate::log) struct DiskRead {
 }
 
 impl DiskRead {
-    /// The first read for a range of entries.
+    /// Plans one read from the start of `entries`. The read may cover only a part of the range.
     pub(in crate::log) fn of(index: Option<&SegmentIndex>, entries: Range<u64>) -> Self {
         let in_database =
             |end: u64| Self { entries: entries.start..entries.end.min(end), locations: Vec::new() };
@@ -120,7 +120,7 @@ impl DiskRead {
         Self { entries: entries.start..entries.start + units::to_u64(locations.len()), locations }
     }
 
-    /// Visits the key and value of each entry. A value that is not whole on disk is passed as an empty one.
+    /// Visits the key and value of each entry. A value that is truncated on disk is passed as empty.
     pub(in crate::log) fn visit<E: Engine>(
         &self,
         database: &E,

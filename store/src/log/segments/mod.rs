@@ -1,9 +1,9 @@
-//! The log's own files, used from feature level 6 on. A flush is one write of a group into space that is already
-//! allocated, and one `fdatasync`. Entries from before the first segment stay in the log database until they are
-//! purged.
+//! The segment files that hold the log from feature level 6 on. A flush writes the new entries as one group into
+//! preallocated space, and calls `fdatasync` once. Entries from before the first segment stay in the log database until
+//! they are purged.
 //!
 //! Invariant: groups are numbered without gaps, and a group is written only after the previous one is durable. Each
-//! group ends with all positions of the log, so a segment can be removed as soon as none of its entries is needed.
+//! group repeats the vote and the log's positions, so a segment can be removed once none of its entries is needed.
 
 mod files;
 mod index;
@@ -28,7 +28,7 @@ pub(super) struct SealedGroup {
     pub(super) bytes: Vec<u8>,
     pub(super) sequence: u64,
     pub(super) positions: LogPositions,
-    /// Whether the log needs no entry of its database once this group is durable.
+    /// Whether all entries in the log database are obsolete once this group is durable.
     pub(super) frees_database: bool,
 }
 
@@ -69,7 +69,7 @@ impl Appender {
         self.index.place_of(index).is_none_or(|place| place < self.flushed)
     }
 
-    /// Ends the open group. Fills in `first_segment`.
+    /// Seals the open group for writing. Computes `positions.first_segment` itself, ignoring the value passed.
     pub(super) fn seal(&mut self, positions: LogPositions) -> SealedGroup {
         let (place, first) = (self.place, self.index.first());
         let first_segment = first.and_then(|first| self.index.place_of(first)).unwrap_or(place).segment;

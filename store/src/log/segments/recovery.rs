@@ -1,4 +1,4 @@
-//! Reads all segments at opening, and distinguishes a torn tail from a loss.
+//! Reads all segments when the log opens, and distinguishes a torn last write from lost data.
 //!
 //! Invariant: only the last group can be torn, because each was flushed before the next was written. So an unreadable
 //! group that is followed by another is a loss, and so is a missing segment. `SYNCED` shows the loss of the last groups.
@@ -34,8 +34,8 @@ impl RecoveredSegments {
         path(self.end.segment)
     }
 
-    /// Writes and flushes the last group again, because Raft takes it for durable. After a kill or a failed flush it may
-    /// be only in the page cache, and a file system may ignore the advice of [`Disk::evict`].
+    /// Rewrites and flushes the last group, because Raft treats it as durable. After a kill or a failed flush the group
+    /// may be only in the page cache. [`Disk::evict`] does not rule that out, because a file system may ignore it.
     pub(in crate::log) fn make_durable<D: Disk>(&self, disk: &D) -> io::Result<()> {
         let (name, (Place { offset, .. }, bytes)) = (self.last_file(), self.last_group);
         let file = disk.open_file(&name)?;

@@ -58,12 +58,12 @@ impl Buffer {
         Ok(())
     }
 
-    /// Sends later changes to a new table, so that [`Self::forget`] can drop the present ones.
+    /// Closes the current tables, so that [`Self::forget`] can drop them. Later changes go to a new table.
     pub(super) fn close(&mut self) {
         self.parts.iter_mut().for_each(|part| part.is_closed = true);
     }
 
-    /// Drops the rows of a closed clone, once the database has them.
+    /// Drops the tables of `stored`, a closed clone of this buffer. Call it once the database has their rows.
     pub(super) fn forget(&mut self, stored: &Self) {
         self.parts.retain(|part| !stored.parts.iter().any(|old| Arc::ptr_eq(&old.table, &part.table)));
     }
@@ -91,7 +91,8 @@ impl Buffer {
         keys.filter_map(|key| self.get(key))
     }
 
-    /// Reads through the buffer. The database must have all earlier rows, and no later ones.
+    /// A reader of the buffer on top of `stored`. That database must have all changes older than the buffer, and none
+    /// newer.
     pub(super) const fn over<'a, R>(&'a self, stored: &'a R) -> BufferedReader<'a, R> {
         BufferedReader { buffer: self, stored }
     }

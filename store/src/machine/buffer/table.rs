@@ -1,7 +1,7 @@
 //! The rows of many rounds, found by a hash of their key.
 //!
-//! Invariant: only one thread adds rows at a time, and a row never changes. A reader takes no lock. It names how many
-//! chunks it sees, and skips the versions in later ones.
+//! Invariant: only one thread adds rows at a time, and a row never changes. A reader takes no lock. It passes the
+//! number of chunks that are visible to it, and skips row versions in later chunks.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -15,7 +15,7 @@ const HEADER_BYTES: usize = 16;
 const DELETED: u32 = u32::MAX;
 /// The usual size of a row with its header.
 const ROW_BYTES: usize = 160;
-/// A place has 16 bits for its chunk.
+/// A `Place` has 16 bits for the chunk number.
 const CHUNKS_MAX: usize = 0xffff;
 /// The bits of a slot that hold part of the key's hash, so that a probe seldom has to read a different key.
 const TAG: u64 = 0xffff << 48;
@@ -49,7 +49,7 @@ impl Chunk {
     }
 }
 
-/// Where a version is: the number of its chunk, from 1, and its offset there.
+/// The location of a row version: the number of its chunk, from 1, and its offset in that chunk.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) struct Place(u64);
 
@@ -98,12 +98,12 @@ impl<'a> Version<'a> {
     }
 }
 
-/// The first 40 bytes of a key. Only names of users are longer, so sorting seldom reads a chunk.
+/// The first 40 bytes of a key. Only keys with a user name are longer, so sorting seldom has to read the full key.
 pub(super) type Prefix = [u64; 5];
 
 pub(super) type Run = Vec<(Prefix, Place)>;
 
-/// The keys of the first `chunks` chunks, as `order` has sorted them.
+/// The keys of the first `chunks` chunks, in sorted runs. The module `order` builds them.
 #[derive(Default)]
 pub(super) struct Runs {
     pub(super) chunks: usize,
@@ -152,7 +152,7 @@ impl Table {
         self.slots.split_at((hash & 0xffff_ffff) as usize & (self.slots.len() - 1))
     }
 
-    /// The key's slot with the place in it, or the free slot that the key would get.
+    /// The key's slot and the place of its newest version. For an absent key: a free slot and `Place::NONE`.
     fn probe(&self, key: &[u8], hash: u64) -> Option<(&AtomicU64, Place)> {
         let (before, from) = self.split(hash);
         from.iter().chain(before).find_map(|slot| {

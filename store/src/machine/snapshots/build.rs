@@ -1,4 +1,4 @@
-//! Building a snapshot of the state as it is now.
+//! Builds a snapshot of the current state.
 
 use super::describe;
 use crate::directory::SNAPSHOTS;
@@ -59,7 +59,7 @@ impl<E: Engine> Machine<E> {
         snapshots.publish(manifest)
     }
 
-    /// The newest whole snapshot on this node.
+    /// The newest complete snapshot on this node.
     pub fn current_snapshot(&self) -> Option<SnapshotHandle<E>> {
         self.snapshots().newest()
     }

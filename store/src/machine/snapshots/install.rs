@@ -10,7 +10,7 @@ use crate::snapshot::path;
 
 impl<E: Engine> Machine<E> {
     /// Switches to the state of a received snapshot. Fast: renames a directory, opens it and swaps a pointer file.
-    /// Earlier views stay readable. The first flush after their end removes the old directory.
+    /// Earlier views stay readable. Once they are all dropped, the next flush removes the old directory.
     pub fn install_snapshot(&self, received: VerifiedSnapshot<E>) -> Result<AppliedPosition, StoreError> {
         let VerifiedSnapshot { machine, manifest, claim: _until_installed } = received;
         if machine.identity() != self.identity() {
@@ -25,7 +25,7 @@ impl<E: Engine> Machine<E> {
         // The commit point: a restart finds the old state before this call, and the new state after it.
         point_to(disk, &directory).map_err(failed())?;
         let applied = self.replace(engine, directory)?;
-        // The snapshot's hash was recomputed from its rows on receipt.
+        // The new state is sound: the snapshot's hash was recomputed from its rows on receipt.
         self.end_quarantine()?;
         self.snapshots().publish(manifest.clone())?;
         disk.remove_tree(&path(&[STAGING, &manifest.id])).map_err(failed())?;

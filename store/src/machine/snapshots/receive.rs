@@ -19,8 +19,8 @@ use crate::snapshot::{
 };
 use crate::{codec, keys};
 
-/// A received file is flushed in steps of this size. The kernel would write gigabytes at once, and every flush of a
-/// log on that disk would wait for them.
+/// A received file is flushed in steps of this size. Otherwise the kernel would write gigabytes at once, and every
+/// flush of a log on that disk would wait for them.
 const FLUSH_STEP_BYTES: u64 = 4 * 1024 * 1024;
 
 /// A snapshot transfer in progress. Dropping it keeps the received bytes, so the next attempt can resume.
@@ -32,7 +32,7 @@ pub struct IncomingSnapshot<E: Engine> {
 /// A snapshot received and verified, ready for [`Machine::install_snapshot`].
 pub struct VerifiedSnapshot<E: Engine> {
     pub(super) manifest: Manifest,
-    /// The machine whose identity was written into it.
+    /// The receiving state machine. Its identity is written into the snapshot's database.
     pub(super) machine: Machine<E>,
     /// The claim on the staging directory, held until the snapshot is installed or dropped.
     pub(super) claim: Arc<()>,
@@ -60,7 +60,7 @@ impl<E: Engine> Machine<E> {
             return refused("it belongs to another cluster or epoch");
         }
         check_level(self.levels(), manifest.meta.level, || "the received snapshot".to_owned())?;
-        // The same checks as for bytes from the wire, so that no name leads out of the directory.
+        // Validate the manifest like one from the wire, so that no file name can escape the directory.
         let encoded = manifest.encode();
         if let Err(error) = Manifest::decode(&encoded) {
             return refused(format!("its manifest: {error}"));
@@ -197,7 +197,7 @@ impl<E: Engine> IncomingSnapshot<E> {
         Ok(())
     }
 
-    /// Keeps the snapshot as it was sent, for this node to send on.
+    /// Keeps an unchanged copy of the snapshot, which this node can send to its peers.
     fn keep_copy(&self) -> Result<(), StoreError> {
         let disk = self.machine.disk();
         let unfinished = path(&[SNAPSHOTS, UNFINISHED]);

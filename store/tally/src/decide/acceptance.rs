@@ -25,7 +25,8 @@ use super::tallying::{Remarks, Step, Target, TargetRows, write};
 
 /// Maximum of problems in one refusal. Refusals are stored, so they must stay small.
 const PROBLEMS_MAX: usize = 32;
-/// From this feature level on, a form held for its photo stays held until it gets another photo or is released.
+/// From this feature level on, a form that is held for using another station's photo (R26) stays held until it gets
+/// another photo or is released.
 const ATTACHMENT_HOLD_LEVEL: u32 = 2;
 
 /// From this feature level on photos may follow their form.

@@ -1,7 +1,7 @@
 //! Attach: photos arrive after the form that announced them (R31).
 //!
-//! Invariant: only a form that waits for photos accepts any, and only once. Numbers, revision and readings do not
-//! change.
+//! Invariant: only a form that waits for photos accepts them, and only once. The form's numbers, revision and readings
+//! do not change.
 
 use alloc::vec::Vec;
 
@@ -40,7 +40,8 @@ pub(super) fn decide(
     }
     let flags = flags_with_attachments(case, &found, before, attachments)?;
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    // R26 does not hold a form that is already certified. R16 behaves the same after a register change.
+    // A certified form stays counted even if its photo is another station's (R26). The same goes for R16 after a change
+    // of the register.
     let newly_held =
         before.certified.is_none() && flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && holds(flag));
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
@@ -50,7 +51,8 @@ pub(super) fn decide(
     Ok(restate(case, draft, seen.target, by, change)?)
 }
 
-/// The form's flags without R31. R26 is evaluated again where a photo is or was another station's.
+/// The form's flags once its photos have arrived: R31 is dropped. R26 is evaluated again if a new photo belongs to
+/// another station, or if the form has a `Hold` flag for R26.
 fn flags_with_attachments(
     case: &Case<'_>,
     found: &TargetRows<'_>,

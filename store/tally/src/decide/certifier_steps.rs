@@ -42,7 +42,7 @@ pub(super) fn approve(before: &Tally, by: &Account) -> Result<(EventKind, Tally)
     Ok((EventKind::Approval, Tally { approval_pending: false, ..before.clone() }))
 }
 
-/// Runs the checks that all three commands share around their `transition`, and writes the event.
+/// Runs the checks that all three commands share, applies `transition`, and writes the event.
 pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,

@@ -30,7 +30,7 @@ pub(super) fn decide(
     let before = current(case, seen)?;
     let higher = match before.state {
         TallyState::Reported | TallyState::Reviewed => true,
-        // The smaller the number, the higher the level.
+        // A higher region level compares as smaller: the nation is the smallest.
         TallyState::Certified => before.certified.is_some_and(|certified| level < certified),
         TallyState::Disputed | TallyState::Held => false,
     };

@@ -86,7 +86,7 @@ fn stored(case: &Case<'_>, username: &str) -> Result<Option<Account>, Stop> {
     Ok(Some(case.rows.account(id)?.ok_or(Contradiction::Username)?.clone()))
 }
 
-/// The password hash and code that a credential sets. Each replaces the other.
+/// The password hash and one-time code that a credential sets. Setting one clears the other.
 fn secrets(credential: &NewCredential) -> (Option<String>, Option<ActivationCode>) {
     match credential {
         NewCredential::Kept => (None, None),
@@ -113,8 +113,8 @@ fn created(draft: &mut Draft, definition: &AccountDefinition) -> Result<Account,
     })
 }
 
-/// A new credential removes the second factor, since it is how a locked-out user is reset. Repeating the same
-/// credential changes nothing.
+/// The account with `definition` applied. A new credential removes the second factor, because admins issue one to reset
+/// a locked-out user. Repeating the same credential changes nothing.
 fn changed(before: &Account, definition: &AccountDefinition, now: LogTime) -> Account {
     let same = match &definition.credential {
         NewCredential::Kept => true,

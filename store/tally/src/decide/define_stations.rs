@@ -1,6 +1,7 @@
 //! `DefineStations`: stations are defined or changed, and every region above counts them.
 //!
-//! Invariant: a withdrawn station stays as it is. From level 4 on, stored forms follow a changed register (R16).
+//! Invariant: a withdrawn station stays as it is. From feature level 4 on, a changed number of registered voters makes
+//! R16 run again on the station's stored forms.
 
 use alloc::collections::BTreeMap;
 use alloc::string::ToString as _;

@@ -17,10 +17,10 @@ use super::error::DecideError;
 use super::read::Rows;
 use super::sums::SumsChange;
 
-/// Highest item number for an event of an amendment. Higher numbers are reserved for the items that follow.
+/// Highest item number for an event of an amendment. Higher numbers stay free for the later items of the same entry.
 const EVENT_ITEM_MAX: u16 = 32_767;
 
-/// Capacity for the rows that a form without photos adds.
+/// Initial capacity of a draft: the number of rows that a form without photos writes.
 const FORM_ROWS: usize = 7;
 
 /// The position of an item in the log.

@@ -8,7 +8,7 @@ use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
 
 /// Does not check which levels this build knows, because all releases must decide an entry alike. The leader proposes a
-/// level only when every member knows it, and a store that does not know it stops before it takes effect.
+/// level only when every member knows it. A node that does not know the level stops before applying the entry.
 pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft, level: u32) -> CommandResult {
     caller.housekeeping()?;
     let active = draft.ledger.level;

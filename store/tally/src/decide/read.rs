@@ -23,7 +23,7 @@ use crate::seats::SeatPlan;
 use crate::state::{RowError, State};
 use crate::station::{Event, Station, Tally};
 
-/// Capacity for the rows that a form without photos reads.
+/// Initial capacity of a `Reader`: the number of rows that are read to decide a form without photos.
 const FORM_ROWS: usize = 12;
 
 /// Reads the state for one decision. It keeps every row that it has returned, so that the rules can hold references.

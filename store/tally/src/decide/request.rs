@@ -1,7 +1,7 @@
 //! Request deduplication: a retry has one effect and one answer (promise P2).
 //!
-//! Invariant: a key is known from its first decision until both limits below are exceeded. The queue holds exactly the
-//! known keys, in arrival order, without gaps.
+//! Invariant: an idempotency key is remembered from its first decision until it is past both `REQUEST_AGE_MS_MIN` and
+//! `REQUESTS_KEPT_MIN`. The queue holds exactly the remembered keys, in arrival order, without gaps.
 
 use core::ops::Range;
 
@@ -21,7 +21,7 @@ pub const REQUESTS_KEPT_MIN: u64 = 1_000_000;
 /// Most requests that one decision forgets. More than one, so that the queue shrinks back after a burst.
 pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
-/// The oldest sequences that the count limit allows to expire. The caller checks the age limit.
+/// The sequence numbers of the oldest requests that `REQUESTS_KEPT_MIN` allows to expire. The caller checks their age.
 fn expirable(ledger: &Ledger) -> Range<u64> {
     // The newest request has sequence `requests_next - 1`. `REQUESTS_KEPT_MIN` requests must be newer than an expirable
     // one.
@@ -94,7 +94,7 @@ pub(super) fn remember(
     Ok(())
 }
 
-/// Forgets a few requests that are past both limits, oldest first.
+/// Forgets a few requests that are past both the age limit and the count limit, oldest first.
 pub(super) fn expire(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
     for sequence in expirable(case.ledger) {
         let queued = case.rows.queued_request(sequence)?.ok_or(Contradiction::RequestQueueGap)?;

@@ -23,7 +23,7 @@ use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, fin
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
 const READ_ONCE_LEVEL: u32 = 2;
-/// Maximum of events scanned for earlier readers: more than all readings, holds and releases of a revision.
+/// Most events scanned to find a revision's earlier reviewers: more than all its readings, holds and releases.
 const EVENTS_MAX: u32 = 256;
 /// Most boxes listed as differences between two readings.
 const DIFFERENCES_MAX: usize = 200;
@@ -33,8 +33,8 @@ fn events_of(tally: &Tally) -> impl Iterator<Item = u32> + use<> {
     (1..=tally.events).rev().zip(0..EVENTS_MAX).map(|(event, _)| event)
 }
 
-/// Whether an account has read the form's current revision. Corrections count too, because a third reading that settles
-/// a dispute can be stored as one.
+/// Whether an account has reviewed the form's current revision. Corrections count too, because a third reading that
+/// settles a dispute can be stored as a correction.
 fn has_read(case: &Case<'_>, target: Target, tally: &Tally, reader: AccountId) -> Result<bool, RowError> {
     if case.ledger.level < READ_ONCE_LEVEL {
         return Ok(false);
@@ -77,7 +77,7 @@ pub(super) fn decide(
     }
     let agrees = digest == before.digest;
     let differences = if agrees { Vec::new() } else { differences(&before.form, form) };
-    // The first differing reading remains the second reading until a third equals it or the form.
+    // Keep the first differing reading. It stays the second reading until a later one equals it or the stored form.
     let reading = Reading { account: by.id, form: form.clone(), digest };
     let readings = match (agrees, &before.readings) {
         (true, _) => Readings::Agreed,

@@ -1,4 +1,5 @@
-//! Authentication and authorisation against the rows, at log time (R02).
+//! Authenticates and authorises a command's caller (R02). Uses the stored accounts and sessions as they are when the
+//! entry is applied, and checks expiry against log time.
 
 use crate::account::{Account, Role, Scope, Session};
 use crate::command::Command;
@@ -62,7 +63,7 @@ pub(super) fn touch_session(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Dr
 }
 
 impl<'a> Caller<'a> {
-    /// Refuses user requests for housekeeping: marks, founding, levels, node numbers and opening sessions.
+    /// The right to run housekeeping commands, such as `Mark`, `Found` or `OpenSession`: only the system and operators.
     pub(super) const fn housekeeping(&self) -> Result<(), Refusal> {
         match self {
             Self::System | Self::Operator => Ok(()),
@@ -84,7 +85,7 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// The right to define master data: an operator, or a super admin whose scope covers all of it.
+    /// The right to define master data: an operator, or a super admin whose scope passes `covers`.
     pub(super) fn master_data(&self, covers: impl Fn(Scope) -> bool) -> Result<(), Refusal> {
         match self {
             Self::Operator => Ok(()),

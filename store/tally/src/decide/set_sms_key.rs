@@ -1,6 +1,7 @@
 //! `SetSmsKey`: gives an officer's account its random SMS key.
 //!
-//! Invariant: a key stays until the account's sessions end, so a retry or a second phone invalidates no secret.
+//! Invariant: a key is not replaced until the account's sessions are ended. So a retry or a second phone does not
+//! invalidate the SMS secrets derived from the key.
 
 use crate::account::{Account, Role, SmsKey};
 use crate::outcome::{Outcome, Refusal};

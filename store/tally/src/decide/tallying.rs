@@ -36,7 +36,7 @@ impl Target {
     }
 }
 
-/// The contest and station of a target. Both exist, and the station holds the contest (R01).
+/// The contest and station of a target. Both exist, and the contest is held at the station (R01).
 pub(super) struct TargetRows<'a> {
     pub(super) contest: &'a Contest,
     pub(super) station: &'a Station,
@@ -109,7 +109,7 @@ pub(super) struct Remarks {
 
 /// A step that was allowed: the form before it and the form after it.
 ///
-/// `after` is complete but for `events`, `index` and `at`, which [`write`] fills in.
+/// `after` is complete except for `events`, `index` and `at`, which [`write`] fills in.
 pub(super) struct Step<'a> {
     pub(super) kind: EventKind,
     pub(super) by: &'a Account,
@@ -172,7 +172,7 @@ pub(super) fn write(
     Ok(outcome)
 }
 
-/// Writes a step that leaves the numbers unchanged, and derives the form's new state.
+/// Writes a step that leaves the form's numbers unchanged, and derives the form's new state.
 pub(super) fn restate(
     case: &Case<'_>,
     draft: &mut Draft,

@@ -15,7 +15,7 @@ use crate::ids::ContestId;
 use crate::region::{Region, RegionCode};
 use crate::row::{Row, RowKey};
 
-/// A row held more than the sums that should contain it. The catalog is then wrong, and must be loaded again.
+/// Subtracting a row from an election's sums went below zero. The catalog is then wrong, and must be loaded again.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("the sums of an election are smaller than one of their parts")]
 pub struct SumUnderflow;
@@ -92,7 +92,7 @@ impl Catalog {
         mut contests: Vec<Arc<Contest>>,
         region: impl Fn(RegionCode) -> Result<Option<Region>, E>,
     ) -> Result<(), E> {
-        // Log order: of two contests that overlap, the earlier one is the constituency on every node.
+        // Add in log order. If two contests overlap, every node then makes the earlier one the constituency.
         contests.sort_by_key(|contest| (contest.index, contest.id));
         for contest in contests {
             self.version = self.version.max(contest.index).max(contest.status.index);
@@ -113,8 +113,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Splits the election with this identifier into single contests. If a contest and an election share an identifier,
-    /// the contest keeps the URLs.
+    /// Splits the election with this identifier into single contests. A contest and an election with the same
+    /// identifier would share their URLs, and the contest takes precedence.
     fn dissolve(&mut self, id: ContestId) {
         if let Some(election) = self.elections.remove(&id) {
             let contests =

@@ -5,7 +5,7 @@ use crate::region::Level;
 /// A kind of contest that is held in many constituencies at once.
 #[derive(Debug, Eq, PartialEq)]
 pub struct Kind {
-    /// The `kind` of its contests, and the identifier of the election.
+    /// The value of `Contest::kind` for this kind. It is also the identifier of the election that such contests form.
     pub id: &'static str,
     /// Its name in Indonesian.
     pub name: &'static str,

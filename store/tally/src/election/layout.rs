@@ -1,6 +1,6 @@
 //! The constituencies and parties of one election.
 //!
-//! Invariant: both are only appended, so the position of a party in the sums never changes.
+//! Invariant: constituencies and parties are only ever appended, so the position of a party in the sums never changes.
 
 use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString as _};
@@ -124,8 +124,8 @@ impl Layout {
         parties
     }
 
-    /// The position of a party; adds the party if it is new. Number and name must both match, because readers notice a
-    /// party listed twice but not two parties merged by mistake.
+    /// The position of a party; adds the party if it is new. Ballot number and name must both match, because the public
+    /// would notice a party listed twice, but not two parties merged by mistake.
     fn party(&mut self, line: &ContestOption) -> usize {
         let parties = &mut self.summary.options;
         let same = |party: &ContestOption| party.order == line.order && same_name(&party.name, &line.name);

@@ -12,7 +12,7 @@ use crate::region::{Level, Region, RegionCode};
 use super::kind::Kind;
 use super::layout::{Constituency, Layout};
 
-/// Sums are maintained down to this level. Below it a region has a few constituencies at most.
+/// Sums are kept down to this region level. Smaller regions have few constituencies, so they are summed on demand.
 pub(super) const SUMMED_LEVEL: Level = Level::Regency;
 
 /// The stations of a region that take part in a contest or an election.
@@ -51,7 +51,7 @@ pub(super) type Step<'a> = &'a dyn Fn(u64, u64) -> u64;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Election {
     pub(super) layout: Arc<Layout>,
-    /// The participating stations of each region above a constituency's regions.
+    /// The counts of participating stations, for each region that lies above a constituency's areas.
     pub(super) coverage: Arc<BTreeMap<RegionCode, Coverage>>,
     /// The sums of regions, grouped by province so that a change copies only one province's map.
     pub(super) sums: Arc<BTreeMap<RegionCode, Arc<RegionSums>>>,

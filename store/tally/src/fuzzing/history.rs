@@ -1,6 +1,7 @@
-//! Histories of all commands at one feature level. The store's tests compare their answers and hashes with a record.
+//! Generates command histories for one feature level. The store's tests compare answers and hashes with recorded ones.
 //!
-//! Invariant: the same bytes give the same history. A command of a new level may occur only from that level on.
+//! Invariant: the same input bytes give the same history. A command that a new feature level adds may occur only in the
+//! histories of that level and later ones.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -44,7 +44,7 @@ pub fn commands(data: &[u8]) {
         }
         world.now += step.wait_ms;
         let answers = world.entry(step.principal, items.clone());
-        // A full recount takes longer than a step.
+        // Check the invariants only every few steps, because a full recount takes longer than a step.
         if number % STEPS_UNCHECKED == 0 {
             assert_eq!(world.model.violations(), [], "after step {number}: {items:?}");
         }

@@ -76,7 +76,7 @@ impl<'a> Script<'a> {
     pub(super) fn plausible_form(&mut self) -> Option<Form> {
         let votes = [self.byte()?, self.byte()?, self.byte()?].map(u32::from);
         let (invalid, off) = (u32::from(self.byte()? % 9), self.byte()?);
-        // Most forms are right; the others are wrong by little.
+        // Three in four forms are consistent. In the others, `valid` exceeds the sum of the votes by up to 31.
         let off = if off < 0xc0 { 0 } else { u32::from(off & 0x1f) };
         let absent = u32::from(self.byte()? % 30);
         let valid = votes.iter().sum::<u32>() + off;

@@ -56,7 +56,7 @@ pub(super) fn next(script: &mut Script<'_>, world: &World) -> Option<Step> {
         principal
     };
     let key = script.byte()?;
-    // The command decides the fingerprint, as it does for the API.
+    // As in the API, the fingerprint depends on the command.
     let request = (key < 0xc0).then(|| RequestIdentity {
         key: RequestKey([key % 48; 16]),
         fingerprint: Fingerprint([kind.wrapping_add(key / 48); 16]),

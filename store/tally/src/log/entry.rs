@@ -29,7 +29,7 @@ pub struct Entry {
     pub revision: u32,
     /// The revision's position among all accepted revisions.
     pub leaf_index: u64,
-    /// The log index.
+    /// The Raft log index of the event.
     pub index: u64,
     pub at: LogTime,
     pub digest: FormDigest,

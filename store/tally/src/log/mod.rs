@@ -1,7 +1,7 @@
 //! The transparency log in the state: a Merkle tree over the change feed, and the signatures of its checkpoints.
 //!
-//! Invariant: the tree has one leaf for each event of the feed, in order. Entries are not stored, because the events
-//! are. Only the tree's right edge and one hash for every 256 leaves are rows. `docs/reference/log.md` has the formats.
+//! Invariant: the tree has one leaf for each event of the feed, in order. Leaves are computed from the stored events.
+//! Only the tree's right edge and one hash for every 256 leaves are stored. `docs/reference/log.md` has the formats.
 
 mod entry;
 mod signatures;
@@ -34,7 +34,7 @@ pub const TEXT_BYTES_MAX: usize = 4_096;
 /// A position in the change feed.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct FeedPosition {
-    /// The log index.
+    /// The Raft log index.
     pub index: u64,
     /// The item within that log entry.
     pub item: u16,
@@ -56,7 +56,7 @@ impl FeedPosition {
 pub struct LogName {
     /// Unique among all logs.
     pub id: [u8; 16],
-    /// For the log of a rehearsal, the log index at which the rehearsal began.
+    /// For the log of a rehearsal, the Raft log index at which the rehearsal began.
     pub rehearsal: Option<u64>,
 }
 
@@ -68,11 +68,11 @@ impl LogName {
     }
 }
 
-/// The log that a restored or recovered one continues.
+/// The transparency log from before a restore or recovery. The new log continues it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct PreviousLog {
     pub name: LogName,
-    /// The entries that were kept.
+    /// The number of its entries that the new log keeps.
     pub size: u64,
     pub root: Hash,
 }
@@ -88,7 +88,7 @@ pub struct LogState {
     pub previous: Option<PreviousLog>,
     /// The number of leaves.
     pub size: u64,
-    /// One complete subtree for each set bit of `size`, the largest first.
+    /// The roots of the complete subtrees: one for each set bit of `size`, the largest first.
     pub subtrees: Vec<Hash>,
     /// The event of the last leaf.
     pub last: FeedPosition,

@@ -1,7 +1,7 @@
 //! The checkpoints of the log with their signers and witnesses, and the commands that change them.
 //!
-//! Invariant: the state only collects texts and signatures. Nodes verify a text before they sign it, and readers verify
-//! the signatures.
+//! Invariant: the state machine only collects texts and signatures, and verifies neither. Nodes verify a text before
+//! they sign it, and clients verify the signatures.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -17,7 +17,7 @@ pub enum CheckpointKind {
     Totals,
 }
 
-/// A voter and its public key.
+/// A Raft voter and its public key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Signer {
     pub node: NodeId,
@@ -25,7 +25,7 @@ pub struct Signer {
     pub key: Option<[u8; 32]>,
 }
 
-/// A voter's signature.
+/// A Raft voter's signature.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeSignature {
     pub node: NodeId,
@@ -36,7 +36,7 @@ pub struct NodeSignature {
 /// A checkpoint and its signatures so far.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SignedText {
-    /// The log index that it covers.
+    /// The Raft log index that the checkpoint covers.
     pub index: u64,
     /// The text of the note.
     pub text: String,
@@ -70,7 +70,7 @@ pub struct Checkpoints {
 /// A checkpoint that a witness has cosigned.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Cosigned {
-    /// The log index that it covers.
+    /// The Raft log index that the checkpoint covers.
     pub index: u64,
     /// The log time at that index.
     pub at: LogTime,
@@ -94,7 +94,7 @@ pub struct Witness {
 /// Who signs the log, and what they have signed.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Signatures {
-    /// Counts the changes of log, voters and keys. A signature that was made before a change is ignored.
+    /// Rises when a new log starts, or when the voters or their keys change. Signatures for an older value are ignored.
     pub generation: u64,
     /// The voters, by node.
     pub signers: Vec<Signer>,

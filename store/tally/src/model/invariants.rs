@@ -32,8 +32,8 @@ pub fn violations(rows: &Rows) -> Vec<Violation> {
     check.finish()
 }
 
-/// Checks a whole state, fed row by row in key order, so sums come after their forms. It keeps only the sums of one
-/// contest's regions and a number per accepted form, never the rows.
+/// Checks a whole state. The caller passes each row in key order, so sums come after their forms. To save memory, the
+/// check keeps only sums by contest and region, and the leaf index of each accepted form, never the rows.
 pub struct Check<'a, S: Source> {
     rows: &'a S,
     ledger: Ledger,
@@ -49,7 +49,7 @@ pub struct Check<'a, S: Source> {
     requests: u64,
     /// Number of forms minus the number listed in neighbourhood rows.
     unlisted_forms: isize,
-    /// The next expected sequence of the request queue, while it has no gap.
+    /// The next expected sequence number of the request queue; `None` once a gap was found.
     queue_next: Option<u64>,
     found: Vec<Violation>,
 }
@@ -124,7 +124,7 @@ impl<'a, S: Source> Check<'a, S> {
         self.rows.row(key).is_some()
     }
 
-    /// Compares sums. Ignores index and time while a rehearsal is being cleared, as they may be of a removed event.
+    /// Compares sums. While a rehearsal is being cleared, ignores index and time: they may refer to a removed event.
     fn same_sums(&self, one: &Aggregate, other: &Aggregate) -> bool {
         let untimed = |sums: &Aggregate| Aggregate { index: 0, updated_at: LogTime(0), ..sums.clone() };
         one == other || (self.ledger.master_data.clearing() && untimed(one) == untimed(other))

@@ -7,7 +7,7 @@ use crate::row::{Change, Ledger};
 use crate::station::Event;
 
 pub(super) struct LogCheck {
-    /// The stored log, unless the feed has lost its events.
+    /// The stored log; `None` if there is none, or if the end of a rehearsal removed its events from the feed.
     stored: Option<LogState>,
     current: bool,
     tree: Frontier,

@@ -1,6 +1,6 @@
 //! The whole state as one sorted map in memory: the oracle of tests, of chaos and of `rakit fsck`.
 //!
-//! Invariant: the model contains no rule. Like the store, it only offers its rows to `decide`.
+//! Invariant: the model decides nothing itself. Like the store, it only provides its rows to `decide`.
 //! [`invariants`] checks a state, and [`recount`] recomputes its sums independently.
 
 mod complaints;
@@ -37,7 +37,7 @@ pub struct Model {
     rows: Rows,
 }
 
-/// The state of one decision, which reads all that it needs before it changes anything.
+/// The state for one decision. Reads can ignore `changed`, because a decision finishes reading before it writes.
 struct ItemState<'a> {
     rows: &'a Rows,
     changed: BTreeMap<RowKey, Option<Arc<Row>>>,

@@ -1,7 +1,7 @@
 //! Recomputes all sums from the forms and stations.
 //!
-//! Invariant: shares no code with the incremental sums. Regions come from cutting a code as text, and counts from plain
-//! addition, so a mistake would have to be made twice.
+//! Invariant: shares no code with the incremental sums, so a bug goes unnoticed only if both have it. A station's
+//! regions are found as text prefixes of its code, and counts by plain addition.
 
 use alloc::collections::BTreeMap;
 use alloc::string::ToString;

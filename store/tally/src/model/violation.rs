@@ -44,7 +44,7 @@ pub enum Violation {
     /// A session has no account.
     #[error("session {0:?} belongs to no account")]
     Session(SessionId),
-    /// The request queue and the requests differ at a sequence.
+    /// The request queue and the remembered requests differ at this sequence number.
     #[error("remembered request {0} and its place in the queue differ")]
     Request(u64),
     /// An attachment and the event that named it first differ.

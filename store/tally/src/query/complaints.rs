@@ -14,7 +14,7 @@ use crate::region::{RegionCode, StationCode};
 use crate::row::{Row, RowKey};
 use crate::units::to_u64;
 
-/// Maximum of forms scanned per page. Forms with only answered complaints stay in the index and count too.
+/// Most forms scanned per page. Forms whose complaints are all answered are scanned too, and count towards this limit.
 const FORMS_MAX: usize = 10_000;
 
 /// The position of a form in the list of open complaints.
@@ -43,7 +43,7 @@ impl fmt::Display for ComplaintPosition {
 pub struct OpenComplaints {
     /// Each complaint with its form and its number on that form.
     pub complaints: Vec<(ComplaintPosition, u32, Complaint)>,
-    /// Next-page cursor; `None` at the end. A short or empty page may have a next one.
+    /// Next-page cursor; `None` at the end. More pages may follow a short or empty page.
     pub next: Option<ComplaintPosition>,
 }
 

@@ -1,4 +1,4 @@
-//! The queries of the state, written once over single rows and ranges of rows.
+//! The queries of the state. Each is implemented once, on top of point reads and range scans of rows.
 //!
 //! Invariant: lists omit retired contests, dissolved regions and withdrawn stations. Lookups by code still find them.
 
@@ -287,19 +287,19 @@ pub trait StateQueries {
         })
     }
 
-    /// The numbers of all and of open complaints about a form.
+    /// How many complaints a form has, and how many of them are open.
     fn complaint_counts(&self, contest: &ContestId, station: StationCode) -> Result<Complaints, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Complaints(station, *contest))?, Complaints).unwrap_or_default())
     }
 
-    /// The events after a log index. A page holds as many whole log indexes as fit into `limit` events, and at least
-    /// one index if any follows.
+    /// A page of at most `limit` events after a log index. The events of one log index are never split across pages, so
+    /// a page with a single index may exceed `limit`.
     fn changes(&self, after: u64, limit: usize) -> Result<ChangePage, Self::Error> {
         changes::changes(self, after, limit)
     }
 
-    /// Open complaints of a region after a cursor, by station and contest. Adds whole forms until there are at least
-    /// `limit`.
+    /// Open complaints of a region after a cursor, by station and contest. Adds all open complaints of one form after
+    /// another, until the page has at least `limit` complaints.
     fn open_complaints(
         &self,
         region: RegionCode,

@@ -1,7 +1,7 @@
 //! Generates candidate edits that each undo one reading or typing error.
 //!
-//! Invariant: an edit undoes one error in the boxes that a broken sum names. If the sum determines a box's value, only
-//! that value is tried. So the work is linear in the number of boxes, however many options a contest has.
+//! Invariant: an edit undoes one error in the boxes of a broken sum. If the sum determines a box's value, only that
+//! value is tried. So the work is linear in the number of boxes, however many options a contest has.
 
 use alloc::collections::BTreeSet;
 use alloc::string::ToString as _;
@@ -39,7 +39,7 @@ pub(super) struct Edit {
     pub(super) weight: u32,
 }
 
-/// Of 933 wrong numbers, 358 had an extra leading digit. That is about 40 for each of the digits 1 to 9.
+/// The weight of an extra leading digit. Of 933 wrong numbers, 358 had one: about 40 for each of the digits 1 to 9.
 const EXTRA_FIRST_DIGIT: u32 = 40;
 /// The next three weights are estimates: these errors were seen occasionally but not counted.
 const EXTRA_DIGIT: u32 = 5;
@@ -118,7 +118,7 @@ pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec
 }
 
 fn number(digits: &[u8]) -> u32 {
-    // Ten digits and an inserted one exceed `u32`. The caller drops such an edit, because no box holds it.
+    // Saturate: inserting a digit can overflow `u32`. The caller drops such an edit, because it exceeds `count_max`.
     digits.iter().fold(0_u32, |sum, digit| sum.saturating_mul(10).saturating_add(u32::from(*digit)))
 }
 
@@ -135,7 +135,7 @@ fn one_digit(field: Field, count: u32) -> Vec<Edit> {
         for written in (0..10).filter(|digit| *digit != read) {
             let mut changed = digits.clone();
             changed.iter_mut().skip(position).take(1).for_each(|digit| *digit = written);
-            // A misreading that was never observed is still possible.
+            // Add one, because a misreading that was never observed is still possible.
             let weight = digits::times(read, written) + 1;
             add(&changed, Slip::Misread { read, written }, weight);
         }

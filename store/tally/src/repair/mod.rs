@@ -1,8 +1,8 @@
 //! Proposes likely repairs for a form that breaks its sums: R19 (misread) and R20 (swapped).
 //!
 //! Invariant: a repair undoes one reading or typing error, fixes at least one broken sum and breaks none. It is only
-//! proposed, never applied: in February 2024, 9 % of the forms with a unique one-digit repair had another number on
-//! paper.
+//! proposed, never applied, because it may be wrong: in February 2024, the paper differed from the repair for 9 % of
+//! the forms that had exactly one possible one-digit repair.
 
 mod digits;
 mod edits;
@@ -43,7 +43,8 @@ pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair>
     let broken = |flags: &[Flag]| flags.iter().filter(is_serious).map(|flag| flag.rule).collect::<RuleSet>();
     let mut flags = rules::check(form, contest, station);
     let before = broken(&flags);
-    // A rule may cover several rows or columns. Those that hold must keep holding.
+    // One rule may check several rows or columns of the form. A repair must not break one that is consistent, even if
+    // the rule is broken elsewhere.
     let places = |flags: &[Flag]| -> BTreeSet<(RuleId, Field)> {
         flags
             .iter()
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn repair_keeps_consistent_rows_consistent() {
+    fn repair_does_not_move_fault_to_another_row_of_the_form() {
         // The row of disabled voters is wrong on paper. A turnout box is misread too, which breaks a row and a column.
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;

@@ -4,7 +4,7 @@ use crate::form::Form;
 use crate::outcome::FormProblem;
 use crate::station::StationKind;
 
-/// The boxes whose number exceeds the limit, in ascending order.
+/// The boxes whose value exceeds `kind.count_max()`, in ascending order.
 pub fn check(form: &Form, kind: StationKind) -> impl Iterator<Item = FormProblem> {
     let count_max = kind.count_max();
     form.boxes()

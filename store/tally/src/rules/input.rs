@@ -9,12 +9,13 @@ use crate::ids::LogTime;
 use crate::neighbourhood::Neighbourhood;
 use crate::station::{Station, Tally};
 
-/// The context of a form, all from earlier in the log. A rule that needs a missing value is skipped.
+/// The context in which a form is checked. It comes only from replicated data. A rule is skipped if it needs a value
+/// that is missing here.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Circumstances<'a> {
     /// The forms of the village.
     pub neighbours: Option<&'a Neighbourhood>,
-    /// The form's own likeness, see [`crate::neighbourhood::NeighbourForm::likeness`].
+    /// The prefix of the form's digest that R26 compares, see [`crate::neighbourhood::NeighbourForm::likeness`].
     pub likeness: Option<u64>,
     /// The form that this one corrects.
     pub before: Option<&'a Tally>,

@@ -39,7 +39,7 @@ struct StationSize {
     registered_max: u32,
     /// Votes of all options.
     votes_max: u64,
-    /// Votes of one option: the capacity of the tally grid.
+    /// Votes of one option: the number of tally marks that fit on the paper form.
     option_votes_max: u32,
 }
 
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn r17_holds_option_votes_above_tally_grid() {
+    fn r17_holds_form_with_over_300_votes_for_one_option() {
         let mut form = whole_form();
         form.votes = [0, 301, 0].into();
         let found = serious_flags_of(&form);

@@ -7,7 +7,7 @@ use crate::flag::Severity;
 use super::identities::vote_fields;
 use super::input::{Finding, RuleInput, finding};
 
-/// Minimum of other forms for a village baseline.
+/// Fewest other forms that a village needs before R25 compares a form with them.
 const OTHERS_MIN: usize = 8;
 /// Fewest votes that a form needs for its shares to be compared.
 const VOTES_MIN: u64 = 20;
@@ -70,7 +70,7 @@ fn median(numbers: &mut [u64]) -> Option<u64> {
 /// R26: another station submitted the same photo, or a station of the same village the same numbers.
 pub(super) fn same_elsewhere(input: &RuleInput<'_>) -> Option<Finding> {
     if input.circumstances.attachment_elsewhere {
-        // The photo is wrong, not a box. Flag the vote boxes to represent the form.
+        // No box is wrong here, but a flag needs at least one. The vote boxes stand for the whole form.
         return finding(Severity::Hold, vote_fields(input.form));
     }
     let likeness = input.circumstances.likeness?;
@@ -150,7 +150,7 @@ mod tests {
         let mut another = form.clone();
         another.disabled = None;
         assert_eq!(found(&another, &village(&[form]), false), []);
-        // With at most fifty votes, or only the votes known, equal forms can be chance.
+        // R26 skips forms that may be equal by chance: those with at most fifty votes, or with only the votes known.
         let few = published([1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 3, 0, 3]);
         assert!(!found(&few, &village(slice::from_ref(&few)), false).contains(&(26, Severity::Note)));
         let bare = votes([100, 60, 40]);
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn r26_holds_attachment_of_another_station() {
+    fn r26_holds_form_with_photo_of_another_station() {
         assert_eq!(found(&whole_form(), &Neighbourhood::default(), true), [(26, Severity::Hold)]);
     }
 }

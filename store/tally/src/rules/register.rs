@@ -1,5 +1,5 @@
-//! R16: the voter list total on the form equals the register's. Turnout uses the register, so a difference is only a
-//! note. A large difference suggests another station's form.
+//! R16: the voter list total on the form equals the register's. A small difference is only a note. A large one holds
+//! the form, because it suggests another station's form.
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::flag::Severity;
@@ -7,7 +7,7 @@ use crate::form::Field;
 
 use super::input::{Finding, RuleInput, finding};
 
-/// R16: the form is held above 150 % or below 67 % of the register.
+/// R16: the form is held if its voter list total is above 150 % or below 67 % of the register's.
 pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {
     let form = u64::from(input.form.registered?.total);
     let register = u64::from(input.station.registered?);
@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn r16_notes_small_register_difference_holds_large_one() {
+    fn r16_notes_small_difference_from_register_and_holds_form_for_large_one() {
         assert_eq!(found(293), None);
         assert_eq!(found(294), Some(Note));
         // 293 is 1.503 times 195, and 1.495 times 196.

@@ -1,4 +1,4 @@
-//! R21: a form of zeros was not filled in, or not read.
+//! R21: holds a form that contains only zeros. Such a form was either not filled in or not read.
 
 use crate::flag::Severity;
 use crate::form::Field;

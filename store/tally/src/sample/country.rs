@@ -14,7 +14,7 @@ use super::parts::{
     station_definition,
 };
 
-/// The default stations: two in one village, one in the next, one in another province, a special location, one abroad.
+/// The default stations: two in one village, one in the next, one in another province, one special and one abroad.
 pub const STATIONS: [&str; 6] =
     ["1101012001001", "1101012001003", "1101012002001", "1201012001001", "1201012001901", "9949010001001"];
 

@@ -1,6 +1,7 @@
 //! The kinds of a count, such as a repeated vote.
 //!
-//! Invariant: only events store a kind. A form's mark is the kind of its last irregular count, so corrections keep it.
+//! Invariant: only events store a count kind. A form is marked with the kind of its last irregular count, so an
+//! ordinary correction keeps that mark.
 
 /// The feature level from which [`CountKind::Unmarked`] is accepted.
 pub const UNMARKED_LEVEL: u32 = 9;
@@ -81,7 +82,7 @@ impl CountKind {
         !matches!(self, Self::Regular | Self::Rehearsal | Self::Unmarked)
     }
 
-    /// The mark of a form after an event of this kind.
+    /// The irregular kind that a form is marked with after an event of this kind. `before` is its earlier mark.
     pub const fn mark_after(self, before: Option<Self>) -> Option<Self> {
         if self.is_irregular() {
             Some(self)

@@ -1,6 +1,6 @@
 //! The history of a form: one event per step, and the receipt for an event.
 //!
-//! Invariant: an event never changes once written, and the last one matches the current row.
+//! Invariant: an event never changes once written, and the last event matches the form's current `Tally`.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -26,11 +26,11 @@ pub enum EventKind {
     Hold,
     /// Put back into the sums.
     Release,
-    /// Certified at a level.
+    /// Certified at a region level.
     Certification,
     /// A correction approved by a second person.
     Approval,
-    /// Taken out of the count, because the station was withdrawn or moved. This and later kinds need level 4.
+    /// Taken out of the count, because the station was withdrawn or moved. This and later kinds need feature level 4.
     Withdrawal,
     /// Put back into the count, because the station was restored.
     Restoration,
@@ -141,7 +141,7 @@ pub struct Event {
     pub reading: Option<Form>,
     /// Boxes in which the reading differs from the form.
     pub differences: Vec<Field>,
-    /// The certifying level. Set for a certification.
+    /// The region level that certified the form. Set for a certification.
     pub level: Option<Level>,
 }
 

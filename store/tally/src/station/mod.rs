@@ -1,7 +1,7 @@
 //! Stations, the form a station has in a contest, and the history of that form.
 //!
-//! Invariant: history only grows. The current row matches its last event, and only a report or a correction raises the
-//! revision.
+//! Invariant: a form's history only grows. Its current `Tally` matches its last event, and only a report or a
+//! correction raises the revision.
 
 mod count_kind;
 mod history;
@@ -117,7 +117,7 @@ pub struct Station {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Submission {
     pub form: Form,
-    /// Rules whose violation the officer confirms as being so on paper.
+    /// The broken rules for which the officer confirms that the paper shows these numbers.
     pub confirm: RuleSet,
     /// The officer's reason for a confirmation or a correction.
     pub reason: Option<String>,
@@ -169,11 +169,11 @@ pub struct Tally {
     pub state: TallyState,
     /// Whether it is held by hand; such a hold outlives a correction.
     pub held_by_hand: bool,
-    /// Whether a rule holds it and it has not been released since.
+    /// Whether a broken rule put the form on hold and no official has released it since.
     pub held_by_rule: bool,
     /// How often the form was read, and whether the readings agree.
     pub readings: Readings,
-    /// The highest level that certified it. A hold keeps it; a correction clears it.
+    /// The highest region level that certified the form. A hold keeps this value; a correction clears it.
     pub certified: Option<Level>,
     /// Whether a correction waits for a second person's approval (R27).
     pub approval_pending: bool,
@@ -186,7 +186,7 @@ pub struct Tally {
     /// The form at this revision.
     pub form: Form,
     pub digest: FormDigest,
-    /// The rules that were broken when it was accepted.
+    /// The broken rules. Set when the form is accepted; reviews, late photos and amendments can update them.
     pub flags: Vec<Flag>,
     /// Log index of the last event.
     pub index: u64,

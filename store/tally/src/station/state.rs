@@ -1,6 +1,7 @@
 //! The state of a station's form.
 
-/// The state of a station's form in a contest. `absent` means that there is no row. The stored numbers are frozen.
+/// The state of a station's form in a contest. The API's state `absent` has no variant: such a station has no `Tally`.
+/// The stored numbers are frozen.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum TallyState {
     /// Reported or corrected, not reviewed yet.

@@ -72,7 +72,7 @@ fn activation_code_opens_one_session_and_allows_retry() {
     world.accept(ADMIN, define(with_code("kpps-1", HERE)));
     world.accept(Principal::System, activate(50, 1));
     assert!(matches!(last_event(&world), AuditEvent::SignedIn { by_code: true, account: NEW, .. }));
-    // Another attempt with the same code may come from another person.
+    // A different attempt with the same code is refused, because it may come from another person.
     assert_eq!(world.refusal(Principal::System, activate(51, 2)), Refusal::Unauthenticated);
     // A retry of the same attempt replaces the session whose token was lost.
     world.accept(Principal::System, activate(52, 1));
@@ -112,7 +112,7 @@ fn idle_session_expires() {
 }
 
 #[test]
-fn second_factor_accepts_each_step_once() {
+fn second_factor_accepts_each_time_step_once() {
     let mut world = World::new();
     let factor = SecondFactor { secret: [9; 20].into(), last_step: 100 };
     let short = SecondFactor { secret: [9; 8].into(), last_step: 100 };
@@ -150,7 +150,7 @@ fn password_change_replaces_hash_and_ends_sessions() {
 }
 
 #[test]
-fn admin_manages_only_form_roles_in_scope() {
+fn admin_manages_only_officers_reviewers_and_certifiers_in_scope() {
     let mut world = World::new();
     let admin = account_definition("admin-wilayah", Role::Admin, "11");
     world.accept(ADMIN, define(admin));
@@ -165,7 +165,7 @@ fn admin_manages_only_form_roles_in_scope() {
         ("lain", Role::Admin, "11"),
         ("lain", Role::SuperAdmin, "11"),
         ("lain", Role::Auditor, "11"),
-        // The new role would be allowed, but the existing account is not theirs to take over.
+        // The admin may assign these roles, but may not manage the existing accounts with these names.
         ("auditor", Role::Officer, "11"),
         ("admin-aceh", Role::Officer, "11"),
         ("pembaca-kedua", Role::Reviewer, "11"),
@@ -224,7 +224,7 @@ fn audit_log_records_actor_and_change() {
 }
 
 #[test]
-fn observations_are_audited_only_from_the_system() {
+fn system_can_audit_rejected_requests_but_accounts_cannot() {
     let mut world = World::new();
     let seen = Observation {
         sighting: RejectionKind::SignInFailed,

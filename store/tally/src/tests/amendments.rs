@@ -38,7 +38,7 @@ fn register(world: &mut World, voters: u32) -> TallyState {
 }
 
 #[test]
-fn amendments_require_level_reason_and_scope() {
+fn amendments_require_feature_level_reason_and_scope() {
     let withdraw = |code| Amendment::WithdrawStation { station: station(code), merged_into: None };
     assert_eq!(World::new().refusal(ADMIN, amend(withdraw(FIRST))), Refusal::LevelTooLow { level: 1 });
     let mut world = at_level(4);
@@ -147,7 +147,7 @@ fn moved_station_counts_once_and_keeps_history() {
 }
 
 #[test]
-fn r16_reevaluation_respects_manual_decisions() {
+fn register_change_reevaluates_r16_but_keeps_manual_decisions() {
     let voter_list = whole().form.registered.unwrap().total;
     let mut world = World::new();
     register(&mut world, 0);

@@ -108,7 +108,7 @@ fn complaints_are_audited_without_their_text() {
 }
 
 #[test]
-fn form_limits_open_and_total_complaints() {
+fn open_and_total_complaints_per_form_are_limited() {
     let mut world = reported();
     for number in 1..=COMPLAINTS_OPEN_MAX {
         assert_eq!(receipt(world.accept(PUBLIC, complaint_of(HERE, 1))).number, number);

@@ -32,7 +32,7 @@ fn earlier_result_is_stored_replaced_and_removed() {
 }
 
 #[test]
-fn earlier_result_requires_level_admin_and_valid_names() {
+fn earlier_result_requires_feature_level_rights_and_valid_names() {
     assert_eq!(at_level(4).refusal(ADMIN, nation(&["A"])), Refusal::LevelTooLow { level: 4 });
     let mut world = at_level(5);
     assert_eq!(world.refusal(OFFICER, nation(&["A"])), Refusal::Forbidden);

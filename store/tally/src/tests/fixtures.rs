@@ -1,4 +1,4 @@
-//! Forms, a contest and a station for the tests. Numbers are real rows of the presidential count of 2024.
+//! Forms, a contest and a station for the tests. The counts are real results of the presidential election of 2024.
 
 use alloc::vec::Vec;
 
@@ -15,14 +15,15 @@ pub(crate) use crate::sample::contest;
 /// A flag as tests compare it: number of the rule, severity, numbers of the boxes.
 pub(crate) type FlagSummary = (u8, Severity, Vec<u16>);
 
-/// A station at home whose register is not known.
+/// A domestic station whose number of registered voters is not known.
 pub(crate) fn station() -> Station {
     let code = StationCode::parse("1101012001003").unwrap();
     Station { code, kind: StationKind::Home, name: None, registered: None, index: 0, withdrawal: None }
 }
 
-/// A row as published, in the order of its columns: votes, then voter list and turnout with the sum first, then
-/// valid, invalid, total. Parts II and III were never published.
+/// Builds a form from a station's published result. `row` holds three vote counts; then total, male and female for the
+/// voter list and for each of the four turnout lines; then valid, invalid and total. Parts II and III were never
+/// published.
 pub(crate) fn published(row: [u32; 21]) -> Form {
     let [registered, dpt, dptb, dpk, total] = [3, 6, 9, 12, 15].map(|first| {
         let [total, male, female]: [u32; 3] = row[first..].first_chunk().copied().unwrap();

@@ -128,7 +128,7 @@ fn manual_hold_lasts_until_release() {
 }
 
 #[test]
-fn release_of_rule_hold_keeps_flags() {
+fn releasing_form_held_by_rule_keeps_its_flags() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, held(100)));
     world.accept(CERTIFIER, release_of(HERE, 1));

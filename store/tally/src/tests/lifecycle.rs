@@ -158,7 +158,7 @@ fn review_leaves_held_form_held() {
 }
 
 #[test]
-fn certification_goes_up_level_by_level() {
+fn certification_moves_only_to_higher_region_levels() {
     let mut world = reported();
     // The certifier's scope is a province.
     let above = world.refusal(CERTIFIER, certification_of(HERE, 1, Some(Level::Nation)));

@@ -54,7 +54,7 @@ struct PlayedStep {
     answer: Answer,
 }
 
-/// Runs each step in its own log entry. A step's position is its request fingerprint.
+/// Runs each step in its own log entry. Uses the step's position in the list as its request fingerprint.
 fn play(steps: &[Step]) -> (World, Vec<PlayedStep>) {
     let mut world = World::new();
     let asked = (1_u8..).zip(steps).map(|(place, (principal, key, command))| {
@@ -68,7 +68,7 @@ fn play(steps: &[Step]) -> (World, Vec<PlayedStep>) {
     (world, asked)
 }
 
-/// Reports forms at the stations they are for, in that order.
+/// Reports the forms in order. The number with each form is its station's position in `STATIONS`.
 fn reported(forms: &[(usize, Form)]) -> World {
     let mut world = World::new();
     for (place, form) in forms {

@@ -246,7 +246,7 @@ fn broken_rule_requires_confirmation_with_reason() {
 }
 
 #[test]
-fn hold_neither_needs_nor_replaces_confirmation() {
+fn hold_flag_needs_no_confirmation_but_confirm_flag_on_same_form_does() {
     let mut world = World::new();
     let mut both = missing(60);
     both.form.disabled.as_mut().unwrap().total = 4;

@@ -1,5 +1,5 @@
-//! Requests are remembered: a retry has one effect and one answer, and keys are forgotten only when both
-//! limits are passed.
+//! Request deduplication: a retried request has one effect and one answer. A key is forgotten only when it is past both
+//! the age limit and the count limit.
 
 use crate::command::{Command, Item};
 use crate::decide::request::{REQUEST_AGE_MS_MIN, REQUESTS_KEPT_MIN};
@@ -23,7 +23,7 @@ pub(super) fn without_log_time(model: &Model) -> Model {
     model
 }
 
-/// Sends a request twice, with others between; the second time it must change nothing.
+/// Sends a request twice. The second time it must replay the first answer and change nothing.
 fn twice(world: &mut World, principal: Principal, key: u8, command: &Command) -> Outcome {
     let first = world.submit(principal, Some(request(key, key)), command.clone());
     assert!(!first.replay);
@@ -67,7 +67,7 @@ fn replay_returns_first_answer_after_later_changes() {
 }
 
 #[test]
-fn known_key_replays_before_authentication() {
+fn known_request_key_replays_even_after_session_is_closed() {
     let mut world = World::new();
     let first = world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     world.accept(OFFICER, Command::CloseSession);
@@ -114,8 +114,8 @@ fn duplicate_key_in_one_entry_is_replayed() {
     assert_eq!(world.model.violations(), []);
 }
 
-/// A world with ten stored requests, and a ledger as if `requests_since` more had followed. Their rows are missing, so
-/// the whole state is not checked.
+/// A world with ten stored requests, and a ledger as if `requests_since` more had followed. Those later requests have
+/// no rows, so callers must not check the state's invariants.
 pub(super) fn aged(requests_since: u64, age_ms: u64) -> World {
     let mut world = World::new();
     for key in 1..=10 {
@@ -157,7 +157,7 @@ fn old_requests_expire_a_few_at_a_time() {
 
 #[test]
 fn recent_requests_are_kept_beyond_count_limit() {
-    // Even after the mark's millisecond, the oldest request is not yet past the 48-hour limit.
+    // The mark advances log time by 1 ms. Even then the oldest request is not past the 48-hour limit.
     let mut world = aged(REQUESTS_KEPT_MIN * 2, REQUEST_AGE_MS_MIN - 10);
     mark(&mut world);
     assert_eq!(remembered(&world), 10);

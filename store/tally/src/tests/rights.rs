@@ -23,7 +23,7 @@ const OUT_OF_SCOPE: &str = "1201012001001";
 /// public.
 fn callers(world: &mut World) -> Vec<(String, Principal)> {
     let mut callers = Vec::new();
-    // `sms.rs` has the gateway, which needs a higher level.
+    // The SMS gateway role needs a higher feature level, so `sms.rs` tests it.
     for (number, role) in (100_u8..).zip(Role::ALL).filter(|(_, role)| *role != Role::SmsGateway) {
         let name = String::from("hak-") + &number.to_string();
         world.accept(

@@ -1,4 +1,4 @@
-//! Sessions: opened after a password check, and invalid as soon as any of their conditions fails.
+//! Sessions: opened after a password check, and ended by expiry, sign-out, a password reset or deactivation.
 
 use crate::account::Role;
 use crate::command::{AccountDefinition, Command, LOG_TIME_STEP_MS_MAX, NewCredential, Proof};
@@ -93,7 +93,7 @@ fn role_change_applies_to_open_session() {
 }
 
 #[test]
-fn open_session_requires_the_checked_password() {
+fn open_session_is_refused_unless_password_hash_matches() {
     let mut world = World::new();
     let open = |account, username| open_session(30, account, username);
     for command in [open(2, "lain"), open(77, "petugas")] {

@@ -1,4 +1,4 @@
-//! The principal and the role of forms by SMS.
+//! Forms sent by SMS: the `Sms` principal, the gateway role and the SMS key.
 
 use crate::account::{Role, SMS_KEY_LEVEL, SMS_LEVEL};
 use crate::command::Command;
@@ -53,7 +53,7 @@ fn sms_and_online_report_share_request_key() {
 }
 
 #[test]
-fn only_sms_report_may_be_partial() {
+fn officer_may_send_partial_form_only_by_sms() {
     let mut world = at_level(SMS_LEVEL);
     let Form { votes, valid, invalid, total, .. } = whole().form;
     let typed = Submission { form: Form { votes, valid, invalid, total, ..Form::default() }, ..whole() };
@@ -65,7 +65,7 @@ fn only_sms_report_may_be_partial() {
 }
 
 #[test]
-fn sms_principal_only_reports_for_officers() {
+fn sms_principal_must_be_officer_and_can_only_submit_forms() {
     let mut world = at_level(SMS_LEVEL);
     assert_eq!(world.refusal(by_sms(ADMIN), report_of(FIRST, whole())), Refusal::Forbidden);
     for command in [hold_of(FIRST, 1), Command::SetSecondFactor(None), Command::CloseSession] {

@@ -21,7 +21,7 @@ use super::world::{
     correction_of, hold_of, region, release_of, report_of, review_of, station_definition,
 };
 
-/// A number for a box. It seldom exceeds the limit of a station.
+/// A value for a box. It seldom exceeds 999, the most that a box holds at a domestic station.
 fn count() -> BoxedStrategy<u32> {
     prop_oneof![8 => 0_u32..320, 3 => 0_u32..4, 1 => 900_u32..1_010].boxed()
 }

@@ -38,8 +38,8 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     if !same_options && edit.case.rows.aggregate(contest.id, RegionCode::NATION)?.is_some() {
         return Err(Obstacle::OptionsHaveForms.into());
     }
-    // No region with forms may drop out of the contest. `version` counts events, so it also covers the forms of
-    // withdrawn stations.
+    // No region with forms may drop out of the contest. Compare the aggregates' `version`, which counts events: unlike
+    // `reported`, it includes the forms of withdrawn stations.
     for area in before.areas() {
         let mut kept = 0_u64;
         let events = |region| {

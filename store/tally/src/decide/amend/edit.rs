@@ -28,7 +28,8 @@ impl Edit<'_> {
             return;
         }
         let reason = self.reason.map(String::from);
-        // A loaded file has no reason and may change every station, so it gets a single audit record with a count.
+        // Changes from a loaded file have no reason and are not audited one by one, because a file may change every
+        // station. The command writes a single audit record with their count.
         if let Some(reason) = reason.clone() {
             draft.note(AuditEvent::Amended { subject, reason, changes: changes.clone() });
         }

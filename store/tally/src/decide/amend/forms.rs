@@ -23,7 +23,7 @@ use crate::station::{CountKind, Event, EventKind, Station, Tally, TallyState};
 
 use super::edit::Edit;
 
-/// The form with R16 evaluated for the station as it is now.
+/// The form with rule R16 (voter list differs from the register) evaluated again, against `station`.
 fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tally) -> Tally {
     let circumstances = Circumstances { level: draft.ledger.level, ..Circumstances::default() };
     let found = rules::check_in(&before.form, contest, station, circumstances);

@@ -1,6 +1,6 @@
 //! `Amend`: changes master data that is stored already.
 //!
-//! Invariant: the change, its history, its audit line and its effect on forms are one decision.
+//! Invariant: one decision writes the change, its history entry, its audit record and its effect on forms.
 
 mod contests;
 pub(super) mod edit;

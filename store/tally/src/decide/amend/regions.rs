@@ -1,6 +1,6 @@
 //! Dissolving and restoring regions.
 //!
-//! Invariant: a dissolved region has no station in the count and gets none.
+//! Invariant: a dissolved region has no active station, and none can be added to it.
 
 use alloc::string::ToString as _;
 

@@ -1,7 +1,7 @@
 //! Beginning and ending a rehearsal.
 //!
-//! Invariant: a rehearsal begins only without forms, and no form is accepted while it is cleared. So every form that is
-//! removed here belongs to the rehearsal. A form is removed with all its rows, so the sums are right at every step.
+//! Invariant: a rehearsal begins only if no form exists, and no form is accepted during the removal of its forms. So
+//! only rehearsal forms are removed. A form is removed with all its rows, so the sums are right at every step.
 
 use alloc::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! Withdrawing, restoring and moving stations.
 //!
-//! Invariant: a form counts under one code at most. The code that a station has left cannot be restored.
+//! Invariant: a form counts under at most one station code. So the old code of a moved station cannot be restored.
 
 use alloc::string::ToString as _;
 

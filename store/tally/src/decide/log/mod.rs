@@ -56,7 +56,7 @@ pub(super) fn decide(
     Ok(Outcome::Done)
 }
 
-/// The audit event of a command, if any. A voter's first key is not audited, because its join already is.
+/// The audit event of a command, if any. A node's first key is not audited, because the node's join already is.
 fn audit_event(command: &LogCommand, before: &Signatures, after: &Signatures) -> Option<AuditEvent> {
     match command {
         LogCommand::SetWitness { name, key } => (before.witnesses != after.witnesses)

@@ -13,7 +13,7 @@ use crate::log::{
 use crate::outcome::{DefinitionProblem, Refusal};
 
 /// Drops the checkpoints that name an outdated key list. The last signed tree checkpoint stays and is served with its
-/// own key list, so that `/log/checkpoint` has no gap.
+/// own key list, so that `/log/checkpoint` keeps answering until the next one is signed.
 fn next_generation(signatures: &mut Signatures) {
     signatures.generation += 1;
     signatures.tree.draft = None;
@@ -41,7 +41,7 @@ pub(super) fn set_signers(signatures: &mut Signatures, nodes: &[NodeId]) {
     }
 }
 
-/// Sets a voter's key. Ignores a key that any voter already has, so that one key cannot count twice.
+/// Sets the key of a Raft voter. Ignores a key that any voter already has, so that one key cannot count twice.
 pub(super) fn set_key(signatures: &mut Signatures, node: NodeId, key: [u8; 32]) {
     let taken = signatures.signers.iter().any(|signer| signer.key == Some(key));
     if let Some(signer) = signatures.signers.iter_mut().find(|signer| signer.node == node && !taken) {
@@ -60,7 +60,7 @@ pub(super) fn sign(signatures: &mut Signatures, kind: CheckpointKind, opens: boo
     if opens && [&*signed, &*draft].into_iter().flatten().all(|known| known.index < offered.index) {
         *draft = Some(SignedText { signatures: [].into(), ..offered.clone() });
     }
-    // Late signatures are kept too: a reader with an older key list may need them.
+    // Keep signatures that arrive after the quorum too: a verifier with an older key list may need them.
     for known in [&mut *signed, &mut *draft].into_iter().flatten().filter(|known| known.text == offered.text)
     {
         for signature in &offered.signatures {

@@ -1,7 +1,7 @@
 //! Starts the Merkle tree and appends leaves to it.
 //!
-//! Invariant: a tree grows only while it belongs to the ledger's history. A new epoch or a rehearsal gets a new name,
-//! so no name ever has two histories.
+//! Invariant: a tree grows only within the epoch and rehearsal that it was started in. A new epoch or a rehearsal
+//! starts a log with a new name, so no log name ever has two histories.
 
 use alloc::vec::Vec;
 
@@ -16,7 +16,7 @@ use crate::row::{Change, Row, RowKey};
 /// The tree levels that one tile spans.
 const TILE_HEIGHT: u32 = 8;
 
-/// Adds the events that a decision has written, unless older ones are still missing.
+/// Appends a decision's new events to the tree. Does nothing while the tree still lacks older events.
 pub(in crate::decide) fn append_new_events(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
     let mut changes: Vec<(FeedPosition, Change)> = draft.changes().collect();
     if changes.is_empty() {
@@ -30,7 +30,7 @@ pub(in crate::decide) fn append_new_events(case: &Case<'_>, draft: &mut Draft) -
     Ok(())
 }
 
-/// Adds the oldest missing events. Returns whether a new log has started.
+/// Appends the oldest events that the tree lacks. Returns whether this call started a new log.
 pub(super) fn extend(case: &Case<'_>, draft: &mut Draft) -> Result<bool, DecideError> {
     let stored = case.rows.log()?;
     if draft.ledger.master_data.clearing() || stored.is_some_and(|log| log.is_current(&draft.ledger)) {
