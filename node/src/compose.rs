@@ -49,15 +49,16 @@ pub struct Runtimes {
     raft: Runtime,
     officer: Runtime,
     ops: Runtime,
-    /// Does the handshakes of the peer listener, which anyone can start.
+    /// Runs the peer listener's TLS handshakes, so that unauthenticated clients cannot load Raft's threads.
     handshakes: Runtime,
-    /// Signs the totals. Their recomputation runs here only when they are late; otherwise on a low-priority thread.
+    /// Signs the vote totals. It also recomputes them when they are overdue; otherwise a low-priority thread does.
     totals: Runtime,
-    /// Renders public pages for the officer listener, so that a flood there delays neither officers nor the publisher.
+    /// Renders public pages that are requested on the officer listener, so that a flood of such requests delays neither
+    /// officers nor the publisher.
     readers: Runtime,
     /// Talks to the object store, and checks its hashes.
     bucket: Runtime,
-    /// Renders pages and reads names.
+    /// Renders the cached public pages, and builds the search index.
     publisher: Runtime,
 }
 
@@ -313,7 +314,7 @@ impl Listeners<'_> {
 
 impl RunningNode {
     /// Graceful shutdown: reports not ready, transfers leadership, finishes requests and flushes the state. The ops
-    /// listener closes first, because clients wait for the next start from the moment the other listeners close.
+    /// listener closes first, so that its requests do not lengthen the time in which the other listeners are closed.
     pub async fn stop(mut self) -> Result<(), Failure> {
         self.gateway.stopping();
         if self.cluster.is_leader() {

@@ -1,7 +1,7 @@
 //! Raises the file descriptor limit and divides it among listeners and store at startup.
 //!
 //! Invariant: connections never use up the store's descriptors, because a failed open in the store ends the node. If
-//! descriptors are short, the public limit is lowered first.
+//! descriptors are scarce, the public listener's connection limit is lowered first.
 
 use node_setup::failure::Failure;
 use node_setup::settings::{Limits, Settings};
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn descriptor_shortage_lowers_public_limit_first() {
+    fn descriptor_shortage_lowers_public_connection_limit_first() {
         assert_eq!(fitted(1 << 20), Some((4_096, 4_096)));
         assert_eq!(fitted(8_192), Some((3_520, 4_096)));
         assert_eq!(fitted(4_096), Some((64, 3_456)));

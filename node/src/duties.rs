@@ -120,8 +120,8 @@ pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding,
 async fn found_once(cluster: &Cluster<RocksEngine>, plan: &Founding) -> Result<(), String> {
     let ledger = cluster.view().ledger().map_err(|error| error.to_string())?;
     if ledger.cluster == [0; 16] {
-        // The level raises are part of the founding entry, so a crash cannot leave the cluster at an intermediate
-        // level.
+        // Raise the feature level within the founding log entry, so that a crash cannot leave the cluster at an
+        // intermediate level.
         let raises =
             (2..=plan.level).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
         let founded = cluster.initialize(plan.cluster_members(), plan.name.clone(), raises.collect()).await;

@@ -150,7 +150,7 @@ fn names(text: &str) {
     }
 }
 
-/// Two concatenated certificate requests.
+/// Two certificate requests, separated by a zero byte.
 fn requests(text: &str) {
     let (peer, server) = text.split_once('\0').unwrap_or((text, text));
     drop(Requests::read(peer, server));

@@ -64,7 +64,7 @@ impl InheritedSockets {
         )))
     }
 
-    /// The sockets of that name for the serving threads: one each, or one shared by all. Every passed socket is used.
+    /// All passed sockets with this name. If there are fewer than `threads`, the first is cloned for the other threads.
     pub fn shared(
         &mut self,
         name: &str,

@@ -97,7 +97,7 @@ fn open(address: SocketAddr, shared: bool) -> io::Result<TcpListener> {
 
 /// Binds `sockets` sockets to one address. The kernel spreads connections among them.
 fn bind_shared(name: &str, address: SocketAddr, sockets: usize) -> Result<Vec<TcpListener>, Obstacle> {
-    // Shared sockets do not report an address in use, so test with an exclusive bind first.
+    // With `SO_REUSEPORT`, a bind succeeds even if another node has the port, so test with an exclusive bind first.
     let alone = bind(name, address)?;
     let address = alone.local_addr().unwrap_or(address);
     drop(alone);
@@ -129,8 +129,8 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
     )))
 }
 
-/// Picks the oldest handshake of the address that has the most, so that a flood from other hosts cannot evict a slow
-/// peer.
+/// Finds the address with the most unfinished handshakes, and picks its oldest. So a flood from other hosts cannot
+/// evict a slow peer's handshake.
 fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
     for (place, (address, _)) in unfinished.iter().enumerate() {
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn shared_public_port_refuses_second_node() {
+    fn public_port_is_shared_by_threads_but_cannot_be_bound_by_a_second_node() {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let sockets = bind_shared("public", any, 3).expect("bound");
         let address = sockets[0].local_addr().expect("bound");

@@ -21,7 +21,7 @@ use tokio::net::{TcpStream, UnixStream};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
-/// Bytes sent at once; memory for one scan.
+/// Size of the chunks that are sent to `clamd`. A scan holds only one chunk in memory.
 const PART_BYTES: usize = 64 * 1024;
 /// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
@@ -34,7 +34,7 @@ const NO_SCANNER: &str = "no scanner is set (scanner.address)";
 /// How long the alarm stays on after a failed scan. Phones with a pending photo retry within this time.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
-/// How long a scanner that failed is tried only after all others.
+/// For this long after a failure, a scanner is tried last.
 const FAILURE_BACKOFF: Duration = Duration::from_secs(10);
 
 /// A client of all scanners, with a deadline per scan. It prefers the least busy one, and fails over to the others.
@@ -101,7 +101,7 @@ impl Scanner for Clamd {
             }
             let mut verdict = Err(ScannerError(NO_SCANNER.to_owned()));
             for (tried, daemon) in daemons.iter().enumerate() {
-                // A scanner that hangs must leave time for a second one.
+                // Give each scanner but the last half of the remaining time, so that a hang leaves time for the next.
                 let shares = if tried + 1 < daemons.len() { 2 } else { 1 };
                 let time = self.deadline.saturating_sub(began.elapsed()) / shares;
                 verdict = daemon.scan(content, time).await;

@@ -51,8 +51,8 @@ fn halted(halt: Halt) -> Result<(), Failure> {
     }
 }
 
-/// At a terminal a missing file is a typo. Under a service manager, which sets `--wait`, the disk may not be mounted
-/// yet.
+/// Loads the settings. A missing file is retried only with `--wait`: a service manager sets that flag, and may not have
+/// mounted the disk yet. At a terminal, a missing file is a typo.
 fn read_settings(arguments: &Arguments) -> Result<Settings, Obstacle> {
     let late = arguments.wait.is_some() && matches!(arguments.config.try_exists(), Ok(false));
     let settings = settings::load(&arguments.config, &arguments.set);
@@ -89,7 +89,8 @@ fn start(
     }
     let running = supervisor::starting(|| {
         if bound.officer.is_some() {
-            // The officer router waits for these files, so the node is not ready until this thread ends.
+            // Prepare the entry app's files while the data opens. The officer router waits for them, so the node is not
+            // ready until this thread ends.
             drop(std::thread::Builder::new().name("rakit-entry".into()).spawn(api_site::web::entry::prepare));
         }
         let data = waiter.until(|| data::open(&settings.node.data, name))?;

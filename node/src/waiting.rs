@@ -15,7 +15,7 @@ use crate::supervisor;
 
 const PAUSE: Duration = Duration::from_millis(250);
 const REMINDER_INTERVAL: Duration = Duration::from_mins(1);
-/// Default limits of [`Obstacle::Brief`] and [`Obstacle::Lasting`].
+/// Default timeouts of the wait for [`Obstacle::Brief`] and [`Obstacle::Lasting`].
 const BRIEF_MAX: Duration = Duration::from_mins(1);
 const LASTING_MAX: Duration = Duration::from_hours(24);
 
@@ -45,12 +45,12 @@ pub struct Waiter<'r> {
 }
 
 impl<'r> Waiter<'r> {
-    /// `limit` replaces both default limits.
+    /// If set, `limit` is the timeout of every wait, instead of `BRIEF_MAX` and `LASTING_MAX`.
     pub const fn new(runtime: &'r Runtime, limit: Option<Duration>) -> Self {
         Self { runtime, limit, signals: None, logging: false }
     }
 
-    /// Repeats a step until it succeeds, fails permanently or reaches the limit.
+    /// Repeats a step until it succeeds, fails permanently or times out.
     pub fn until<T>(&mut self, mut step: impl FnMut() -> Result<T, Obstacle>) -> Result<T, Halt> {
         let (began, mut reported_at) = (Instant::now(), None::<Instant>);
         loop {

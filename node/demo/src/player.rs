@@ -45,17 +45,17 @@ pub(super) trait FormSink: Send + Sync + 'static {
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct PlayProgress {
-    /// Forms in the play.
+    /// Total number of forms to submit.
     pub(super) whole: u64,
     pub(super) played: u64,
-    /// Length of the gapless prefix of stored forms.
+    /// Length of the gapless prefix of forms that are stored or refused.
     pub(super) frontier: u64,
     pub(super) refused: u64,
     /// Reason for the first refusal.
     pub(super) refusal: Option<String>,
     /// Forms stored in the last second.
     pub(super) per_second: u64,
-    /// Time of the night in milliseconds since noon.
+    /// Simulated time on election day, in milliseconds since noon.
     pub(super) night_ms: u64,
     /// Sum of the votes of all forms issued so far.
     pub(super) votes: Votes,
@@ -85,14 +85,14 @@ pub(super) struct Player<C, F> {
     batches: usize,
     /// Forms that are due but not yet sent, in reverse order of sending.
     queue: Vec<StationForm>,
-    /// Number of unfinished forms in each range beyond the frontier, keyed by the range's end.
+    /// For each queued group, the number of its forms without an outcome. The key is the position where the group ends.
     unfinished: BTreeMap<u64, u64>,
     in_flight: JoinSet<BatchDelivery>,
     status: PlayProgress,
 }
 
 impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
-    /// A play of `whole` forms, of which the first `done` are already stored.
+    /// A player for `whole` forms in total. It skips the first `done`, which are already stored.
     pub(super) fn new(sink: Arc<C>, forms: F, pace: ArrivalSchedule, whole: u64, done: u64) -> Self {
         let mut player = Self {
             sink,
@@ -159,7 +159,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         let due = self.pace.curve.arrived(self.status.whole, self.status.night_ms);
         while self.next < due && self.queue.len() < QUEUED_MAX {
             let Some(form) = self.take() else {
-                // There are fewer forms than announced, so shorten the play.
+                // The iterator has fewer forms than `whole`, so lower the total.
                 self.status.whole = self.next;
                 break;
             };

@@ -1,4 +1,4 @@
-//! The processes of the nodes: started, watched, named by their pid files, stopped.
+//! Starts, watches and stops the node processes, and keeps their pid files.
 //!
 //! Invariant: only a process that runs `serve` with this node's settings file receives a signal. Only
 //! `--faults` restarts a node. If the user starts a node with its command, the demo notices and updates the pid file.
@@ -126,7 +126,7 @@ fn write_pid(directory: &Directory, node: u16, pid: u32) -> Result<(), Failure> 
         .map_err(|error| unusable(&file, &error))
 }
 
-/// Signals all running nodes, waits, and kills the remaining ones at a deadline. Returns how many it had to kill.
+/// Sends SIGTERM to all running nodes, and SIGKILL to those still alive after `STOP_MAX`. Returns how many it killed.
 pub(super) async fn stop(directory: &Directory) -> usize {
     let deadline = Instant::now() + STOP_MAX;
     let mut signalled: Vec<(u16, u32)> = Vec::new();

@@ -17,16 +17,17 @@ use super::directory::{unusable, write_json};
 pub(super) struct Progress {
     /// Whether the regions and the contest are stored.
     pub(super) loaded: bool,
-    /// Length of the prefix of stations that are defined. No other station has a form.
+    /// How many stations are defined in the cluster, counted from the first. The demo sends forms only for these.
     pub(super) stations: u64,
     /// Length of the gapless prefix of stored forms.
     pub(super) played: u64,
-    /// The directory of the real rows, if the cluster holds those instead of synthetic forms.
+    /// The `--data` directory, if the cluster holds real results instead of synthetic forms.
     pub(super) data: Option<PathBuf>,
-    /// Whether stations count five ballots.
+    /// Whether each station reports all five contests, instead of only the presidential one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) five_ballots: bool,
-    /// Whether `played` refers to the staggered order. Releases up to 0.3.0 played all provinces evenly.
+    /// Whether `played` counts in the order where provinces report at different times. Releases up to 0.3.0 used
+    /// another order, in which all provinces advance evenly.
     #[serde(default)]
     pub(super) staggered: bool,
 }
@@ -65,8 +66,8 @@ impl Progress {
         Ok(Self { five_ballots, ..self })
     }
 
-    /// Prepares a play of real rows, or of the given number of synthetic forms (`None`: as before, or the default).
-    /// Returns the number of forms. Refuses to mix both kinds in one cluster or to shorten a play.
+    /// Prepares to submit the real results in `data`, or synthetic forms for `stations` (`None`: as before, or the
+    /// default). Returns the number of forms. Refuses to mix both kinds in one cluster or to lower that number.
     pub(super) fn begin(
         &mut self,
         stations: Option<u64>,
@@ -108,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_round_trips_and_play_cannot_shrink() {
+    fn progress_round_trips_and_station_count_cannot_shrink() {
         let directory = tempfile::tempdir().unwrap();
         let mut progress = Progress::read(directory.path()).unwrap();
         assert_eq!(progress, Progress::default());

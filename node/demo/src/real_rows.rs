@@ -1,4 +1,4 @@
-//! `--data`: plays real rows through `rakit import`.
+//! `--data`: loads the real results of 2024 from CSV files through `rakit import`.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -11,7 +11,7 @@ use super::progress::Progress;
 use super::remote::contest;
 use super::screen::Screen;
 
-/// Files of a directory of real rows.
+/// Names of the files in the `--data` directory.
 const REGIONS_FILE: &str = "wilayah_2024.csv.gz";
 const TALLIES_FILE: &str = "ppwp2024_tps.csv.gz";
 const ABROAD_FILE: &str = "tps_luar_negeri_2024.csv.gz";
@@ -21,7 +21,7 @@ pub(super) fn check_data(data: &Path) -> Result<(), Failure> {
     [REGIONS_FILE, TALLIES_FILE].into_iter().try_for_each(|name| require_file(&data.join(name)))
 }
 
-/// Plays the real rows of a directory through `rakit import`.
+/// Imports the regions, the contest and the forms of the `data` directory.
 pub(super) async fn play(
     directory: &Directory,
     screen: &Screen,
@@ -40,7 +40,7 @@ pub(super) async fn play(
     }
     let abroad = data.join(ABROAD_FILE);
     let rejects = directory.path.join("rejects.csv");
-    // The file's presence distinguishes refused rows from a failed import.
+    // Remove an old rejects file: after exit code 1, its presence distinguishes refused rows from a failed import.
     drop(std::fs::remove_file(&rejects));
     let mut more: Vec<PathBuf> =
         ["--confirm", "--add-stations", "abroad", "--rejects"].map(PathBuf::from).into();
@@ -53,7 +53,7 @@ pub(super) async fn play(
     import(directory, screen, &verb, &file, &more, || rejects.is_file()).await
 }
 
-/// Runs one `rakit import` and waits for its end; it dies with this demo.
+/// Runs one `rakit import` and waits for it to exit. Dropping the future kills the child process.
 pub(super) async fn import(
     directory: &Directory,
     screen: &Screen,

@@ -1,6 +1,6 @@
-//! Counts the change feed: the forms that the cluster holds, from the demo or from a visitor.
+//! Recounts the votes from the change feed, which lists every stored form, from the demo or from a visitor.
 //!
-//! It explains a sum that a visitor's forms have changed, and shows whether an acknowledged form is missing.
+//! The recount gives the expected sum after a visitor has changed forms, and detects lost acknowledged forms.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use super::official::{self, Votes};
 /// A contest, a station and the digest of a form.
 type FormId = (String, String, String);
 
-/// The feed up to a log index.
+/// The forms that the change feed has listed up to a log index.
 #[derive(Debug, Default)]
 pub(super) struct Recount {
     /// The last index that was read.
@@ -25,7 +25,7 @@ pub(super) struct Recount {
     acknowledged: BTreeMap<FormId, (BTreeSet<u64>, Vec<u64>)>,
 }
 
-/// The receipts, compared with the feed.
+/// How many forms were acknowledged, and how many of them the change feed lacks or lists twice.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) struct Balance {
     pub(super) acknowledged: usize,
@@ -62,8 +62,8 @@ impl Recount {
     }
 
     /// Returns the presidential sum, and the number of forms that visitors have added, changed or held. `sent` yields
-    /// the station, digest and votes of each of the demo's forms. Each counts as sent, unless the feed shows another
-    /// form or a held one at its station.
+    /// the station, digest and votes of each of the demo's forms. Those votes are summed, unless the feed shows another
+    /// form or a held one at that station.
     pub(super) fn sum(&self, sent: impl Iterator<Item = (String, String, Vec<u32>)>) -> (Votes, usize) {
         let (mut sum, mut others) = (Votes::default(), self.forms.clone());
         for (station, digest, votes) in sent {

@@ -1,8 +1,8 @@
 //! The shipped register: the regions of Indonesia, the cities abroad, and how many stations each has.
 //!
-//! Invariant: 820,161 stations at home and 3,205 abroad (`99`). The regions come from `idn-area-data`, the
-//! stations per regency and per city abroad are facts; which village has how many follows one rule: a regency's
-//! stations are spread evenly over its villages in the order of their codes (`docs/start/demo.md`).
+//! Invariant: 820,161 stations at home and 3,205 abroad (`99`). The regions come from `idn-area-data`. The station
+//! counts per regency and per city abroad are real. The counts per village are synthetic: a regency's stations are
+//! spread evenly over its villages in the order of their codes (`docs/start/demo.md`).
 
 use std::io::Read as _;
 
@@ -91,7 +91,7 @@ pub(super) struct Register {
 #[error("berkas bawaan {file} rusak: {what}")]
 pub(super) struct BrokenAsset {
     pub(super) file: &'static str,
-    /// The line or the reason.
+    /// The malformed line, or the error message.
     pub(super) what: String,
 }
 
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn regions_are_named_and_follow_their_parents() {
+    fn regions_have_names_and_are_listed_after_their_parents() {
         let register = Register::shipped().unwrap();
         let mut seen = std::collections::BTreeSet::from([RegionCode::NATION]);
         for region in &register.regions {

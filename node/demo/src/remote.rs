@@ -1,4 +1,4 @@
-//! The cluster as seen from the demo: through the listeners and the client that every command uses.
+//! The demo's requests to the cluster. They use the same listeners and HTTP client as every other command.
 //!
 //! Invariant: a resent write keeps its key. Writes start at the nodes in round-robin order, so that all nodes share the
 //! work.
@@ -59,7 +59,7 @@ struct Node {
     ops: Client,
 }
 
-/// The cluster's listeners.
+/// HTTP clients for the listeners of every node.
 pub(super) struct Remote {
     nodes: Vec<Node>,
     /// Namespace of the idempotency keys, the same as in `rakit import`.
@@ -68,7 +68,7 @@ pub(super) struct Remote {
     pub(super) legislature: Legislature,
     /// Set before the first form is sent.
     pub(super) incidents: OnceLock<Incidents>,
-    /// The receipts so far, if they are to be checked.
+    /// The receipts so far; `None` if this run does not compare them with the change feed.
     pub(super) receipts: Mutex<Option<Vec<Receipt>>>,
 }
 
@@ -157,7 +157,7 @@ impl Remote {
         Ok(self.officer()?.call::<Uploaded>(&call).await?.value.sha256)
     }
 
-    /// Corrects a misread form, unless it has changed since. Returns whether to try again later.
+    /// Corrects a misread form if it is still held at revision 1. Returns whether to try again later.
     pub(super) async fn correct(&self, station: StationCode, incident: &Incident) -> Result<bool, Failure> {
         let path = format!("/api/v1/stations/{station}/{}", self.contest.id);
         let page = self.officer()?.get::<TallyPage>(&path).await?.value;

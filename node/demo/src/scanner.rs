@@ -1,4 +1,4 @@
-//! Lets the demo's own pictures in on a machine without a virus scanner. It speaks the protocol of `clamd`.
+//! A stand-in for `clamd`, so that nodes accept the demo's own pictures on a machine without a virus scanner.
 //!
 //! Invariant: only bytes that the demo drew itself pass. Any other upload gets an error, as it does without a scanner.
 

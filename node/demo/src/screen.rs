@@ -10,7 +10,7 @@ use indicatif::ProgressBar;
 use node_client::output::progress_with_figures;
 use node_setup::text;
 
-/// Lines and at most one bar.
+/// Prints lines of text and at most one progress bar.
 #[derive(Clone, Debug)]
 pub(super) struct Screen {
     bar: ProgressBar,
@@ -44,7 +44,7 @@ impl Screen {
             self.line(text);
             return;
         }
-        // A bar that was taken away is not drawn again until it is reset.
+        // `indicatif` does not draw a cleared bar again until it is reset.
         if self.bar.is_finished() {
             self.bar.reset();
         }

@@ -1,4 +1,4 @@
-//! One run of the demo: nodes up, count played, nodes down.
+//! One run of the demo: starts the nodes, submits the forms, and stops the nodes.
 //!
 //! Invariant: whatever happens after the first node was started, every node that the pid files name is stopped
 //! before the run ends.
@@ -29,7 +29,7 @@ use super::scanner::AllowList;
 use super::screen::Screen;
 use super::{leadership, real_rows};
 
-/// How long the nodes may take until a leader answers and the first account is there.
+/// How long the nodes may take until a leader answers and the first account exists.
 const READY_MAX: Duration = Duration::from_mins(1);
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Interval for checking whether nodes exited or came back.
@@ -66,7 +66,7 @@ pub(super) async fn run(arguments: &Arguments, specimen: Specimen) -> Result<(),
     let result = start_and_wait(arguments, &directory, &screen, specimen, &pictures, stopping).await;
     screen.clear();
     screen.line(&text!("menghentikan semua simpul", "stopping all nodes"));
-    // Remove the file before stopping the nodes, so that a script waiting for the next run does not read it.
+    // Remove the cluster file before stopping the nodes, so that a script waiting for the next run does not read it.
     let withdrawn = withdraw_file(&directory);
     let forced = stop(&directory).await;
     if forced > 0 {
@@ -167,7 +167,7 @@ async fn start_and_wait(
     result
 }
 
-/// Waits until a leader responds and the cluster is founded and at the newest level. Returns the leader's id.
+/// Waits until a leader responds and the cluster is founded and at the newest feature level. Returns the leader's id.
 async fn ready(directory: &Directory, remote: &Remote) -> Result<u64, Failure> {
     let began = Instant::now();
     loop {

@@ -1,4 +1,4 @@
-//! The visitor's tour: open stations with sample forms to enter, two accounts, and the printed instructions.
+//! The visitor's tour: stations left without a form, sample forms to enter, two accounts, and printed instructions.
 
 use api_contract::credentials::code;
 use api_contract::dto::master::RegionsBody;
@@ -21,7 +21,7 @@ use super::screen::Screen;
 
 /// Ciracas, in East Jakarta.
 const VILLAGE: &str = "3175091001";
-/// Station numbers that the play does not use.
+/// Station numbers for which the demo submits no form.
 const OPEN_NUMBERS: [u16; 5] = [801, 802, 803, 804, 805];
 const OFFICER: &str = "kpps";
 const REVIEWER: &str = "pemeriksa";
@@ -37,7 +37,7 @@ pub(super) struct Tour {
 }
 
 impl Tour {
-    /// Defines the open stations and the accounts, and draws each station's form from one of the `models`. The
+    /// Defines the visitor's stations and accounts, and renders one of the `models` as each station's paper form. The
     /// officer's one-time code works only once, so each start issues a new code.
     pub(super) async fn prepare(
         directory: &Directory,

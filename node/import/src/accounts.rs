@@ -1,7 +1,7 @@
 //! Loads accounts.
 //!
-//! Passwords are sent unhashed, over TLS. Only the node can check whether a password is unchanged, which makes a
-//! repeated import a no-op.
+//! Passwords are sent unhashed, over TLS, because only the node can check whether a password is unchanged. That check
+//! makes a repeated import a no-op.
 
 use api_contract::dto::accounts::Accounts;
 use api_contract::dto::master::{AccountEntry, AccountsBody, Defined};

@@ -1,4 +1,4 @@
-//! Reads the candidate list (DCT), and builds contests from it, the constituencies and the parties.
+//! Reads the candidate list (DCT). Builds contests from the candidates, the constituencies and the parties.
 //!
 //! Invariant: the order of rows does not matter. A party is on the ballot even where it has no candidate.
 
@@ -82,7 +82,7 @@ pub fn read(
     Ok(lists)
 }
 
-/// The contest of a constituency. Options are `2` for party 2 and `2-1` for its first candidate.
+/// Builds the contest of a constituency. Option ids look like `2` for party 2 and `2-1` for its first candidate.
 pub fn contest(constituency: &ConstituencyEntry, parties: &[Party], candidates: &CandidateList) -> Contest {
     let option = |id: String, name: &str, order: u32, party: Option<&Party>| ContestOption {
         id,

@@ -44,7 +44,7 @@ pub struct Party {
 }
 
 impl Party {
-    /// Whether it is on the ballot. Local parties stand only for the councils of their region.
+    /// Whether the party is on this constituency's ballot. Local parties stand only for the councils of their region.
     pub fn stands_in(&self, constituency: &ConstituencyEntry) -> bool {
         let at_home = |home: RegionCode| constituency.regions.iter().all(|region| home.contains(*region));
         constituency
@@ -155,7 +155,7 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
                 ),
             ));
         }
-        // KPU's list has a row for a region that is split among constituencies, in addition to the rows for its parts.
+        // Skip the row of a region that is split among constituencies: KPU's list also has a row for each part.
         if ["true", "benar", "ya", "1"].contains(&normalised(row.cell("is_pecah")).as_str()) {
             return Ok(());
         }

@@ -32,7 +32,7 @@ fn complete(value: &mut Value, stored: &Value) {
     }
 }
 
-/// Compares one contest and lists its changes. Fails for a change that the cluster would refuse because of its forms.
+/// Compares one contest and lists its changes. Fails if it adds or removes an option and the contest already has forms.
 pub(super) async fn compare(
     amender: &Amender<'_>,
     mut value: Value,

@@ -1,7 +1,7 @@
 //! Loads any number of contests: all are checked first, then sent in parts.
 //!
-//! Invariant: nothing is stored before the whole input has passed. Contests wait in a temporary file, so only their
-//! identifiers and regions stay in memory.
+//! Invariant: nothing is stored before the whole input has passed the checks. Contests wait in a temporary file, so
+//! only their identifiers and regions stay in memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

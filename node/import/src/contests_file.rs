@@ -30,7 +30,7 @@ pub fn read(path: &Path) -> Result<Spool, Failure> {
     Err(Failure { text: format!("{}: {}", path.display(), failure.text), ..failure })
 }
 
-/// Tools that turn a table into JSON write the ballot number 1 as `1.0` or `"1"`.
+/// Converts each option's ballot number to an integer. Tools that turn a table into JSON write 1 as `1.0` or `"1"`.
 fn whole_orders(contest: &mut Value) {
     let options = contest.get_mut("options").and_then(Value::as_array_mut).into_iter().flatten();
     for order in options.filter_map(|option| option.get_mut("order")) {

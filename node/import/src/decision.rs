@@ -17,7 +17,7 @@ pub(super) enum RowDecision {
     },
     /// The outcome is unknown. Resend the same item with the same key.
     Unknown,
-    /// These rules want a confirmation.
+    /// The form breaks these rules, and is stored only with a confirmation.
     Confirm(Vec<String>),
 }
 
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn stale_revision_with_equal_digest_is_unchanged() {
+    fn stale_revision_with_equal_digest_counts_as_unchanged_row() {
         let equal = refused(412, "stale-revision", &json!({"digest": DIGEST, "current_revision": 1}));
         assert_eq!(decision(equal, false), ended(RowStatus::Unchanged, None, &[]));
         let other = refused(412, "stale-revision", &json!({"digest": "bb", "current_revision": 1}));

@@ -122,8 +122,8 @@ pub fn regions_above(totals: &Totals) -> BTreeSet<RegionCode> {
     totals.keys().flat_map(|region| region.ancestry()).filter(|region| !totals.contains_key(region)).collect()
 }
 
-/// Adds totals for the ancestors of the file's regions, summed from the file and from `stored`. A stored total that is
-/// not the sum of its stored children was imported directly, and is kept. Returns the regions whose totals were kept.
+/// Adds totals for the ancestors of the file's regions, summed from the file and from `stored`. If a stored total
+/// differs from the sum of its stored children, it came from an earlier file and is kept. Returns those regions.
 pub fn sum_upwards(
     file: &TableFile,
     totals: &mut Totals,
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn second_file_updates_sums_and_keeps_given_totals() {
+    fn later_file_updates_computed_totals_and_keeps_imported_totals() {
         let mut stored = Totals::new();
         for rows in ["3101,A,5\n32,A,100", "3171,A,7\n3201,A,1", "3101,A,6"] {
             let file =

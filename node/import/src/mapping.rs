@@ -39,11 +39,11 @@ pub struct Mapping {
     pub villages: BTreeMap<String, String>,
     /// Additional cell values that mean "unknown".
     pub unknown: Vec<String>,
-    /// Whether valid and total votes are added up where the feed lacks them.
+    /// Whether to compute the valid and total votes where the feed lacks them.
     pub compute_sums: bool,
     /// A row filter: the value that each of these columns must have.
     pub only: BTreeMap<String, String>,
-    /// For a feed with a row for each box.
+    /// Set if the feed has one row per box instead of one row per station.
     pub rows: Option<KeyedRows>,
     /// For each of Rakit's columns: the feed's columns or, with `rows`, the feed's keys. Several values are summed.
     pub columns: BTreeMap<String, Names>,
@@ -53,11 +53,11 @@ pub struct Mapping {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyedRows {
-    /// The columns that say which number it is.
+    /// The columns that say which box the row belongs to.
     pub key: Names,
-    /// The column with the number.
+    /// The column with the box's count.
     pub count: String,
-    /// Keys that are not read. Any other unknown key refuses the form.
+    /// Keys whose rows are skipped. A form with any other unmapped key is refused.
     #[serde(default)]
     pub ignore: Vec<String>,
     /// Whether the feed leaves out the rows that are 0.

@@ -8,7 +8,7 @@ pub struct Plan {
     pub confirm: bool,
     /// With a reason, forms that differ from the stored ones are sent as corrections.
     pub correction_reason: Option<String>,
-    /// Whether the forms are sent as those of a rehearsal. The cluster takes these only during one.
+    /// Whether the forms are marked as rehearsal forms, which the cluster accepts only during a rehearsal.
     pub rehearsal: bool,
     pub dry_run: bool,
     /// Concurrent batches.

@@ -54,7 +54,7 @@ pub async fn compare(
     Comparison::of(register, fetch).await
 }
 
-/// Refuses the rows below a region that does not exist.
+/// Refuses the rows whose parent region does not exist.
 pub fn reject_orphans(
     file: &TableFile,
     shape: &Shape,

@@ -59,7 +59,7 @@ impl Reject {
 }
 
 pub struct Rejects {
-    /// Paths for the file, best first. Empty: no file is written.
+    /// Paths to try for the rejects file, in order of preference. If empty, no file is written.
     paths: Vec<PathBuf>,
     file: Option<(PathBuf, csv::Writer<File>)>,
     listed: Vec<Reject>,
@@ -79,8 +79,8 @@ fn create(path: &Path) -> io::Result<File> {
 }
 
 impl Rejects {
-    /// The file goes to `chosen`, else next to the table, else into the current directory. A dry run writes it only to
-    /// `chosen`.
+    /// The rejects file goes to `chosen`, else next to the table, else into the current directory. A dry run writes it
+    /// only to `chosen`.
     pub fn new(table: &Path, chosen: Option<&Path>, dry_run: bool) -> Result<Self, Failure> {
         if chosen
             .and_then(|path| path.canonicalize().ok())
@@ -128,7 +128,7 @@ impl Rejects {
         let Some(first) = attempts.next() else { return Ok(None) };
         let (path, mut file) = first.or_else(|error| attempts.next().unwrap_or(Err(error)))?;
         io::Write::write_all(&mut file, "\u{feff}".as_bytes())?;
-        // Keep the separator, because it determines the meaning of a dot in a number.
+        // Use the input's separator: it decides whether a dot in a number is a decimal point or groups thousands.
         let mut writer =
             csv::WriterBuilder::new().delimiter(row.header().separator).flexible(true).from_writer(file);
         writer.write_record(row.reject_header())?;

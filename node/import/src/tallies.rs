@@ -1,6 +1,6 @@
-//! The forms of a table: checked to the end, then sent in batches, several at once.
+//! Imports the forms of a table: checks the whole file first, then sends concurrent batches.
 //!
-//! Invariant: every form read is counted exactly once in the summary, and every refused one is named.
+//! Invariant: every form read is counted exactly once in the summary, and every refused one is added to the rejects.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ pub struct Survey {
     pub abroad: BTreeSet<StationCode>,
     /// Whether a row was exported during a rehearsal.
     pub rehearsal: bool,
-    /// The first contest other than the target that a row was exported from.
+    /// Set if a row was exported from a contest other than the one being imported: the first such contest.
     pub other_contest: Option<String>,
 }
 
@@ -71,7 +71,7 @@ pub fn survey(
 /// Collects the outcomes. They remain available if the import fails halfway.
 pub struct Import<'i> {
     pub summary: Summary,
-    /// The first corrected boxes.
+    /// The boxes that corrections changed. Only the first ones are kept.
     pub changes: Vec<Change>,
     rejects: &'i mut Rejects,
     /// Counts the forms that have an outcome.

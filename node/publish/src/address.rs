@@ -189,7 +189,7 @@ impl SitePath {
         Self::of(format!("/pemilu/hhcw/{contest}/{below}/{station}.json"), Media::Json)
     }
 
-    /// Sirekap's file of the sums of a council by constituency, or of the constituency with this code.
+    /// Sirekap's file with a council's sums for each constituency. With `code`, the file of that one constituency.
     pub fn sirekap_council(election: &str, council: RegionCode, code: Option<&str>) -> Self {
         let steps: Vec<String> = steps(council).into_iter().chain(code.map(str::to_owned)).collect();
         let below = if steps.is_empty() { council.to_string() } else { steps.join("/") };
@@ -213,12 +213,12 @@ impl SitePath {
         self.media
     }
 
-    /// Whether it is a file of the transparency log.
+    /// Whether the path names a file of the transparency log.
     pub fn is_of_log(&self) -> bool {
         log_media(&self.text).is_some()
     }
 
-    /// Its file path relative to a version's directory, with forward slashes.
+    /// The file's path relative to a version's directory, with forward slashes.
     pub fn file(&self) -> String {
         let rest = self.text.trim_start_matches('/');
         let own = format!("{OWN_NAME}{}", self.media.extension());

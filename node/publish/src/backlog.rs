@@ -1,7 +1,7 @@
 //! Attachments and downloads that remain to be fetched, kept between rounds.
 //!
-//! Invariant: files never delay pages for long. A file that was postponed or failed is retried in a later round, and
-//! its previous version stays until then.
+//! Invariant: fetching these files never delays the publication of pages for long. A file that was postponed or failed
+//! is retried in a later round, and its previous version stays until then.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,7 +20,7 @@ use super::source::Source;
 use super::walk::Plan;
 
 /// Interval for retrying failed files, and for refreshing downloads while forms arrive: some downloads make a node read
-/// the whole country. A round that finds nothing new refreshes outdated ones at once.
+/// the whole country. A round in which no page changed refreshes outdated downloads at once.
 const PAUSE: Duration = Duration::from_mins(10);
 
 /// The attachments and downloads that remain to be fetched.
@@ -98,7 +98,7 @@ impl Backlog {
         Ok(())
     }
 
-    /// Fetches the missing downloads of the regions down to a level.
+    /// Fetches the missing or outdated downloads of the regions from the nation down to `lowest`.
     async fn fetch_downloads(
         &mut self,
         source: &Source,

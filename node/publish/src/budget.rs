@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Time that a single run may spend on failed fetches.
+/// Time that a run without `--interval` may spend on failed fetches.
 pub(super) const FAILURE_BUDGET: Duration = Duration::from_mins(5);
 
-/// A round's time budget for files. Its pages are published only afterwards.
+/// A round's time budget for attachments and downloads. The round's pages are published only after these fetches.
 pub(super) struct FetchBudget {
     /// No fetch starts after this.
     ends: Option<Instant>,
@@ -23,7 +23,7 @@ impl FetchBudget {
         Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
     }
 
-    /// The timeout for the next file, or `None` if no further fetch may start. Each node is tried at least once.
+    /// The timeout for the next file, or `None` if no further fetch may start. A timeout of 0 tries each node once.
     pub(super) fn next(&self, limit: Duration) -> Option<Duration> {
         let over = self.ends.is_some_and(|ends| ends <= Instant::now());
         (!over).then(|| limit.min(self.failure_budget.get()))

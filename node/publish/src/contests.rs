@@ -65,8 +65,8 @@ impl ContestList {
         Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held })
     }
 
-    /// Adds the description of each contest that is in the draft's log but not in the list. The description shows a
-    /// verifier that the contest is retired rather than hidden.
+    /// Adds the description of each contest that is in the draft's transparency log but not in this list. The
+    /// description shows a verifier that the contest is retired rather than hidden.
     pub(super) async fn describe_unlisted(
         &self,
         source: &Source,

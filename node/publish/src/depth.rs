@@ -1,4 +1,4 @@
-//! How far down the tree of regions is published.
+//! The lowest level of the region tree whose pages are published.
 //!
 //! Invariant: a page is published only with all pages above it.
 

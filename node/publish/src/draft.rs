@@ -180,7 +180,7 @@ impl<'d> Draft<'d> {
         Ok(())
     }
 
-    /// Keeps the local file if it is complete. For files that were not requested or whose fetch failed.
+    /// Keeps the local copy of a file that was not requested or whose fetch failed, if that copy is complete.
     pub(super) fn hold(&mut self, path: &SitePath) {
         let known = self.known(path).filter(|_| self.is_complete(path)).cloned();
         if let Some(entry) = known {
@@ -192,7 +192,7 @@ impl<'d> Draft<'d> {
         self.entries.remove(path);
     }
 
-    /// Removes the files of the transparency log from the draft. Returns those of the base.
+    /// Removes the files of the transparency log from the draft. Returns the paths of the log's files in the base.
     pub(super) fn release_log(&mut self) -> Vec<SitePath> {
         self.entries.retain(|path, _| !path.is_of_log());
         let paths = self.base.into_iter().flat_map(|base| base.manifest.entries.keys());

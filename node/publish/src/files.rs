@@ -1,7 +1,7 @@
 //! Fetches downloads and attachments. They are streamed to disk because they may be larger than memory.
 //!
-//! Invariant: a download is marked with a state of its region only if it shows exactly that state. If forms arrived
-//! during the fetch, it stays unmarked and is fetched again at the next refresh.
+//! Invariant: a download is marked with a version of its region's results only if it shows exactly that version. If
+//! forms arrived during the fetch, it stays unmarked and is fetched again at the next refresh.
 
 use std::collections::BTreeSet;
 use std::io::{self, Read as _, Seek as _};
@@ -127,7 +127,7 @@ pub(super) fn outdated(
     regions.into_iter().map(|(_, region)| region).collect()
 }
 
-/// Fetches a region's downloads, and determines their state where that is certain.
+/// Fetches a region's downloads. Also returns the version of the results that they show, if that is certain.
 pub(super) async fn fetch_region(
     source: &Source,
     region: Region,
@@ -146,7 +146,7 @@ pub(super) async fn fetch_region(
             budget.spend(began.elapsed());
             Outcome::Failed { address: path.to_string(), previous: Some(path), why }
         };
-        // Require at least the pages' index: names and stations can change without a form.
+        // Require a node that has reached the pages' index, because names and stations can change without a new form.
         outcomes.push(match source.fetch(path.as_str(), tag.as_deref(), seen, folder, limit).await? {
             FileResponse::File { media_type, download: Some(_), .. }
                 if !path.media().matches(&media_type) =>
@@ -164,7 +164,7 @@ pub(super) async fn fetch_region(
     if !has_fetched {
         return Ok((outcomes, None));
     }
-    // If the results are unchanged afterwards, they did not change during the fetch.
+    // Read the results again. If their version is unchanged, the downloads show that version.
     let Page { path, tag } = results;
     let later = source.fetch_changed(path.as_str(), Media::Json, tag.as_deref(), newest).await?;
     let same = later.is_some_and(|later| match later.body {
@@ -185,7 +185,7 @@ pub(super) struct Attachment {
 }
 
 impl Attachment {
-    /// Its URL path.
+    /// The URL path of the attachment with this hash.
     pub(super) fn address(sha256: &str) -> String {
         format!("/api/v1/attachments/{sha256}")
     }

@@ -1,7 +1,7 @@
 //! Copies the files of the transparency log into a version.
 //!
 //! Invariant: a version has every tile of its checkpoints, and its checkpoint is never older than the previous
-//! version's. A full tile is downloaded once for each origin.
+//! version's. A full tile is downloaded only once, unless the log's origin changes.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,9 +21,9 @@ use super::address::SitePath;
 use super::draft::{Draft, ResponseMetadata};
 use super::variants::Content;
 
-/// How long a round waits for a checkpoint that covers its pages. The leader opens one each second.
+/// How long a round waits for a checkpoint that covers its pages. The leader starts a checkpoint each second.
 const CHECKPOINT_WAIT: Duration = Duration::from_secs(3);
-/// How long a single run waits for signed totals that cover its pages. With `--interval` a later round brings them.
+/// How long a run without `--interval` waits for signed totals that cover its pages. Otherwise a later round gets them.
 const TOTALS_WAIT: Duration = Duration::from_secs(15);
 pub(super) const OPTION_LISTS: &str = "/log/contests/";
 

@@ -19,7 +19,7 @@ pub const FORMAT: u32 = 1;
 pub struct State {
     pub cluster: String,
     pub epoch: u64,
-    /// The log index up to which the version is complete: the minimum over its contests.
+    /// The log index up to which the version is complete: the lowest `index` in `contests`.
     pub index: u64,
     /// Log time of the newest form, RFC 3339; null before the first form.
     pub at: Option<String>,

@@ -1,7 +1,7 @@
 //! One walk down a contest's regions, which refetches every page that may have changed.
 //!
-//! Invariant: a page is skipped only if its row in the parent shows no change since the last fetch, and all related
-//! pages were consistent then. Inconsistent regions are recorded and fetched again in the next walk.
+//! Invariant: a region is skipped only if its row on the parent's page shows no change since the last fetch, and all
+//! related pages were consistent then. Inconsistent regions are recorded and fetched again in the next walk.
 //!
 //! Consistency is checked without requesting a specific index. Results carry the index `c` of their last change, and
 //! every response carries its index `i`, so the results are valid from `c` to `i`. An HTML page fetched at `h` matches
@@ -28,7 +28,7 @@ struct RegionVisit {
 }
 
 impl Walk<'_, '_> {
-    /// Walks down a contest.
+    /// Fetches a contest's pages breadth first, from the nation down.
     pub(super) async fn contest(&mut self, held: SiteContest) -> Result<(), Failure> {
         let mut level = vec![RegionVisit { region: RegionCode::NATION, version: None }];
         while !level.is_empty() {
@@ -79,7 +79,7 @@ impl Walk<'_, '_> {
             register.extend(held.sirekap_candidates(region).and_then(|path| self.register_page(path)));
             shown.extend(held.sirekap_council(region).map(|path| self.page(path)));
         }
-        // A full check compares nothing, so drop the old results to save memory: a whole level is held at once.
+        // A full check does not need the old results. Drop them, because all regions of a level are in memory at once.
         let former = former.filter(|_| !self.is_full_check);
         (Requests { register, shown, numbers: self.page(SitePath::results(contest, region)) }, former)
     }

@@ -27,8 +27,8 @@ use super::source::Source;
 use super::variants::Content;
 use super::walk::{InconsistentRegions, Page, Plan, SiteContest, Walk, fetch_pages};
 
-/// Limit for walks per round. Each fetches only the pages that changed during the previous one. If forms arrive faster
-/// than that, the version is published anyway, with `whole: false`.
+/// Limit for walks per round. Each fetches only the pages that changed during the previous one. If pages are still
+/// inconsistent after the last walk, the version is published anyway, with `whole: false`.
 const WALKS_MAX: usize = 6;
 /// Pause between walks. Nodes refresh their pages at this interval.
 const WALK_PAUSE: Duration = Duration::from_millis(250);
@@ -54,13 +54,13 @@ pub struct Report {
     pub whole: bool,
     /// Number of pages and files, without compressed variants.
     pub files: usize,
-    /// Their total bytes, including compressed variants.
+    /// Total bytes of the pages and files, including compressed variants.
     pub bytes: u64,
     /// Files written in this round. The others are linked from the previous version.
     pub written: usize,
     /// Attachments and downloads still missing or outdated. Their previous versions stay.
     pub missing: usize,
-    /// The last fetch error among them.
+    /// The last error from fetching a missing file.
     #[serde(skip)]
     pub why_missing: String,
     pub removed: Vec<String>,
@@ -124,7 +124,7 @@ impl Publication {
         let done = self.attempt(true).await;
         if done.is_err() {
             self.memory.full_check_at = None;
-            // Best effort: the next round removes it before it starts.
+            // Best effort: the next round also removes the unfinished version before it starts.
             drop(self.directory.discard());
         }
         done
@@ -256,7 +256,7 @@ impl Publication {
         Ok(())
     }
 
-    /// Which state the draft shows.
+    /// The manifest's description of the draft: its log index, time and consistency, also for each contest.
     fn state(&self, draft: &Draft<'_>, begin: &RoundInputs, unsettled: &InconsistentRegions) -> State {
         let mut newest = (0, None);
         let mut contests = Vec::new();

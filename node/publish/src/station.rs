@@ -41,7 +41,7 @@ impl Walk<'_, '_> {
     ) -> Requests {
         let mut register: Vec<Page> = self.register_page(SitePath::station(station)).into_iter().collect();
         if !self.is_full_check {
-            // The pages of the station's other ballots show the state of this form too.
+            // Refresh the station's pages for other contests too, because they also show the state of this form.
             let others = self
                 .contests
                 .iter()
@@ -63,8 +63,8 @@ impl Walk<'_, '_> {
         Requests { register, shown, numbers: self.page(SitePath::form(station, contest)) }
     }
 
-    /// Whether the station's page shows this contest. Contests are walked in order, so the pages of earlier ones
-    /// already exist.
+    /// Whether this is the station's first contest, the one that its page shows. Contests are walked in order, so the
+    /// draft already has the station's forms of earlier contests.
     fn is_first_at(&self, station: StationCode, contest: ContestId) -> bool {
         let before = self.contests.iter().map(|held| held.contest).take_while(|other| *other != contest);
         let has = |other: ContestId| self.draft.entries().contains_key(&SitePath::form(station, other));

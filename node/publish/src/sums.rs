@@ -1,4 +1,4 @@
-//! Whether a page of results adds up within itself.
+//! Checks that the totals on a results page equal the sum of its rows, one for each child region or station.
 //!
 //! Invariant: the publisher recomputes each page's sums from its rows.
 
@@ -63,7 +63,7 @@ pub(super) fn check(page: &ResultsPage) -> Result<(), &'static str> {
         }
     }
     let own = counts(&page.progress);
-    // Station rows have fewer figures than region rows.
+    // A station's row gives only the first two progress counts, `reported` and `held`.
     let own_count = if stations { 2 } else { own.len() };
     let progress = sums.progress.iter().zip(&own).take(own_count).all(|(sum, own)| sum == own);
     let votes = page.totals.votes.0.iter().map(|(_, votes)| votes).eq(&sums.votes);

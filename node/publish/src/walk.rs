@@ -60,7 +60,8 @@ impl SiteContest {
             .map(|code| SitePath::sirekap_candidates(list, code))
     }
 
-    /// The path of Sirekap's file of sums by constituency. The file changes with the sums of the council's region.
+    /// The path of Sirekap's file of sums by constituency; `None` unless `region` is at the council's level. The file
+    /// changes with that region's sums.
     pub(super) fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
         let kind = self.kind.filter(|kind| kind.council == Some(region.level()))?;
         let code = if self.election { None } else { Some(self.code()?) };
@@ -119,9 +120,9 @@ impl FetchedPage {
 pub(super) struct Requests {
     /// Pages that need not match `numbers`, such as those of the register.
     pub(super) register: Vec<Page>,
-    /// Pages that show the numbers.
+    /// Pages that display the counts of `numbers`, and must match them.
     pub(super) shown: Vec<Page>,
-    /// The numbers as JSON.
+    /// The JSON page with the region's results, or with the form.
     pub(super) numbers: Page,
 }
 
@@ -134,13 +135,13 @@ pub(super) struct Responses {
 }
 
 impl Requests {
-    /// `None` if the page of the numbers does not exist.
+    /// Fetches all pages. Returns `None` if the JSON page `numbers` does not exist.
     pub(super) async fn fetch(self, source: &Source, floor: u64) -> Result<Option<Responses>, Failure> {
         let shown_count = self.shown.len();
         let register = fetch_pages(source, self.register, floor).await?;
         let shown = fetch_pages(source, self.shown, floor).await?;
         let has_all_shown = shown.len() == shown_count;
-        // Fetch the numbers last, so that they are not older than the pages that show them.
+        // Fetch the JSON page last, so that it is not older than the pages that display its counts.
         let numbers = fetch_page(source, self.numbers, floor).await?;
         Ok(numbers.map(|numbers| Responses { register, shown, has_all_shown, numbers }))
     }
@@ -151,7 +152,7 @@ impl Responses {
         self.register.iter().chain(&self.shown).chain([&self.numbers]).try_for_each(|page| page.store(draft))
     }
 
-    /// Whether all shown pages exist and match the numbers, which last changed at log index `changed`.
+    /// Whether all `shown` pages exist and match `numbers`, which last changed at log index `changed`.
     pub(super) fn are_consistent(&self, changed: u64) -> bool {
         let span = changed..=self.numbers.metadata.index;
         self.has_all_shown && self.shown.iter().all(|page| span.contains(&page.metadata.index))

@@ -123,7 +123,7 @@ impl Blueprint {
         Ok(planned)
     }
 
-    /// Returns the context of these nodes and the SSH commands for its tunnels. A cluster on several machines needs
+    /// Returns the `context.json` for these nodes, and SSH commands for tunnels. A cluster on several machines needs
     /// tunnels, because each ops listener is bound to loopback. Call it after [`Self::plan`], which checks the ports.
     pub fn context(&self, made: &[NodeEndpoints], admin: ContextAccount) -> (Context, Vec<String>) {
         let (mut nodes, mut tunnels) = (Vec::new(), Vec::new());
@@ -246,7 +246,7 @@ impl PlannedNode {
     }
 }
 
-/// The first administrator: checks the name, hashes the password.
+/// Builds the first administrator's account: checks the username and hashes the password.
 pub fn administrator(username: &str, password: &str) -> Result<Administrator, Failure> {
     if !tally::account::username_allowed(username) {
         return Err(Failure::usage(text!(

@@ -1,6 +1,6 @@
 //! Builds the client of the object store from the settings.
 //!
-//! Invariant: without a key, the cloud's metadata address is asked only if the settings allow it.
+//! Invariant: without an access key, the client asks the cloud's metadata service only if the settings allow it.
 
 use std::io::Read as _;
 use std::time::Duration;
@@ -45,7 +45,7 @@ pub fn settings_for(url: &str) -> Result<settings::Bucket, Failure> {
     settings::bucket_from(variable)
 }
 
-/// The client, whose requests run on `runtime`. It reads local files and sends nothing.
+/// Builds a client whose requests run on `runtime`. This call only reads local files; it sends no request.
 pub fn connect(settings: &settings::Bucket, runtime: Handle) -> Result<Bucket, Failure> {
     let url = BucketUrl::parse(&settings.url)
         .ok_or_else(|| Failure::precondition(text!("bucket.url belum diisi", "bucket.url is not set")))?;
@@ -97,7 +97,7 @@ fn http_client(settings: &settings::Bucket) -> Result<reqwest::Client, Failure> 
             builder.tls_backend_preconfigured(tls::plain_client_config()?)
         }
         None => {
-            // reqwest needs a provider for TLS. This fails only if one is already installed.
+            // reqwest needs a default crypto provider for TLS. The call fails only if one is already installed.
             drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
             builder
         }

@@ -1,7 +1,7 @@
 //! Finds the cluster when no flag names one.
 //!
-//! In this order: `RAKIT_CLUSTER`, the user's default context, the node on this machine, the demo. The `cluster.json`
-//! of a demo is a context too.
+//! A context is a cluster's addresses and credentials, in a `context.json` or in a demo's `cluster.json`. The search
+//! order is `RAKIT_CLUSTER`, the user's default context, the node on this machine, and the demo.
 //!
 //! Invariant: a command that discovers its cluster prints the source on standard error.
 
@@ -23,13 +23,13 @@ const FORMAT: u32 = 1;
 const VARIABLE: &str = "RAKIT_CLUSTER";
 /// Where the package and the container image keep a node's settings.
 const NODE_SETTINGS: [&str; 2] = ["/etc/rakit/rakit.toml", "/var/lib/rakit/rakit.toml"];
-/// The ops listener of the packaged units.
+/// URL of the ops listener of a node that runs from the package's systemd units.
 const PACKAGED_OPS: &str = "http://127.0.0.1:8083";
 
 /// A cluster's addresses and the credentials for it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Context {
-    /// If set, paths are relative to the context file. A demo's `cluster.json` does not set it.
+    /// Format version. If it is set, paths are relative to the context file. A demo's `cluster.json` has none.
     #[serde(default)]
     pub format: Option<u32>,
     /// Certificate of the authority.
@@ -55,7 +55,7 @@ pub struct ContextAccount {
     pub password_file: Option<PathBuf>,
 }
 
-/// The listeners of a node; empty where one is not known.
+/// The URLs of a node's listeners. An unknown URL is empty.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default)]
 pub struct ContextNode {
@@ -131,7 +131,7 @@ impl Context {
         NODE_SETTINGS.into_iter().map(PathBuf::from).find_map(|path| {
             let context = match std::fs::File::open(&path) {
                 Ok(_) => settings::load(&path, &[]).map(|settings| Self::of_node(&settings)),
-                // Only root and the node's account read its settings.
+                // Only root and the node's account can read the settings. Other users get the default ops URL.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => {
                     let node = ContextNode { ops: PACKAGED_OPS.to_owned(), ..ContextNode::default() };
                     Ok(Self { nodes: vec![node], ..Self::default() })
@@ -142,7 +142,7 @@ impl Context {
         })
     }
 
-    /// One node, from its own settings.
+    /// A context with a single node, built from that node's settings.
     pub fn of_node(Settings { listeners, tls, .. }: &Settings) -> Self {
         let (public, officer, ops) =
             (listeners.public.url.clone(), listeners.officer_url(), listeners.ops.url.clone());
@@ -164,7 +164,7 @@ impl Context {
     }
 }
 
-/// Makes a context the user's default unless there is one. Returns whether it is the default.
+/// Makes `context` the user's default, unless a default exists. Returns whether `context` is the default afterwards.
 pub fn make_default(context: &Path) -> bool {
     let Some((link, target)) = default_path().zip(context.canonicalize().ok()) else { return false };
     if let Ok(present) = link.canonicalize() {

@@ -1,7 +1,7 @@
 //! A node's data directory: made once, opened on every start.
 //!
-//! Invariant: `rakit serve` never creates data. Data of another node than the certificate names is refused before
-//! anything is written.
+//! Invariant: `rakit serve` never creates data. If the data and the certificate belong to different nodes, the data is
+//! refused before anything is written.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -90,7 +90,7 @@ impl std::error::Error for Failure {}
 pub enum Obstacle {
     /// An operator must repair it.
     Final(Failure),
-    /// Either clears soon or is a configuration mistake: a port in use, missing files.
+    /// Worth a short wait: a port in use or a missing file. If it does not clear soon, the configuration is wrong.
     Brief(Failure),
     /// Clears when another service has set the clock or assigned a network address.
     Lasting(Failure),

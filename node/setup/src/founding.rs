@@ -18,7 +18,7 @@ use crate::tls::identity::cluster_from_hex;
 /// Name of the plan in the founder's data directory.
 const FILE: &str = "founding.json";
 /// Name of the file with the plan's feature level. It is a file of its own, because releases up to 0.3.0 refuse a plan
-/// with an unknown field. They ignore this file and found the cluster at level 1.
+/// with an unknown field. They ignore this file and start the cluster at level 1.
 const LEVEL_FILE: &str = "founding-level.json";
 const LEVEL_FILE_VERSION: u32 = 1;
 /// The level of a plan without a level file.
@@ -70,7 +70,7 @@ pub struct Administrator {
 impl Founding {
     /// Writes the plan into the founder's data directory.
     pub fn save(&self, data: &Path) -> Result<(), Failure> {
-        // The level comes first, so that a crash cannot leave a plan without it.
+        // Write the level file first, so that a crash cannot leave a plan without it.
         write(&data.join(LEVEL_FILE), &LevelFile { version: LEVEL_FILE_VERSION, level: self.level })?;
         write(&data.join(FILE), self)
     }
@@ -78,7 +78,8 @@ impl Founding {
     /// The plan, if this node has one to carry out.
     pub fn load(data: &Path) -> Result<Option<Self>, Failure> {
         let path = data.join(FILE);
-        // The level is read first, because a running founder removes it last.
+        // Read the level file first. A running founder removes the plan before the level file, so if the plan still
+        // exists below, the level file was not removed yet.
         let level = read_level(&data.join(LEVEL_FILE));
         let Some(plan) = durable::read_json::<Self>(&path)? else { return Ok(None) };
         let readable = plan.members.iter().all(|member| cluster_from_hex(&member.incarnation).is_some());
@@ -94,7 +95,7 @@ impl Founding {
         durable::remove(&data.join(LEVEL_FILE))
     }
 
-    /// The members as `cluster` types.
+    /// Converts the members to `cluster::Member`, all as voters.
     pub fn cluster_members(&self) -> Vec<cluster::Member> {
         let members = self.members.iter().map(|member| cluster::Member {
             id: tally::ids::NodeId(member.id),
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_level_file_is_refused_only_with_a_plan() {
+    fn invalid_level_file_is_refused_if_a_plan_exists_and_ignored_if_not() {
         for content in
             [r#"{"version":1,"level":0}"#, r#"{"version":1,"level":999}"#, r#"{"version":2,"level":1}"#, "{"]
         {

@@ -25,7 +25,7 @@ pub struct InvitationFile {
     /// Whether it is for an edge (read-only) node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub edge: bool,
-    /// Officer URL of the node that waits for the request.
+    /// Officer URL of the node that accepts the join request.
     pub officer_url: String,
     /// The secret that the new node presents.
     pub secret: String,

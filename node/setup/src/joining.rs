@@ -31,7 +31,8 @@ pub struct Progress {
     pub keys: NodeKeys,
     /// The request, sent unchanged on each attempt.
     pub request: JoinBody,
-    /// Stored after older data is moved away. From then on the directories' contents belong to this join.
+    /// The cluster's answer, saved after any older data is moved away. Once it is set, everything in the data and TLS
+    /// directories was written by this join.
     pub answer: Option<JoinAnswer>,
 }
 
@@ -107,7 +108,7 @@ pub fn refuse_unfinished(settings: &Settings) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Call when the node serves. Its invitation is then used up, and the join cannot be resumed.
+/// Removes the join's files, so that it cannot be resumed. Call it when the node serves: the invitation is used up.
 pub fn forget(settings: &Settings) {
     for forgotten in [
         durable::remove(&settings.node.data.join(RECEIPT)).map_err(|error| error.to_string()),

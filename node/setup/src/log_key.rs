@@ -1,6 +1,6 @@
 //! The files of a voter's key for the transparency log: `log.key`, and its checksum `log.key.sha256`.
 //!
-//! Invariant: a checksum file never belongs to an earlier key. Any 64 hexadecimal digits are a valid key, so only the
+//! Invariant: a new key never has an old key's checksum file. Any 64 hexadecimal digits are a valid key, so only the
 //! checksum detects damage. The checksum has its own file, because releases up to 0.3.0 must still read `log.key`.
 
 use std::io;
@@ -17,7 +17,7 @@ const CHECKSUM_FILE: &str = "log.key.sha256";
 /// The seed of an Ed25519 key.
 pub type Seed = [u8; 32];
 
-/// In the format of `sha256sum --check`.
+/// The content of the checksum file, in the format that `sha256sum --check` reads.
 fn checksum_line(content: &[u8]) -> String {
     format!("{}  {FILE}\n", hex(&Sha256::digest(content)))
 }
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn checksum_added_to_older_key_detects_changes() {
+    fn checksum_added_to_existing_key_detects_damage() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path();
         let put = |text: String| durable::write(&data.join(FILE), text.as_bytes(), Access::Owner).unwrap();

@@ -121,7 +121,8 @@ fn hosts_of(chain: &[CertificateDer<'_>]) -> Vec<String> {
     names.value.general_names.iter().filter_map(host).collect()
 }
 
-/// Whether the file holds the issuer of its first certificate. Public authorities never issue from their root.
+/// Whether the chain includes the issuer of its first certificate. Public authorities always issue from an intermediate
+/// certificate, which the server must send.
 fn has_chain(chain: &[CertificateDer<'_>]) -> bool {
     let Some(leaf) = chain.first().and_then(parsed) else { return false };
     chain.iter().filter_map(parsed).any(|other| other.subject().as_raw() == leaf.issuer().as_raw())
@@ -161,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn loopback_members_are_a_fault_only_for_remote_node() {
+    fn loopback_member_addresses_are_a_fault_only_if_this_node_advertises_a_remote_one() {
         let counts = |advertised: &str, members: &[&str]| {
             let members = (1..).zip(members.iter().map(ToString::to_string)).collect();
             let findings = addresses(1, advertised, &members);

@@ -31,7 +31,7 @@ impl Signals {
     }
 }
 
-/// Resolves with the name of the first such signal from now on.
+/// Waits for the first SIGTERM or SIGINT after this call, and returns its name.
 pub async fn stop_signal() -> Result<&'static str, Failure> {
     Ok(Signals::listen()?.next().await)
 }

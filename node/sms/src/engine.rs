@@ -1,6 +1,6 @@
 //! The gateway's loop: it takes events and inbox files, commits their records with one flush, and then acts.
 //!
-//! Invariant: no file is removed or moved, and no request or response is sent, before the commit that it rests on.
+//! Invariant: a file is removed or moved, and a request or response is sent, only after the journal commit for it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -39,7 +39,7 @@ const WAITING_WINDOWS: usize = 10;
 const TICK: Duration = Duration::from_millis(100);
 /// The period of reports, reminders and expiry.
 const UPKEEP_MS: u64 = 3_000;
-/// After a start, reminders wait until the modem or provider has passed on its backlog.
+/// No reminder about missing parts is sent this soon after a start: the modem or provider may still hold those parts.
 const REMINDER_DELAY_MS: u64 = 60_000;
 /// How long a stop waits for requests to the send URL. An unfinished one is repeated after the next start.
 const STOP_MS_MAX: u64 = 5_000;
@@ -145,7 +145,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Returns whether files are left for the next round.
+    /// Runs the loop once. Returns whether inbox files or answers for the outbox are left for the next round.
     fn round(&mut self, wait: Duration) -> Result<bool, Failure> {
         let mut events = Vec::new();
         let received = tokio::time::timeout(wait, self.events.recv_many(&mut events, EVENTS_MAX));

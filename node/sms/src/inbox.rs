@@ -3,8 +3,8 @@
 //! A file is named `IN<date>_<time>_<serial>_<sender>_<part>.txt`. The daemon writes it in place, and writes one for
 //! each part of a concatenated SMS. The time has no zone, so it orders messages but is not passed on.
 //!
-//! Invariant: a file is read only after it has stopped changing, and a sender's later files wait for it. One listing
-//! serves all its files.
+//! Invariant: a file is read only after it has stopped changing, and a sender's later files wait for it. The directory
+//! is listed again only after all files of the previous listing were tried.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
@@ -58,7 +58,7 @@ pub(super) struct Files {
     names: Vec<String>,
 }
 
-/// The inbox, and the unread rest of its last listing.
+/// The inbox directory, and the files of its last listing that were not read yet.
 pub(super) struct Inbox {
     path: PathBuf,
     unread: VecDeque<Files>,
@@ -215,8 +215,8 @@ impl Inbox {
         fs::metadata(self.path.join(name)).ok().as_ref().map(modified_ms)
     }
 
-    /// Reads a message; `None` while one of its files may still change. A file's age is measured at the time of the
-    /// listing, because the listing may lack a later part.
+    /// Reads a message; `None` while one of its files may still change. Ages are measured at the time of the listing:
+    /// if a file was fresh then, the daemon may have written a further part that the listing lacks.
     fn read(&self, files: &Files) -> io::Result<Option<Message>> {
         let (mut texts, mut arrived_at) = (Vec::new(), None);
         for name in &files.names {
@@ -238,7 +238,7 @@ impl Inbox {
             route: Route::Gammu,
             sender: files.sender.clone(),
             text: texts.concat(),
-            // The time in the file's name has no zone.
+            // Use the file's modification time, because the time in its name has no zone.
             sent_at: arrived_at,
             segment: None,
         }))

@@ -3,8 +3,8 @@
 //! After a line with the version, each commit is one line: the CRC-32C of a JSON list of records in eight hexadecimal
 //! digits, a space, and that list.
 //!
-//! Invariant: a commit is read whole or not at all. Only the last one can be torn; a wrong line before a right one is
-//! damage, and stops the start. One process at a time holds the directory.
+//! Invariant: a commit is read whole or not at all. Only the last one can be torn. A bad checksum before a valid line
+//! means damage, and the gateway refuses to start. One process at a time locks the directory.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -22,7 +22,7 @@ use super::unusable;
 const HEADER: &[u8] = b"rakit sms journal 1\n";
 /// The file is compacted once it has doubled in size and grown by at least this many bytes.
 const GROWTH_BYTES_MIN: usize = 8 * 1024 * 1024;
-/// Longest interval between compactions. They remove decided messages, which contain officers' codes.
+/// Longest interval between compactions. They remove the texts of finished messages, which contain officers' codes.
 const COMPACTION_PERIOD: Duration = Duration::from_hours(1);
 /// Records in one line of a compaction.
 const LINE_RECORDS_MAX: usize = 1_000;

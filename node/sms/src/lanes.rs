@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::sender::Sender;
 
-/// The window of a sender's rate.
+/// The period to which a sender's rate limit applies.
 const WINDOW_MS: u64 = 10 * 60 * 1_000;
 /// The pause after a failure. It doubles with each further one.
 const BACKOFF_FIRST_MS: u64 = 250;

@@ -1,12 +1,11 @@
 //! The SMS gateway: it carries texts from a modem or provider to the cluster, and the answers back.
 //!
-//! Invariant: a message is in the journal before its source learns that it arrived, and an answer is marked there
-//! before it leaves through a modem or a response. The gateway holds no officer's secret and decides nothing about a
-//! form.
+//! Invariant: a message is in the journal before the gateway acknowledges it. An answer is recorded as sent before it
+//! leaves through a modem or an HTTP response. The gateway holds no officer's secret and decides nothing about a form.
 //!
-//! One thread, the `engine`, owns all state and all files. `messages` decides, `state` holds the rows that `journal`
-//! stores, and `lanes` chooses what goes out next. `inbox` and `outbox` are gammu's folders. `listener`, `nodes` and
-//! `send_url` speak HTTP on another thread.
+//! One thread, the `engine`, owns all state and all files. `messages` decides what happens to each message, `state`
+//! holds the data that `journal` stores, and `lanes` chooses what is sent next. `inbox` and `outbox` are gammu's
+//! folders. `listener`, `nodes` and `send_url` speak HTTP on another thread.
 #![forbid(unsafe_code)]
 
 mod backlog;

@@ -23,11 +23,11 @@ use super::now_ms;
 use super::posts::{self, Format, PostError};
 use super::responses::Post;
 
-/// The longest text takes 5 KiB when it is escaped, and providers add up to 2 KiB of other fields.
+/// Limit for a request body. The longest text takes 5 KiB when escaped, and providers add up to 2 KiB of other fields.
 const BODY_BYTES_MAX: usize = 32 * 1024;
 /// Keeps the process below 1,024 file descriptors, including the outbox's batch and the connections to nodes.
 const CONNECTIONS_MAX: usize = 640;
-/// Failed attempts are not limited, so the token must be too long to guess.
+/// Shortest allowed token. Failed attempts are not rate-limited, so the token must be too long to guess.
 const TOKEN_CHARACTERS_MIN: usize = 16;
 const TOKEN_FILE_BYTES_MAX: u64 = 1_024;
 
@@ -87,7 +87,7 @@ async fn handle(
         }
     };
     let (responder, answer) = oneshot::channel();
-    // If the engine has stopped, this drops the responder.
+    // If the engine has stopped, the failed send drops the responder, and the provider gets the 503 below.
     drop(
         events.send(Event::post(Post { message, carries_answer: format != Format::Silent, responder })).await,
     );

@@ -1,7 +1,7 @@
-//! What becomes of each message, and which ones get an answer.
+//! Decides whether each message is submitted, kept as a part or dropped, and whether its sender gets an answer.
 //!
-//! Invariant: every change of the state is also a record for the next commit. This module knows no file, socket or
-//! clock.
+//! Invariant: every change of the state also creates a record for the next journal commit. This module does no I/O and
+//! reads no clock.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use api_contract::dto::sms::{SmsOutcome, SmsRejection, SmsResult};
@@ -22,7 +22,7 @@ const SUBMISSIONS_MAX: usize = 100_000;
 const GROUPS_MAX: usize = 50_000;
 /// Limit for unsent answers. Further answers are dropped.
 const ANSWERS_MAX: usize = 100_000;
-/// Limit for senders with a quota. Further senders get an answer only if their MAC or code is valid.
+/// Limit for senders whose answer quota is tracked. Further senders get an answer only if their MAC or code is valid.
 const QUOTAS_MAX: usize = 200_000;
 /// Limit for answers per hour to a sender whose MAC or code is invalid. Each answer costs money.
 const UNAUTHENTICATED_ANSWERS_MAX: usize = 5;
@@ -76,7 +76,7 @@ fn group_name(part: &Part) -> String {
     format!("{}{}", part.count, part.group)
 }
 
-/// The identity under which an accepted group is remembered.
+/// The key under which `State::arrivals` remembers that a multipart form was accepted.
 fn completion(sender: &Sender, name: &str) -> Identity {
     Identity::of(&["group", sender.as_str(), name])
 }
@@ -125,7 +125,7 @@ impl Messages {
         self.record(Record::Arrival(identity.clone(), Arrival { at, reply }));
     }
 
-    /// Whether new messages must stay at their source.
+    /// Whether the queue of submissions is full, so that new messages must stay in gammu's inbox or at the provider.
     pub(super) fn is_full(&self) -> bool {
         self.state.submissions.len() >= SUBMISSIONS_MAX
     }
@@ -166,8 +166,8 @@ impl Messages {
         Some(number)
     }
 
-    /// Drops and counts a message above its sender's limit. A flood is recorded as one rejection, so that it does not
-    /// displace other rejections.
+    /// Drops and counts a message whose sender has too many waiting. A flood is recorded as one rejection, so that it
+    /// does not push others out of the list of recent rejections.
     fn drop_message<T>(&mut self, sender: &Sender, text: &String, now: u64) -> Option<T> {
         add(&mut self.state.totals.dropped, 1);
         let is_same = |earlier: &SmsRejection| earlier.cause == "rate" && earlier.sender == sender.as_str();
@@ -371,7 +371,7 @@ impl Messages {
         }
     }
 
-    /// Removes the rows that have expired.
+    /// Removes the expired arrivals, quotas, groups and answers.
     pub(super) fn expire(&mut self, now: u64) {
         self.state.expire(now);
         let is_over =

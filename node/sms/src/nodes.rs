@@ -1,7 +1,7 @@
 //! The gateway's calls to the cluster.
 //!
-//! Invariant: all calls share one session, and an ended session is renewed once for all of them. Only a 200, or a
-//! refusal of the request's own body, ends a submission.
+//! Invariant: all calls share one session. When it ends, a single sign-in renews it for all calls. A submission is
+//! retried until a node answers 200 or refuses its body as invalid.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::path::Path;
@@ -35,10 +35,10 @@ const PATIENCE: Duration = Duration::from_secs(15);
 const ATTEMPT_MS: u64 = 7_000;
 /// How long the start waits for the cluster. After that the gateway stores messages until the cluster answers.
 const START_PATIENCE: Duration = Duration::from_secs(5);
-/// The pause after a failed sign-in. A node allows five wrong passwords in ten minutes.
+/// Pauses after a failed sign-in. The pause after a refusal is long: a node allows five wrong passwords in ten minutes.
 const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
 const REFUSED_SIGN_IN_PAUSE: Duration = Duration::from_secs(150);
-/// An unchanged report is repeated this often. That saves traffic, and a restarted node still gets it soon.
+/// Interval for resending an unchanged report: long enough to save traffic, short enough for a restarted node.
 const REPORT_REPEAT: Duration = Duration::from_secs(10);
 
 /// The last sign-in: its token or failure.
@@ -163,8 +163,8 @@ impl Nodes {
     }
 
     async fn post(&self, submission: Submission) -> Result<Response<Bytes>, Failure> {
-        // A message may wait here until a rehearsal has ended. The node gets the length of that wait and not a time of
-        // this machine, whose date may be wrong. Only a provider's time is sent as it is.
+        // The node needs a message's age, because a message from a rehearsal may wait here until after its end. Send a
+        // duration, because this machine's date may be wrong. Only a provider's timestamp is sent as a time.
         let waited_ms = now_ms().saturating_sub(submission.sent_at.unwrap_or(submission.at));
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
@@ -177,7 +177,7 @@ impl Nodes {
         let is_off = |response: &Response<Bytes>| matches!(response.status().as_u16(), 404 | 409);
         let response = self.send(&self.any, &call).await?;
         if is_off(&response) && self.each.len() > 1 {
-            // During a rollout of the setting, another node may have SMS on.
+            // While `sms.numbers` is being rolled out, another node may already have SMS on.
             for (position, (_, client)) in self.each.iter().enumerate() {
                 if let Some(response) =
                     self.send(client, &call).await.ok().filter(|response| !is_off(response))
@@ -203,7 +203,7 @@ impl Nodes {
                     response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
                 Attempt::Throttled(seconds.unwrap_or(10_u64).saturating_mul(1_000))
             }
-            // A refusal is final only with a problem body. Otherwise it comes from a proxy, which an operator can fix.
+            // A 4xx without a node's problem body comes from a proxy, which an operator can fix, so it is retried.
             (400 | 413 | 422, Ok(_)) => Attempt::Invalid(refusal(&response)),
             _ => Attempt::Failed(refusal(&response)),
         }

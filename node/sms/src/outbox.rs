@@ -3,8 +3,8 @@
 //! An answer is written to a folder that the daemon ignores, then marked as answered in the journal, then moved into
 //! the outbox.
 //!
-//! Invariant: after a crash, a staged file of a marked answer is moved, and one of an unmarked answer is written again.
-//! So each answer enters the outbox once, and whole.
+//! Invariant: after a crash, a staged file is moved if the journal marks its answer as answered, and is written again
+//! if not. So each answer enters the outbox exactly once, as a complete file.
 
 use std::collections::BTreeSet;
 use std::fs::{self, DirEntry, File};
@@ -34,7 +34,8 @@ pub(super) struct Outbox {
     _lock: File,
 }
 
-/// The daemon sends in the order of the names, and reads the recipient after the third underscore. The time is UTC.
+/// An answer's file name, with its time in UTC. The daemon sends files in name order, and reads the recipient after the
+/// third underscore.
 fn name_of(answer: &Answer) -> String {
     let at = i64::try_from(answer.at).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     let time = at.unwrap_or_default().strftime("%Y%m%d_%H%M%S");
@@ -95,14 +96,14 @@ impl Outbox {
         moved.map_err(|error| unusable(&self.staging, &error))
     }
 
-    /// The answers in the outbox, and those that have failed since the modem's last success. With a blocked SIM card
-    /// the outbox is empty, because the daemon moves each answer to `error/`.
+    /// Counts the answers in the outbox, plus those that have failed since the modem's last success. Otherwise a
+    /// blocked SIM card would show no backlog, because the daemon moves each failed answer to `error/`.
     pub(super) fn backlog(&mut self) -> Backlog {
         let mut backlog = Backlog::default();
         let first = outgoing(&self.path).inspect(|_| backlog.add(1, None)).min_by_key(DirEntry::file_name);
         backlog.add(0, first.and_then(|entry| entry.metadata().ok()).as_ref().map(modified_ms));
         self.is_full = backlog.count >= FILES_MAX;
-        // A move changes the `ctime` of the file and of its new folder.
+        // A move sets the `ctime` of the file and of its new folder, so `sent/` has the time of the last success.
         let changed = |file: &fs::Metadata| (file.ctime(), file.ctime_nsec());
         let folder_changed = |name: &str| fs::metadata(self.spool.join(name)).ok().as_ref().map(changed);
         let last_success = folder_changed("sent");

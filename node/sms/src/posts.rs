@@ -1,7 +1,7 @@
 //! Parses the requests of SMS providers, and formats the responses.
 //!
-//! Invariant: a request with a sender and a text is a message, whatever its other fields hold. Few providers repeat a
-//! refused post.
+//! Invariant: a request with a sender and a text is accepted even if its other fields are invalid. A refusal would
+//! lose the message, because few providers retry a refused request.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::collections::BTreeMap;
@@ -43,15 +43,15 @@ pub(super) enum Format {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum PostError {
-    /// It reports another event, such as a delivery.
+    /// The request reports an event other than an incoming SMS, such as a delivery.
     OtherEvent,
-    /// It lacks the sender or the text.
+    /// The request lacks the sender or the text.
     Incomplete,
 }
 
 #[derive(Default)]
 struct Fields {
-    /// By lower-case name. The first value of a name counts.
+    /// Field values by lower-case name. If a name repeats, its first value is kept.
     texts: BTreeMap<String, String>,
     /// The user data header of the SMS, which is binary.
     udh: Vec<u8>,
@@ -90,7 +90,7 @@ impl Fields {
             .find(|value| !value.is_empty())
     }
 
-    /// The place of a segment: in Vonage's fields, or in the user data header.
+    /// This segment's position in a concatenated SMS, read from Vonage's fields or from the user data header.
     fn segment(&self) -> Option<Place> {
         let field = |name: &str| self.any(&[name])?.parse::<u16>().ok();
         let named = || Some([field("concat-ref")?, field("concat-part")?, field("concat-total")?]);

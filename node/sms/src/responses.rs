@@ -1,6 +1,6 @@
-//! The posts that wait for their answer.
+//! The providers' HTTP requests ("posts") that stay open until their response can carry the answer to the SMS.
 //!
-//! Invariant: of several open posts of one message, only the newest gets the answer.
+//! Invariant: if one message has several open posts, only the newest gets the answer.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use super::messages::{Message, Messages};
 use super::state::Identity;
 
-/// How long a post waits for its answer. Twilio waits for 15 s.
+/// How long a post waits for its answer. It must stay below the providers' timeouts; Twilio's is 15 s.
 const WAIT_MS: u64 = 5_000;
 
 /// Receives a post's answer once its message is on disk. It is dropped if the message was not stored.
@@ -26,7 +26,7 @@ pub(super) struct Post {
 #[derive(Default)]
 pub(super) struct Responses {
     open: BTreeMap<Identity, (u64, Responder)>,
-    /// Responses that follow the next commit.
+    /// Responses to send after the next journal commit.
     ready: Vec<(Responder, Option<String>)>,
 }
 

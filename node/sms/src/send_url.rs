@@ -1,6 +1,6 @@
 //! Sends answers through a provider's URL, such as Kannel's `sendsms`.
 //!
-//! Invariant: URL, body and header may hold a password, so no message repeats them or the provider's response.
+//! Invariant: URL, body and header may hold a password, so no error text quotes them or the provider's response.
 
 use std::time::Duration;
 
@@ -61,7 +61,7 @@ pub struct SendOptions {
     pub(super) expect: Option<String>,
 }
 
-/// A request with `{to}` and `{text}`.
+/// The template of a request to the provider, with the placeholders `{to}` and `{text}`.
 #[derive(Clone)]
 pub struct SendUrl {
     url: String,
@@ -121,7 +121,7 @@ impl SendOptions {
         Ok(headers)
     }
 
-    /// `None` without `--send-url`. Over HTTPS it trusts the system's authorities.
+    /// Validates the options; `None` without `--send-url`. HTTPS requests trust the system's certificate authorities.
     pub fn parse(&self) -> Result<Option<SendUrl>, Failure> {
         let Some(url) = self.url.clone() else { return Ok(None) };
         let example = fill(&url, "to", "text", escape_url);

@@ -1,6 +1,6 @@
-//! The gateway's durable rows, and the records that change them.
+//! The gateway's durable state, and the journal records that change it.
 //!
-//! Invariant: a record sets or removes one row, so a journal that lacks a line still gives a usable state. Times are
+//! Invariant: a record sets or removes one entry, so a journal that lacks a line still gives a usable state. Times are
 //! milliseconds since 1970. The JSON of these types is version 1 of the journal.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -15,7 +15,7 @@ use super::sender::Sender;
 pub(super) const HOUR_MS: u64 = 60 * 60 * 1_000;
 /// How long identities, parts and unsent answers are kept.
 pub(super) const RETENTION_MS: u64 = 48 * HOUR_MS;
-/// The period in which a sender gets one answer to an unknown text.
+/// A sender gets at most one answer to unrecognised texts within this period.
 pub(super) const UNKNOWN_PERIOD_MS: u64 = 24 * HOUR_MS;
 /// Limit for stored identities; above it, the oldest is dropped. Each takes up to 400 bytes.
 const IDENTITIES_MAX: usize = 400_000;
@@ -64,7 +64,7 @@ pub(super) struct Group {
     /// One slot per part; `None` until that part arrives.
     pub(super) parts: Vec<Option<String>>,
     pub(super) reminded: bool,
-    /// Whether this form was accepted before.
+    /// Whether the cluster has already accepted this form, so that these parts are duplicates.
     pub(super) repeat: bool,
 }
 
@@ -126,7 +126,7 @@ pub(super) struct Totals {
     pub(super) number: u64,
 }
 
-/// A change of one row.
+/// A change of one entry of the state.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Record {
@@ -202,7 +202,7 @@ impl State {
         }
     }
 
-    /// Removes the identities and quotas that have expired. That needs no record: it is repeated after a restart.
+    /// Removes expired identities and quotas. It writes no record, because they expire again after a restart.
     pub(super) fn expire(&mut self, now: u64) {
         while let Some(oldest) = self.order.front().and_then(|oldest| self.arrivals.get(oldest))
             && !is_within(oldest.at, now, RETENTION_MS)

@@ -14,8 +14,8 @@ use tally::storage::{BUCKET_LEVEL, Storage, StorageChoice};
 
 use super::{AttachmentStore, OwnerNote};
 
-/// Interval for reading the owner and scrub notes in the bucket. The reads also detect an outage while there are no
-/// uploads.
+/// Interval for reading the bucket's notes: the objects that record its owner and the scrub's progress. The reads also
+/// detect an outage while there are no uploads.
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How long the alarm stays on after the check of a form's attachment timed out.
@@ -44,7 +44,7 @@ pub(super) fn summary(progress: &ScrubProgress) -> BucketScrub {
     }
 }
 
-/// Attachments without an intact copy. The sum saturates, because its terms come from the bucket.
+/// The number of attachments without an intact copy. The sum saturates, because counts from the bucket are untrusted.
 pub(super) const fn lost_count(scrub: &BucketScrub) -> u64 {
     scrub.missing.saturating_add(scrub.damaged)
 }
@@ -56,7 +56,7 @@ impl AttachmentStore {
         bucket.check(!self.cluster.settings().edge).await.map_err(bucket_error)
     }
 
-    /// Begins or ends a move.
+    /// Begins or ends a move of the attachments between the nodes and the bucket.
     pub(super) async fn set_storage(&self, storage: Storage, take_over: bool) -> Result<(), OperationError> {
         let no_leader = || OperationError::Unavailable(texts::no_leader());
         let view = self.cluster.read(ReadMode::Linearizable, None).await.map_err(|_| no_leader())?;
@@ -78,7 +78,7 @@ impl AttachmentStore {
                 before.storage,
             ))));
         }
-        // The response reports this node's state, which may lag behind the leader's.
+        // Wait until this node has applied the change, because the response reports this node's state.
         self.cluster.read(ReadMode::Linearizable, None).await.map(drop).map_err(|_| no_leader())
     }
 
@@ -91,7 +91,7 @@ impl AttachmentStore {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
-            // Fails even with `take_over`: a copy of the bucket has the owner note, so the prefix or store is wrong.
+            // Fail even with `take_over`. Any copy of the bucket would have an owner note, so the address is wrong.
             Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(

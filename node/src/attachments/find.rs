@@ -1,7 +1,7 @@
-//! Finds attachments while the cluster has a bucket: there, in its trash, or on a node that has not moved them yet.
+//! Finds an attachment while the cluster uses a bucket: in its photos folder, in its trash, or still on a node.
 //!
-//! Invariant: a copy arrives in its new place before it leaves the old one. So a search that misses it in the old place
-//! looks in the new one again.
+//! Invariant: a move writes the new copy before it removes the old one. So a search checks the new place, the old
+//! place, and the new place again, and cannot miss an attachment that is being moved.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 
 type Lookup = Result<Option<Attachment>, BucketError>;
 
-/// Reads all of a checked file. It blocks on the disk.
+/// Reads a whole attachment file whose hash is already verified. This call blocks on the disk.
 pub(super) fn read_whole(reader: &AttachmentFileReader<RocksDisk>) -> Result<Attachment, StoreError> {
     let (record, mut bytes) = (reader.record(), BytesMut::new());
     for offset in (0..record.size).step_by(PART_BYTES_MAX) {
@@ -87,8 +87,8 @@ impl AttachmentStore {
         }
     }
 
-    /// The attachments among `ids` that have no intact copy in the bucket. `ids` must be sorted. A listed object is
-    /// read only if the scrub found it damaged.
+    /// The attachments among `ids` that have no intact copy in the bucket. `ids` must be sorted. An object in the
+    /// bucket's listing is assumed intact, and is read only if the scrub found it damaged.
     pub(super) async fn missing_from_bucket(
         &self,
         choice: &StorageChoice,
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn predecessor_borrows_across_bytes() {
+    fn predecessor_decrements_the_id_across_byte_boundaries() {
         let (mut id, mut before) = ([0; 32], [0xff; 32]);
         (id[0], before[0]) = (8, 7);
         assert_eq!(predecessor(AttachmentId(id)), Some(AttachmentId(before)));

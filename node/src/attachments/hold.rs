@@ -1,7 +1,7 @@
 //! Checks that the attachments of a form are stored, before the form is proposed.
 //!
-//! Invariant: an attachment that was seen in the bucket's folder of photos stays readable for `bucket.keep_unnamed_s`,
-//! because the scrub moves it to the trash first. Its form is committed long before that.
+//! Invariant: an attachment seen in the bucket's photos folder stays readable for at least `bucket.keep_unnamed_s`,
+//! because the scrub keeps it in the trash for that time before deleting it. Its form is committed much sooner.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use super::{AttachmentStore, HOLDS_MAX, unavailable};
 
 /// Timeout for all checks of one request. A retry continues with those that are not confirmed yet.
 const HOLD_DEADLINE: Duration = Duration::from_secs(2);
-/// Ids in each generation of [`ConfirmationCache`].
+/// Capacity of each of the two maps of [`ConfirmationCache`].
 const CONFIRMED_MAX: usize = 50_000;
 
 /// Attachments recently confirmed to be in the bucket. Their forms need no request to the bucket, so they are accepted
@@ -53,7 +53,8 @@ impl ConfirmationCache {
 }
 
 impl AttachmentStore {
-    /// Checks the attachments of these items against the bucket. The voters check any attachment that the result omits.
+    /// Checks that the bucket has the attachments of these items. For an attachment that the result omits, the voters
+    /// check their own disks instead.
     pub async fn hold(&self, items: &[Item]) -> BucketChecks {
         let ids = referenced_by(items);
         if ids.is_empty() {

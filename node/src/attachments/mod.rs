@@ -29,7 +29,7 @@ use tokio::sync::Semaphore;
 /// Limit for concurrent downloads from the bucket, and separately for lookups. A download stays in memory until it is
 /// checked.
 const READS_MAX: usize = 16;
-/// Concurrent checks for forms. They have their own limit, so that readers cannot delay them.
+/// Limit for concurrent checks of new forms' attachments. It is separate, so that downloads cannot delay forms.
 const HOLDS_MAX: usize = 32;
 /// Attachments that a move or the scrub works on at once.
 const BACKGROUND_MAX: usize = 8;
@@ -43,7 +43,7 @@ pub struct AttachmentStore {
     scratch: Arc<dyn Scratch>,
     /// The configured bucket, or why there is none.
     bucket: Result<Bucket, String>,
-    /// Without a slash at the end.
+    /// The setting `bucket.cdn_url`, without a trailing slash.
     cdn_url: Option<String>,
     keep_unnamed: Duration,
     downloads: Semaphore,
@@ -131,8 +131,8 @@ impl AttachmentStore {
         Ok(bucket)
     }
 
-    /// Like [`Self::bucket`], but also requires an owner note, because another store may have a bucket of the same
-    /// name.
+    /// Like [`Self::bucket`], but also requires the owner note `owner-v1.json`. A wrong `bucket.endpoint` could lead to
+    /// another store that has a bucket of the same name.
     async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket(choice)?;
         if !matches!(self.state.lock().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none()

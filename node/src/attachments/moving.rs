@@ -1,7 +1,7 @@
 //! Moves attachments between this node's disk and the bucket. Every node does its own part.
 //!
-//! Invariant: a file is removed only after the bucket has returned the same bytes. A move back removes nothing. No
-//! progress is stored: a pass skips what is already in its place.
+//! Invariant: a file is removed only after the bucket has returned the same bytes. A move back to the nodes removes
+//! nothing. No progress is stored: a pass skips the attachments that are already at the destination.
 
 use std::sync::Arc;
 
@@ -26,8 +26,8 @@ impl AttachmentStore {
         let mut drained_index = None;
         loop {
             let (choice, files) = (self.choice(), self.cluster.attachment_status());
-            // The file count avoids a scan of all directories. It misses files that an operator copied in, so scan once
-            // anyway.
+            // Use the file count to avoid scanning all directories. The count misses files that an operator copied in,
+            // so scan once for each storage choice even if it is 0.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
             let must_copy =
                 !self.cluster.settings().edge && self.state.lock().copied_index != Some(choice.index);
@@ -64,7 +64,7 @@ impl AttachmentStore {
         self.choice() == *choice
     }
 
-    /// One pass over this node's files.
+    /// Makes one pass over this node's attachment files, and moves each to the bucket.
     async fn drain(&self, choice: &StorageChoice) -> Result<(), BucketError> {
         let mut after = None;
         loop {
@@ -120,7 +120,7 @@ impl AttachmentStore {
 
     /// Copies the bucket to this node in one pass, including uploads that no form references yet.
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
-        // An empty bucket at another store must not count as copied.
+        // Require the owner note. Otherwise an empty bucket at a wrong endpoint would count as fully copied.
         let (bucket, mut damaged) = (self.verified_bucket(choice).await?, None);
         for folder in [Folder::Photos, Folder::Trash] {
             if !self.copy_folder(bucket, folder, choice, &mut damaged).await? {

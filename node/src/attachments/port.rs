@@ -28,8 +28,8 @@ use super::{AttachmentStore, unavailable};
 const FINISH_DEADLINE: Duration = Duration::from_secs(30);
 /// Timeout for looking up an attachment's kind and size on the nodes.
 const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
-/// Timeout for that lookup in the bucket. It delays a form's numbers, and the shipped proxies time out after two
-/// seconds.
+/// Timeout for looking up an attachment's kind and size in the bucket. It is short, because a form's page waits for the
+/// lookup, and the shipped proxies time out after two seconds.
 const HEAD_DEADLINE: Duration = Duration::from_secs(1);
 /// How long lookups in the bucket are skipped after a failed read. It exceeds the time until the next background read
 /// fails, so lookups stay off throughout an outage.
@@ -141,7 +141,7 @@ impl AttachmentStore {
         Ok(Reader(info, file))
     }
 
-    /// `None` also if the bucket does not answer in time.
+    /// An attachment's size and metadata from the bucket; `None` if it is missing, or the bucket fails or is slow.
     async fn describe_in_bucket(&self, choice: &StorageChoice, id: AttachmentId) -> Option<AttachmentInfo> {
         let bucket = self.bucket(choice).ok().filter(|bucket| bucket.read_failure(SKIP_TIME).is_none())?;
         let head = async {
@@ -166,7 +166,7 @@ impl AttachmentStore {
         Ok(page.objects.iter().map(|object| object.id).collect())
     }
 
-    /// Rewrites the object only if its verdict changes. Otherwise a rescan would rewrite the whole bucket.
+    /// Stores a virus scan's verdict. Skips an unchanged verdict, or a rescan would rewrite every object in the bucket.
     async fn set_verdict(
         &self,
         choice: &StorageChoice,

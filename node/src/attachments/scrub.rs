@@ -21,7 +21,7 @@ use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavai
 
 /// Interval between saves of the position.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
-/// Limit for referenced attachments in one step. It exceeds the bucket's page size.
+/// Limit for the attachments referenced by forms that one step checks. It exceeds the bucket listing's page size.
 const NAMED_MAX: usize = 2_048;
 /// Limit for damaged attachments that are listed by id.
 const DAMAGED_MAX: usize = 1_000;
@@ -88,7 +88,7 @@ impl AttachmentStore {
 }
 
 impl Pass<'_> {
-    /// Fails unless this cluster and epoch own the bucket.
+    /// Saves the progress in the bucket, and reads the store's clock. Fails unless this cluster and epoch own it.
     async fn save(&mut self) -> Result<(), BucketError> {
         if self.store.read_owner(self.bucket).await? != Some(self.store.own_identity()) {
             return Err(unavailable("the bucket has another owner"));
@@ -191,16 +191,16 @@ impl Pass<'_> {
         Ok(Finding::Intact(units::to_u64(attachment.bytes.len())))
     }
 
-    /// Moves an attachment to the trash by uploading it again. A server-side copy might keep the old timestamp and
-    /// expire at once.
+    /// Moves an attachment to the trash by uploading it again. A server-side copy might keep the old timestamp, and
+    /// the scrub would then delete it from the trash at once.
     async fn discard(&self, id: AttachmentId) -> Result<(), BucketError> {
         let Some(attachment) = self.bucket.get(Folder::Photos, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Trash, &attachment).await?;
         self.bucket.delete(Folder::Photos, id).await
     }
 
-    /// Copies an attachment back to the photos folder. A recent copy also stays in the trash, because an earlier
-    /// leader's delete request may still be in flight.
+    /// Copies an attachment back to the photos folder. The copy in the trash is deleted only once it is old, because an
+    /// earlier leader's request to delete the photo may still be in flight.
     async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;
@@ -248,7 +248,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn huge_counts_from_the_bucket_saturate() {
+    fn scrub_counters_read_from_the_bucket_saturate_instead_of_overflowing() {
         let huge = ScrubCounts { intact: u64::MAX, bytes: u64::MAX, missing: u64::MAX, damaged: u64::MAX };
         let mut progress = ScrubProgress { passes: u64::MAX, running: huge, ..ScrubProgress::default() };
         for finding in [Finding::Intact(1), Finding::Missing, Finding::Damaged] {

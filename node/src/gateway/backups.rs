@@ -1,8 +1,8 @@
 //! Serves backups at a limited rate.
 //!
-//! Invariant: a confirmed backup has every write that was acknowledged before its preparation was requested. An
-//! abandoned backup releases its files. All backups together read at most [`BYTES_PER_SECOND_MAX`], one chunk at a time,
-//! on low-priority threads.
+//! Invariant: a backup is "confirmed" if a linearizable read preceded it. It then has every write that was acknowledged
+//! before its preparation was requested. An abandoned backup releases its files. All backups together read at most
+//! [`BYTES_PER_SECOND_MAX`], one chunk at a time, on low-priority threads.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use super::Gateway;
 
 /// Read rate limit for backups. It leaves half of a slow disk's bandwidth for normal work.
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
-/// Longest wait for the previous chunk; shorter than a request's deadline.
+/// Longest time that a chunk's read waits for other chunks to finish. It is shorter than a request's deadline.
 const TURN_MAX: Duration = Duration::from_secs(20);
 /// How long a request waits for a new backup before the client must retry.
 const PREPARING_MAX: Duration = Duration::from_secs(5);
@@ -35,7 +35,7 @@ const PREPARING_MAX: Duration = Duration::from_secs(5);
 const OFFERS_MAX: usize = 2;
 /// A backup is released after this long without a fetch.
 const UNUSED_MAX: Duration = Duration::from_mins(30);
-/// A prepared backup that no client has claimed is released after this long. A later client wants a newer state.
+/// A prepared backup that no client has claimed is released after this long, so that a later client gets a fresh one.
 const READY_MAX: Duration = Duration::from_mins(1);
 /// Interval for checking for expired backups.
 const POLL_INTERVAL: Duration = Duration::from_mins(1);

@@ -82,7 +82,7 @@ impl Gateway {
     }
 
     fn export_identity(&self, status: &Status, figures: &mut Exposition) {
-        // Readiness reports an unreadable state. The other metrics are still useful.
+        // If the state is unreadable, use defaults: the readiness check reports that, and other metrics still help.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let own = status.members.iter().find(|member| member.member.id == status.node);
         let labels = [

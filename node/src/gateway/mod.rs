@@ -41,7 +41,7 @@ use crate::signer::Signer;
 /// `Retry-After` for a rejected request, in seconds.
 const RETRY_AFTER_S: u32 = 1;
 
-/// A node's parts behind the ports.
+/// The node's components, through which the ports (traits) of `api` are implemented.
 #[derive(Clone)]
 pub struct Gateway {
     cluster: Cluster<RocksEngine>,
@@ -60,7 +60,7 @@ pub struct Gateway {
     signer: Arc<Signer>,
     shares: Arc<ShareCache>,
     maps_leaders: bool,
-    /// Set once the cluster is founded. Its name never changes afterwards.
+    /// Whether the cluster's name marks it as a demo. Cached once the cluster is founded, as the name never changes.
     is_demo: Arc<OnceLock<bool>>,
 }
 
@@ -96,12 +96,12 @@ impl Gateway {
         Arc::clone(&self.scanner)
     }
 
-    /// The attachments that forms name.
+    /// The store of the forms' attachments.
     pub(crate) fn attachments(&self) -> Arc<AttachmentStore> {
         Arc::clone(&self.attachments)
     }
 
-    /// The signer of the transparency log, whose totals this gateway proves.
+    /// The signer of the transparency log. This gateway serves proofs for the totals that it signs.
     pub(crate) fn signer(&self) -> Arc<Signer> {
         Arc::clone(&self.signer)
     }
@@ -223,7 +223,8 @@ impl Commands for Gateway {
 }
 
 impl Gateway {
-    /// Refuses a form that a leader on release 0.3.0 could not decode, so that it fails no other form of its frame.
+    /// Refuses a form with `CountKind::Unmarked` below its feature level. A leader on release 0.3.0 could not decode
+    /// it, and all other forms forwarded in the same frame would fail too.
     fn above_level(&self, item: &Item) -> Option<Answer> {
         let Command::OnForm { step, .. } = &item.command else { return None };
         step.submission().filter(|submission| submission.count_kind == CountKind::Unmarked)?;

@@ -20,7 +20,7 @@ use tally::query::StateQueries as _;
 
 use super::Gateway;
 
-/// Half the time that the shipped probe waits for `/livez`.
+/// How long `/livez` waits for Raft to respond: half the timeout of the shipped liveness probe.
 const RAFT_ANSWER_MAX: Duration = Duration::from_secs(1);
 
 impl Gateway {
@@ -71,7 +71,7 @@ impl Gateway {
 impl Operations for Gateway {
     fn status(&self) -> Cluster {
         let status = self.cluster.status();
-        // Readiness reports an unreadable state. The rest of the response is still useful.
+        // If the state is unreadable, use defaults: the readiness check reports that, and the rest is still useful.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let nodes = status.members.into_iter().map(|member| dto::cluster::Member {
             id: member.member.id.0,
@@ -237,7 +237,7 @@ impl Operations for Gateway {
 
     fn summary(&self) -> NodeSummary {
         let status = self.cluster.status();
-        // Readiness reports an unreadable state.
+        // If the state is unreadable, use defaults: the readiness check reports that.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let log = self.cluster.log().statistics();
         let attachments = self.attachments.statistics();

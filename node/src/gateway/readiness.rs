@@ -1,6 +1,6 @@
 //! The checks that decide whether a node is ready for the public and for officers.
 //!
-//! Invariant: no check waits. The public needs no leader, because old results are better than none.
+//! Invariant: no check waits. Public readiness does not require a leader, because old results are better than none.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -12,8 +12,8 @@ use texts::Message;
 
 use super::Gateway;
 
-/// After this many milliseconds without a leader, the node reports not ready to officers. A write waits five seconds, so
-/// a load balancer has dropped the node when the officer retries.
+/// After this many milliseconds without a leader, the node reports not ready to officers. That is less than the five
+/// seconds that a write waits, so a load balancer has dropped the node before the officer retries.
 const LEADER_AGE_MS_MAX: u64 = 3_000;
 /// The node waits this many election timeouts instead, if that is longer than `LEADER_AGE_MS_MAX`.
 const ELECTIONS_MAX: u64 = 3;
@@ -77,7 +77,7 @@ impl Gateway {
         let age_ms = self.cluster.leader_age_ms();
         let age_ms_max =
             LEADER_AGE_MS_MAX.max(ELECTIONS_MAX * self.cluster.settings().timers.election_max_ms);
-        // The check `apply` reports an unreadable state.
+        // An unreadable state does not count as unfounded: the check named `apply` reports it.
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![
             Self::check("role", self.serves_officers(), texts::node_is_edge),

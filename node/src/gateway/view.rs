@@ -27,7 +27,7 @@ pub(super) struct NodeView {
 }
 
 impl NodeView {
-    /// Pins the applied state. The age is read first, so the view is at least as fresh as it says.
+    /// Pins the applied state. The leader's age is read first, so the view is at least as fresh as that age says.
     pub(super) fn pin(Gateway { cluster, public_url, signer, shares, maps_leaders, .. }: &Gateway) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
         Self {

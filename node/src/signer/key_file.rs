@@ -26,7 +26,7 @@ impl KeyFile {
         Self { data: data.to_owned(), seed, failed, access }
     }
 
-    /// The key under a log's name, if the file was read.
+    /// The signing key for the log named `origin`; `None` until the file has been read.
     pub(super) fn loaded(&self, origin: &str) -> Option<SigningKey> {
         SigningKey::new(origin, KeyRole::Log, self.seed.load().as_deref()?)
     }

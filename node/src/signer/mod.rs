@@ -1,7 +1,7 @@
 //! Signs the checkpoints of the transparency log, on every voter.
 //!
-//! Invariant: a node signs only a text that it has derived from its own committed state. The state never goes back
-//! within one origin, so a node never signs two histories.
+//! Invariant: a node signs only a text that it has derived from its own committed state. Under one origin (the log's
+//! name) that state is never rolled back, so a node never signs two conflicting histories.
 
 mod key_file;
 mod totals;
@@ -63,7 +63,7 @@ pub(crate) struct Signer {
     reminders: Reminders<()>,
 }
 
-/// The log and its keys in one view of the state.
+/// The transparency log and its signing keys, read from one view of the state.
 struct Round {
     view: View<RocksEngine>,
     at: LogTime,
@@ -100,7 +100,7 @@ impl Signer {
         self.cluster.is_recovered() && self.cluster.quarantine().is_none()
     }
 
-    /// `None` while there is no complete log or no majority of keys.
+    /// Reads the state for one round of signing; `None` until the log is complete and a majority of voters has a key.
     fn round(&self) -> Result<Option<Round>, StoreError> {
         let view = self.cluster.view();
         let Some(log) = view.log()? else { return Ok(None) };
@@ -141,7 +141,7 @@ impl Signer {
 }
 
 impl Round {
-    /// The statement about the whole log.
+    /// The content of a checkpoint that covers the whole log in this view.
     fn statement(&self) -> Statement {
         Statement::of(&self.log, &self.keys, self.view.index(), self.at)
     }
@@ -166,8 +166,8 @@ impl Round {
         Ok((same && stated.at <= own.at && has_history(&self.view, &stated)?).then_some(stated))
     }
 
-    /// Whether the leader should open a checkpoint: the open draft was refused, or there is no draft and no signed
-    /// checkpoint matches the current log and keys.
+    /// Whether the leader should open a draft, a checkpoint that still collects signatures. True if this node refused
+    /// the current draft, or if there is none and no signed checkpoint matches the current log and keys.
     fn needs_draft(&self, kind: CheckpointKind, refused: &str) -> bool {
         let checkpoints = self.signatures.of(kind);
         if let Some(draft) = &checkpoints.draft {

@@ -1,7 +1,7 @@
 //! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
 //!
-//! Invariant: this runs outside `apply`, and no write waits for it. Forms are read at the priority of readers, unless the
-//! totals are late.
+//! Invariant: this runs outside `apply`, and no write waits for it. Forms are read at the low priority of the public
+//! threads, unless the signed totals are older than `AGE_ON_TIME_MAX`.
 
 use std::io;
 use std::sync::{Arc, Once};
@@ -28,14 +28,14 @@ const INTERVAL_MAX: Duration = Duration::from_secs(8);
 const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
 /// Niceness of a recomputation that is not late. It equals that of the public threads.
 const NICENESS: i32 = 10;
-/// The next checkpoint is recomputed if it has waited this long for the previous one to be signed.
+/// The leader recomputes a prepared checkpoint that has waited this long for the previous one to be signed.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
 /// Minimum time between two saves of the tree. After a restart, the forms since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The tree at one index of one log.
+/// The state of the task that signs totals: their Merkle tree at one Raft index, and the task's timers.
 struct Progress {
     log: LogName,
     index: u64,
@@ -54,13 +54,13 @@ struct Progress {
     stop: watch::Receiver<bool>,
 }
 
-/// CPU time of this thread. Wall time would include waiting on a busy machine, and so lengthen the interval.
+/// CPU time of this thread. Wall time would grow on a busy machine, and lengthen the interval between recomputations.
 fn thread_cpu_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
 
-/// Runs work at low priority; `None` if the system refuses that. It needs a new thread, because a thread may not raise its
-/// priority again.
+/// Runs `work` at low priority; `None` if the system refuses that. It uses a new thread, because a thread that has
+/// lowered its priority may not raise it again.
 fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> Option<T> {
     static WARNING: Once = Once::new();
     let lowered = || -> io::Result<T> {
@@ -89,7 +89,8 @@ impl Progress {
         }
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
-        // Reading all forms takes minutes, and a node with a wrong state repeats it. That must not slow down officers.
+        // A rebuild from index 0 stays at low priority even when late, so that it does not slow down officers. It reads
+        // all forms, which takes minutes, and a node with a wrong state repeats it.
         let may_wait = || self.index == 0 || Instant::now() < self.deadline;
         let mut low_priority_time = Duration::ZERO;
         if may_wait() {
@@ -155,7 +156,7 @@ impl Signer {
         }
     }
 
-    /// Starts the tree of a log, from the file if it has one of that log.
+    /// Resets the tree for a new transparency log. Loads the saved tree instead if it belongs to that log.
     fn begin(&self, round: &Round, progress: &mut Progress) {
         progress.reset(round.log.name);
         self.totals.store(None);
@@ -191,7 +192,7 @@ impl Signer {
         if progress.log != round.log.name {
             self.begin(round, progress);
         }
-        // After a crash the state is older than the file until the log is applied again.
+        // After a crash, the saved tree may be ahead of the state. Wait until the Raft log has been applied again.
         if progress.is_unconfirmed && progress.index > round.view.index() {
             if !self.cluster.is_recovered() || self.cluster.view().index() >= progress.index {
                 return Ok(None);
@@ -281,7 +282,7 @@ mod tests {
     use super::{NICENESS, at_low_priority};
 
     #[test]
-    fn low_priority_work_leaves_the_priority_of_its_caller() {
+    fn low_priority_work_does_not_change_the_priority_of_its_caller() {
         let niceness = || rustix::process::getpriority_process(None).unwrap();
         let before = niceness();
         let lowered = at_low_priority(niceness);

@@ -1,4 +1,4 @@
-//! Keeps the log complete and its keys current, and signs the checkpoints of its tree.
+//! Backfills the transparency log, keeps its list of signers and keys current, and signs the checkpoints of its tree.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -36,7 +36,7 @@ impl Signer {
                 let Ok((next, after)) = work.await else { return };
                 (command, progress) = (next.map_err(|error| self.warn(&error)).ok().flatten(), after);
             }
-            // Only the backfill runs without a pause.
+            // Pause between rounds, except while the backfill of the transparency log makes progress.
             let backfill = command == Some(LogCommand::Extend);
             let applied = if let Some(command) = command { self.propose(command).await } else { false };
             if !(backfill && applied) {
@@ -67,7 +67,7 @@ impl Signer {
         Ok(None)
     }
 
-    /// The command that must come before any signature, if there is one.
+    /// The command that is needed before signing, if any: backfill the log, update the signers, or announce the key.
     fn upkeep(&self) -> Result<Option<LogCommand>, StoreError> {
         let (view, node) = (self.cluster.view(), self.cluster.settings().node);
         let signers = &view.signatures()?.signers;
@@ -111,7 +111,7 @@ impl Signer {
         let written = spawn_blocking(move || signer.key.replace()).await;
         written.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
         tracing::info!("this node has a new key for the transparency log");
-        // Only `sign_tree` announces keys. A second announcer could bring the old key back.
+        // Wait for `sign_tree` to announce the key. If two tasks announced keys, the old key could be committed last.
         let began = Instant::now();
         while listed()?.and_then(|signer| signer.key) != self.key.public() {
             if began.elapsed() > REPLACEMENT_MAX {

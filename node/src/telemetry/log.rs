@@ -1,7 +1,7 @@
 //! The lines on standard error. Filter and format can change while the node runs.
 //!
-//! Each format has its own layer, and the other one is filtered out: a layer cannot print spans that began in another
-//! format.
+//! Each format has a permanent layer, and the inactive layer's filter is off. Swapping one layer would not work,
+//! because a layer cannot print spans that began in another format.
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -21,7 +21,7 @@ const FILTER_BYTES_MAX: usize = 1_024;
 
 type Lines = Vec<Box<dyn Layer<Registry> + Send + Sync>>;
 
-/// Changes the log of this process.
+/// Changes the log filter and format of this process.
 #[derive(Debug)]
 pub struct LogControl {
     /// The filter of each of [`FORMATS`].

@@ -1,7 +1,7 @@
 //! Exports request traces with the OpenTelemetry protocol (OTLP) over HTTP.
 //!
 //! Invariant: the spans of all nodes for one request form one trace, without context propagation. The trace id is the
-//! request's key, which every node sees, or the response's `Request-Id` if there is no key. A slow or unreachable
+//! request's idempotency key, which every node sees, or else the response's `Request-Id`. A slow or unreachable
 //! collector loses spans but never delays a request: the queue is bounded and does not block.
 
 use std::borrow::Cow;
@@ -96,7 +96,7 @@ impl Traces {
 }
 
 fn exporter(collector: &str) -> Result<LoggingExporter, Box<dyn std::error::Error>> {
-    // reqwest needs a provider for TLS. This fails only if one is already installed.
+    // reqwest needs a default crypto provider for TLS. The call fails only if one is already installed.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     let client = reqwest::blocking::Client::builder().timeout(ANSWER_MAX).build()?;
     let exporter = opentelemetry_otlp::SpanExporter::builder()
@@ -233,7 +233,8 @@ fn span_name(method: &str, route: Option<String>) -> String {
 
 /// Whether a trace is sampled. The trace id alone decides, so all nodes agree.
 fn is_sampled(trace: TraceId, percent: u8) -> bool {
-    // Most UUIDs end with random bytes. Version 1 ends with a fixed MAC address, so mix in its timestamp.
+    // Sample by the last two bytes, which are random in most UUIDs. Version 1 ends with a fixed MAC address, so mix in
+    // its timestamp.
     let [_, _, clock_high, clock_low, _, _, version, .., high, low] = trace.to_bytes();
     let (high, low) = if version >> 4 == 1 { (high ^ clock_high, low ^ clock_low) } else { (high, low) };
     u32::from(u16::from_be_bytes([high, low])) * 100 < u32::from(percent) * (1 << 16)
@@ -300,13 +301,13 @@ where
 /// The fields of a `tracing` span or event, as OpenTelemetry attributes.
 #[derive(Default)]
 struct Fields {
-    /// The request's key, else its request id.
+    /// The trace id: the request's idempotency key, or else its request id.
     trace: Option<TraceId>,
     message: Option<String>,
     attributes: Vec<KeyValue>,
 }
 
-/// Maps request fields to OpenTelemetry's standard attribute names. Other fields get Rakit's own.
+/// Maps request fields to OpenTelemetry's standard attribute names. Other fields get the prefix `rakit.`.
 fn attribute_name(field: &str) -> Cow<'static, str> {
     Cow::Borrowed(match field {
         "method" => "http.request.method",

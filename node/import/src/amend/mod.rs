@@ -15,19 +15,19 @@ use node_setup::text;
 use serde::de::DeserializeOwned;
 use tally::amendment::AMENDMENTS_LEVEL;
 
-/// Sends amendments with one reason.
+/// Sends amendments, all with the same stated reason.
 pub struct Amender<'a> {
     pub client: &'a Client,
     reason: &'a str,
 }
 
 impl<'a> Amender<'a> {
-    /// Fails if the cluster's feature level has no amendments.
+    /// Fails if the cluster's feature level is too low for amendments.
     pub async fn new(client: &'a Client, reason: &'a str) -> Result<Self, Failure> {
         Self::from_level(client, reason, AMENDMENTS_LEVEL).await
     }
 
-    /// Fails if the cluster is below a feature level.
+    /// Fails if the cluster's feature level is below `needed`.
     pub async fn from_level(client: &'a Client, reason: &'a str, needed: u32) -> Result<Self, Failure> {
         let level = client.get::<Status>("/api/v1/status?consistency=linearizable").await?.value.level;
         if level < needed {

@@ -1,7 +1,7 @@
 //! Moves a region, with its subregions and stations, to another code.
 //!
-//! Invariant: the plan is built from stored data and checked before the first station moves. A subregion keeps its own
-//! digits.
+//! Invariant: the plan is built from stored data and checked before the first station moves. Only the prefix of a
+//! subregion's code changes.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use tally::station::SPECIAL_NUMBER_MIN;
 
 use super::Amender;
 
-/// The kind of region that the new code must name.
+/// Whether the new code must name an existing region or a new one.
 #[derive(Clone, Copy, Debug)]
 pub enum Target<'a> {
     Existing,
@@ -162,8 +162,8 @@ fn target_name(
     Ok(name.to_owned())
 }
 
-/// Stations keep their numbers if all of them are free at the target, and are numbered after its last station
-/// otherwise. A station that came from the target gets its former code back.
+/// The old and new code of each station. Stations keep their numbers if all are free in the target region; otherwise
+/// they are numbered after the target's last station. A station that came from the target gets its former code back.
 fn new_codes(
     source: &RegionPage,
     to: RegionCode,
@@ -214,7 +214,7 @@ fn new_codes(
     Ok(pairs)
 }
 
-/// Refuses a move after which a station would lack one of its ballots.
+/// Refuses a move if the target region lacks a kind of contest that the source region has.
 pub async fn check_ballots(amender: &Amender<'_>, from: RegionCode, to: RegionCode) -> Result<(), Failure> {
     let contests = async |code: RegionCode| {
         let page = amender.find::<CatalogPage>(&format!("catalog/{code}")).await?;

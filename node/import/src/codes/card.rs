@@ -18,7 +18,7 @@ pub(super) struct Card {
     pub(super) place: String,
     /// The names of the account's village or region and of its parent region; empty if unknown.
     pub(super) names: [String; 2],
-    /// The code as it is typed.
+    /// The one-time code, in the form that the user types.
     pub(super) code: String,
     /// The URL in the QR code.
     pub(super) address: String,
@@ -30,9 +30,9 @@ pub(super) struct Card {
 /// How an officer sends a form by SMS.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct SmsSection {
-    /// The printed code.
+    /// The SMS code, as printed.
     pub(super) code: String,
-    /// The gateways' numbers. The first differs between officers, to spread the load.
+    /// The SMS gateways' phone numbers. Their order differs between officers, to spread the load.
     pub(super) numbers: Vec<String>,
     /// An example message. It has a placeholder for the code, so sending it unchanged stores no form.
     pub(super) example: String,

@@ -50,7 +50,7 @@ pub fn print(
     Ok(printed)
 }
 
-/// The first six digits of a scope, which select the card's sheet.
+/// The first six digits of a scope: the district code. Cards with the same digits share a PDF file.
 fn district(scope: Scope) -> String {
     scope.to_string().chars().take(6).collect()
 }

@@ -1,4 +1,4 @@
-//! Sheets of cards as PDF: A4, two columns of four, or of three with SMS, and lines to cut along.
+//! Sheets of cards as PDF. An A4 page has cutting lines and two columns of four cards, or of three cards with SMS.
 //!
 //! Invariant: only the standard PDF fonts and their characters are used. Text can be selected and searched.
 #![expect(clippy::float_arithmetic, reason = "page coordinates are points, not counts")]

@@ -34,8 +34,8 @@ pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
 }
 
 impl SmsCodes {
-    /// Derives the officers' SMS codes. Reads their account numbers in pages of 1,000, and skips pages without a name
-    /// from the file.
+    /// Derives the officers' SMS codes, which depend on their account numbers. Lists the accounts in pages of 1,000,
+    /// and skips the pages that have no officer of `rows`.
     pub async fn read(client: &Client, rows: &[AccountRow], issued: &CodeStore) -> Result<Self, Failure> {
         let (numbers, mut codes) = (gateway_numbers(client).await?, BTreeMap::new());
         let officers = rows.iter().filter(|row| row.role == Role::Officer && !numbers.is_empty());

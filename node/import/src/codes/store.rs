@@ -14,7 +14,7 @@ use tally::ids::hex;
 
 pub(super) const CODES_FILE: &str = "kode.csv";
 
-/// The codes of a directory, by name of the account.
+/// The one-time codes in a directory's `kode.csv`, by username.
 #[derive(Debug, Default)]
 pub struct CodeStore {
     path: Option<PathBuf>,
@@ -68,7 +68,7 @@ impl CodeStore {
         self.codes.get(username).map(String::as_str)
     }
 
-    /// Drops the codes that the cluster did not take.
+    /// Drops the codes that the cluster did not store.
     pub fn withdraw(&mut self, usernames: &[String]) {
         for username in usernames {
             self.forget(username);

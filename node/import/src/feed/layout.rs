@@ -1,4 +1,4 @@
-//! Which columns of a table hold the station and the boxes: Rakit's own columns, or those of a mapping.
+//! Which columns of a table hold the station and the form's boxes (its number fields): Rakit's own, or mapped ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use super::super::mapping::{JOINT, Mapping};
 use super::marks;
 use super::numbering::{self, Numbering};
 
-/// The box ranges of the form's parts. A part is either completely known or unknown.
+/// The box positions of each part: registered, turnout, ballots, disabled. A part is known completely or not at all.
 const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOXES];
 
 /// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
@@ -32,7 +32,7 @@ pub struct Layout {
     only: Vec<(usize, String)>,
     unknown: Vec<String>,
     pub(super) computes_sums: bool,
-    /// The options against which `suara_pN` columns are checked. Empty if the operator chose a numbering.
+    /// The contest's options, to check whether `suara_pN` columns are ambiguous. Empty with `--vote-columns`.
     options_to_check: Vec<ContestOption>,
 }
 
@@ -69,7 +69,7 @@ impl Layout {
         }
     }
 
-    /// Rakit's own columns, with `suara_pN` as the operator has chosen.
+    /// Rakit's own columns. `numbering` says whether the N of `suara_pN` is a position or a ballot number.
     pub fn numbered(contest: &Contest, numbering: Option<Numbering>) -> Result<Self, Failure> {
         let mut layout = Self::own(contest);
         if numbering.is_some() {
@@ -183,7 +183,7 @@ impl Layout {
         header.spelling(*self.sources.get(position)?.first()?)
     }
 
-    /// Refuses a header that would silently lose numbers.
+    /// Refuses a header with a vote column for an unknown option, or with an incomplete part: counts would be lost.
     pub(super) fn check(&self, header: &Header) -> Result<(), Fault> {
         let is_vote = |name: &&str| {
             numbering::is_numbered(name) || normalised(name).trim_start_matches("form_").starts_with("votes_")
@@ -210,7 +210,7 @@ impl Layout {
         }
     }
 
-    /// Whether the file is the feed of 2024, which writes zeros where nothing was read.
+    /// Whether the file has the `suara_pN` columns of KPU's feed of 2024, which writes zeros for unknown values.
     pub(super) fn zeros_are_unknown(&self, header: &Header) -> bool {
         self.spelling(header, LEADING_BOXES).is_some_and(numbering::is_numbered)
     }
@@ -231,7 +231,7 @@ impl Layout {
             && self.village.iter().chain(&[0]).all(|column| row.cell(*column) == next.cell(*column))
     }
 
-    /// The station of a row. The outer error means that a code has lost digits.
+    /// The station of a row. The outer error means that the code has lost digits, the inner one that it is invalid.
     pub(super) fn station(&self, row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
         let Some(first) = self.village.first() else { return station_code(row) };
         let key = join_cells(row, &self.village, JOINT);

@@ -46,8 +46,8 @@ pub(crate) fn counted_at_source(row: &Row) -> bool {
     counted.into_iter().any(|name| normalised(name) == state)
 }
 
-/// The contest that the row was exported from. `None` without a state: such a file is not an export, and may use the
-/// column for anything.
+/// The contest that the row was exported from. `None` if the state cell is empty: such a file is not an export, so its
+/// `contest` column may mean anything.
 pub(crate) fn exported_contest(row: &Row) -> Option<&str> {
     Some(row.cell(CONTEST)).filter(|contest| !contest.is_empty() && !row.cell(STATE).is_empty())
 }

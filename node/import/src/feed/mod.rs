@@ -31,15 +31,15 @@ pub enum Content {
     Form(StationCode, Form),
     /// No vote is known: the form has not come in yet.
     WithoutVotes,
-    /// An earlier row has the same station and numbers.
+    /// An earlier row has the same station and counts.
     Repeated(StationCode),
     /// No station can have this code.
     WrongStation(Fault),
     /// A cell is not a valid count, or a vote is missing.
     WrongCount(Fault),
-    /// The form is held in the cluster that exported it.
+    /// The form has the state `held` in the cluster that exported it.
     Held(Fault),
-    /// The file is at fault: a row is cut or shifted, or a station has two forms.
+    /// A row has an unclosed quote or the wrong number of cells, or a station has two different forms.
     Malformed(Fault),
 }
 
@@ -55,7 +55,7 @@ pub struct Feed<'f> {
     file: &'f TableFile,
     layout: &'f Layout,
     rows: Peekable<Box<dyn Iterator<Item = Result<Row, Fault>> + 'f>>,
-    /// For each station: its line, and a hash of its numbers.
+    /// For each station: the line number of its first row, and a hash of its counts.
     seen: BTreeMap<StationCode, (u64, u64)>,
     hasher: RandomState,
     zeros_are_unknown: bool,
@@ -187,7 +187,8 @@ fn form(counts: &[Option<u32>], votes: Vec<u32>) -> Form {
     }
 }
 
-/// The feed of 2024 writes zeros for a part that was not read. A turnout of zero is real only if there are no votes.
+/// Marks all-zero parts as unknown, because KPU's feed of 2024 writes zeros for a part that it did not read. A turnout
+/// of zero is kept only if there are no votes.
 fn forget_zeros(form: &mut Form) {
     form.registered = form.registered.filter(|people| *people != People::default());
     let voted = form.votes_sum() > 0;

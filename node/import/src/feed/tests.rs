@@ -66,7 +66,7 @@ fn row_without_votes_yields_no_form() {
 }
 
 #[test]
-fn empty_parts_are_unknown() {
+fn form_parts_with_empty_cells_are_unknown() {
     let form = form("1101042002001,210,34,7,,,,,,,,,,,,,,,,,,,t,3");
     assert_eq!(form.votes, [210, 34, 7]);
     let unknown = (form.registered, form.turnout, form.valid, form.invalid, form.total);
@@ -104,7 +104,7 @@ fn partly_zero_turnout_is_kept() {
 }
 
 #[test]
-fn one_missing_sum_does_not_hide_the_others() {
+fn valid_and_invalid_votes_are_kept_when_total_is_missing() {
     let form = form("1118012023002,83,128,8,224,109,115,224,109,115,0,0,0,0,0,0,219,104,115,219,0,,t,3");
     assert_eq!((form.valid, form.invalid, form.total), (Some(219), Some(0), None));
 }
@@ -129,7 +129,7 @@ fn invalid_counts_and_station_codes_give_distinct_faults() {
 }
 
 #[test]
-fn repeated_station_is_a_duplicate_or_a_fault() {
+fn repeated_station_is_a_duplicate_if_counts_match_and_malformed_if_not() {
     let text = "kode_tps,suara_p1,suara_p2,suara_p3\n1101012001001,1,2,3\n11.01.01.2001.001,1,2,3.0\n1101012001001,1,2,4";
     let read = contents(text, None).unwrap();
     let [Content::Form(..), Content::Repeated(_), Content::Malformed(fault)] = read.as_slice() else {
@@ -139,7 +139,7 @@ fn repeated_station_is_a_duplicate_or_a_fault() {
 }
 
 #[test]
-fn header_that_would_lose_numbers_is_refused() {
+fn header_with_unknown_option_or_incomplete_part_or_typo_is_refused() {
     for (more, named) in
         [("suara_p4", "suara_p4"), ("dpt_l,dpt_p", "dpt_j"), ("suara_tidk_sah", "suara_tidak_sah")]
     {

@@ -1,4 +1,4 @@
-//! One batch of forms, sent until each has an outcome: confirmed or corrected where the operator asked for it.
+//! Sends a batch of forms until each has an outcome. Adds confirmations or corrections if the operator asked for them.
 //!
 //! Invariant: a form whose outcome is unknown is sent again with the same key.
 
@@ -80,7 +80,7 @@ pub(super) struct Sender<'s> {
     pub(super) plan: &'s Plan,
     pub(super) contest: &'s Contest,
     pub(super) layout: &'s Layout,
-    /// Namespace of the keys.
+    /// UUID namespace of the idempotency keys.
     pub(super) keys: Uuid,
     /// Log index applied before the first form was sent.
     pub(super) before: u64,
@@ -99,8 +99,8 @@ fn report_full_disks(patience: Duration) {
 }
 
 impl Submission {
-    /// The digest to compare with the stored form's. Empty for an irregular count, because digests do not cover the
-    /// kind of count.
+    /// The digest to compare with the stored form's. Empty for an irregular count, such as a revote, so that it never
+    /// matches: digests do not cover the kind of count.
     fn comparable_digest(&self) -> &str {
         if self.irregular_kind().is_some() { "" } else { &self.digest }
     }
@@ -302,8 +302,8 @@ impl Sender<'_> {
         Ok(Step::Done(submission.refused(&code, rules, |row| self.refusal(row, &form, result))))
     }
 
-    /// With `--confirm`, releases a form that a rule holds here but that was released at the export's source. The key
-    /// is derived from the receipt, so a later run does not release it again.
+    /// With `--confirm`, releases a form that this cluster holds but the exporting cluster counts. The idempotency key
+    /// is derived from the receipt, so a later run does not release the form again.
     async fn release(&self, submission: &Submission, result: &BatchResult) -> Result<bool, Failure> {
         let wanted = self.plan.confirm
             && result.state.as_deref() == Some("held")
@@ -357,7 +357,7 @@ impl Sender<'_> {
     }
 }
 
-/// `/votes/1.2` for `votes.1.2`: an option's identifier may have dots.
+/// The JSON pointer for a box's dotted name. An option's identifier keeps its dots: `votes.1.2` gives `/votes/1.2`.
 fn pointer(name: &str) -> String {
     name.strip_prefix("votes.")
         .map_or_else(|| format!("/{}", name.replace('.', "/")), |id| format!("/votes/{id}"))

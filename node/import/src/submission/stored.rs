@@ -1,7 +1,7 @@
 //! Compares a form of a file with the stored one.
 //!
 //! Invariant: a correction names the revision that was compared, and keeps the parts of the stored form that the file
-//! lacks. A repeated vote or count keeps none.
+//! lacks. The form of a new revote or recount keeps no stored part.
 
 use api_contract::dto::batch::BatchItem;
 use api_contract::dto::form::Form;
@@ -31,8 +31,8 @@ fn kind_of(entry: &HistoryEntry) -> CountKind {
     entry.count_kind.as_deref().and_then(CountKind::parse).unwrap_or_default()
 }
 
-/// Whether an irregular count has replaced these votes, so that an old file must not restore them. False if `kind` is a
-/// kind of count that the station has not had yet.
+/// Whether an irregular count, such as a revote, has replaced the votes of `form`. An old file must not restore them.
+/// False if `kind` is a kind of count that the station has not had yet.
 fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
     if kind.is_some_and(|kind| page.history.iter().all(|entry| kind_of(entry) != kind)) {
         return false;
@@ -70,7 +70,7 @@ impl Sender<'_> {
         }
         let mut completed = submission.item.form.clone();
         complete(&mut completed, stored);
-        // A row with other votes and fewer parts may belong to a second count of the same kind.
+        // A row with different votes that lacks stored parts may be a second revote or recount, so do not fill them in.
         let is_same_count =
             kind.is_none() || (kind == stored_kind && (same_votes || completed == submission.item.form));
         if is_same_count {

@@ -1,7 +1,7 @@
-//! Name constraints (RFC 5280, 4.2.1.10): a phone that trusts `ca.pem` accepts the authority for these names only.
+//! Name constraints (RFC 5280, 4.2.1.10): a phone that trusts `ca.pem` trusts it only for the hosts that it lists.
 //!
 //! Invariant: adding a host reissues the authority's certificate with the same key and subject. Copies installed on
-//! phones keep their constraints, so a stolen key cannot impersonate another site to them.
+//! phones keep their constraints, so those phones refuse a stolen key's certificate for another site.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
@@ -37,7 +37,7 @@ pub(super) fn local() -> Vec<GeneralSubtree> {
     std::iter::once(GeneralSubtree::DnsName("localhost".to_owned())).chain(networks).collect()
 }
 
-/// Adds the hosts that are not permitted yet, and returns them. A name permits the names below it too.
+/// Adds the hosts that are not permitted yet, and returns them. A domain also permits its subdomains.
 pub(super) fn widen(permitted: &mut Vec<GeneralSubtree>, hosts: &[String]) -> Result<Vec<String>, Failure> {
     let mut added = Vec::new();
     for host in hosts {

@@ -1,4 +1,4 @@
-//! The cluster's certificate authority: a key and a certificate in one directory, away from the nodes.
+//! The cluster's certificate authority: a key and a certificate in a directory that the nodes do not need.
 //!
 //! Invariant: the authority's certificate names the cluster; a node's certificate names the cluster, the node id and
 //! the role. Keys are readable by their owner only and never leave the directory they are created in.
@@ -153,14 +153,14 @@ impl Authority {
         hosts: &[String],
     ) -> Result<(CertificateParams, CertificateParams), Failure> {
         let uri = node.to_string().try_into().map_err(|error| certificate_error(&error))?;
-        // Peers ignore host names, but releases before 0.3.0 check them against the constraints in their copy of
-        // `ca.pem`.
+        // Under name constraints, a peer certificate lists no hosts. Peers do not need them, and releases before 0.3.0
+        // would refuse a host that their copy of `ca.pem` does not permit.
         let peer_hosts = if self.is_constrained() { &[] } else { hosts };
         let mut peer = leaf(&format!("rakit node {}", node.node.0), peer_hosts)?;
         peer.subject_alt_names.push(SanType::URI(uri));
         peer.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        // OpenSSL treats an IPv4 address in the subject as a DNS name and checks it against the constraints.
+        // Use no IP address as the subject: OpenSSL would check an IPv4 address against the constraints as a DNS name.
         let name = hosts.first().filter(|host| host.parse::<std::net::IpAddr>().is_err());
         let mut server = leaf(name.map_or("rakit server", String::as_str), hosts)?;
         server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
@@ -186,8 +186,8 @@ fn matches_key(certificate: &CertificateDer<'_>, key: &KeyPair) -> bool {
     })
 }
 
-/// `rotation_id` distinguishes an authority from its predecessor of the same name, because verifiers find revocation lists by
-/// issuer name.
+/// Parameters of an authority's certificate. `rotation_id` makes its subject differ from its predecessor's, because
+/// verifiers find revocation lists by issuer name.
 fn authority_parameters(
     cluster: [u8; 16],
     name: &str,
@@ -204,7 +204,8 @@ fn authority_parameters(
     parameters.subject_alt_names = vec![SanType::URI(uri)];
     parameters.name_constraints = permitted
         .map(|permitted_subtrees| NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
-    // The default serial number is derived from the key, and browsers refuse two certificates with the same one.
+    // Use a random serial number. The default is derived from the key, so a reissued certificate would repeat it, and
+    // browsers refuse two certificates with one serial number.
     let serial = getrandom::u64().map_err(|error| Failure::failed(error.to_string()))?;
     parameters.serial_number = Some(serial.into());
     parameters.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));

@@ -27,13 +27,14 @@ const OLD_CERTIFICATE: &str = "ca-old.pem";
 const OLD_KEY: &str = "ca-old-key.pem";
 /// File with the serial numbers of all revoked certificates.
 const REVOKED: &str = "revoked.json";
-/// Validity of a revocation list, in years. Nodes do not fetch lists, so an old list must not block all connections.
+/// Validity of a revocation list, in years. It is long, because nodes never fetch a newer list, and an expired list
+/// must not block all connections.
 const LIST_YEARS: i64 = 20;
 
 /// Contents of [`REVOKED`].
 #[derive(Debug, Default, Deserialize, Serialize)]
 struct RevocationRecord {
-    /// Number of the last list.
+    /// CRL number of the last revocation list.
     number: u64,
     /// Serial numbers, hexadecimal digits.
     serials: Vec<String>,
@@ -85,7 +86,7 @@ impl Authority {
         format!("{}\n", first_certificate(&self.certificate_pem))
     }
 
-    /// Takes the old authority out of the bundle. Every node must have certificates of the new one by then.
+    /// Removes the old authority from the bundle. Every node must already have certificates from the new authority.
     pub fn finish_rotation(directory: &Path) -> Result<(), Failure> {
         let shown = directory.display();
         if !directory.join(OLD_CERTIFICATE).exists() {

@@ -22,7 +22,7 @@ use crate::tls::identity::NodeName;
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeKeys {
-    /// Both keys are PEM.
+    /// Private keys of the peer certificate and of the server certificate (PEM).
     peer: String,
     server: String,
     /// Certificate request for the connections between nodes (PEM).

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::failure::Failure;
 use crate::text;
 
-/// Must exceed the time from the check of an attachment to the commit of its form.
+/// Lowest `keep_unnamed_s`. It must exceed the time between checking that an attachment exists and committing its form.
 const KEEP_UNNAMED_S_MIN: u64 = 10;
 const KEEP_UNNAMED_S_MAX: u64 = 366 * 24 * 60 * 60;
 
@@ -30,9 +30,9 @@ pub struct Bucket {
     /// The file with the access key. If unset, the key comes from the environment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credentials_file: Option<PathBuf>,
-    /// Whether a node without a key asks the cloud's metadata address for one.
+    /// Whether a node without an access key asks the cloud's metadata service for one.
     pub instance_credentials: bool,
-    /// Where a CDN serves the prefix to browsers; empty for none.
+    /// The URL at which a CDN serves the objects under `url` to browsers; empty for none.
     pub cdn_url: String,
     /// Seconds until an upload that no form references moves to the trash. It stays in the trash for the same time.
     pub keep_unnamed_s: u64,

@@ -64,7 +64,7 @@ pub const KEYS: [&str; 57] = [
     "telemetry.otlp_endpoint",
     "telemetry.otlp_percent",
 ];
-/// Variables of the commands and the tests, and those that a rollout passes to its hook.
+/// Known variables that are not settings: commands and tests read them, or a rollout passes them to its hook.
 const OTHER_VARIABLES: [&str; 12] = [
     "RAKIT_CLUSTER",
     "RAKIT_HOST",

@@ -139,7 +139,7 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
     let mut place = table;
     for section in sections.split('.') {
         let below = place.entry(section).or_insert_with(|| Value::Table(Table::new()));
-        // The file has a plain value in place of this section. Reading the settings reports that.
+        // The file has a plain value in place of this section. Deserialising the table reports that error later.
         let Value::Table(below) = below else { return Ok(()) };
         place = below;
     }

@@ -12,7 +12,7 @@ pub enum ScannerAddress {
 }
 
 impl ScannerAddress {
-    /// Reads the setting, a list with commas; the error is the invalid entry. A path may contain a comma too.
+    /// Parses the comma-separated list. A socket's path may itself contain commas. The error is the invalid entry.
     pub fn parse_list(text: &str) -> Result<Vec<Self>, String> {
         let mut addresses: Vec<String> = Vec::new();
         for part in text.split(',').filter(|_| !text.is_empty()) {

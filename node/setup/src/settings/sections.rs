@@ -99,7 +99,7 @@ pub struct ProxiedListener {
     pub address: SocketAddr,
     /// URL under which others reach it.
     pub url: String,
-    /// Comma-separated addresses and networks of those proxies. The client address that they report is trusted.
+    /// Comma-separated addresses and networks of the proxies in front. The client address that they report is trusted.
     #[serde(default)]
     pub proxies: String,
     /// Whether each connection from a proxy begins with a PROXY header.
@@ -121,10 +121,10 @@ pub struct Peer {
 pub struct Tls {
     /// The cluster's certificate authority.
     pub ca: PathBuf,
-    /// This node's certificate among peers.
+    /// The certificate that this node presents to other nodes.
     pub peer_certificate: PathBuf,
     pub peer_key: PathBuf,
-    /// The certificate for this node's own names on `officer`, and on `ops` when that is not on loopback.
+    /// The certificate for this node's own host names, used by `officer` and by an `ops` listener outside loopback.
     pub server_certificate: PathBuf,
     pub server_key: PathBuf,
     /// Whether `public` uses TLS too, with the server certificate. For nodes without a TLS proxy in front.
@@ -198,7 +198,7 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// The limits of one client address.
+    /// The limits for each client address, with defaults for the unset keys.
     pub fn of_address(&self) -> api_contract::limits::AddressLimits {
         let usual = api_contract::limits::AddressLimits::default();
         api_contract::limits::AddressLimits {
@@ -283,7 +283,7 @@ pub struct Scanner {
     pub address: String,
     /// Longest time one scan may take, waiting for its turn included, in milliseconds.
     pub deadline_ms: u64,
-    /// Scans at once, for each scanner.
+    /// Limit for concurrent scans on each scanner.
     pub scans_max: usize,
 }
 
@@ -294,7 +294,7 @@ impl Default for Scanner {
     }
 }
 
-/// Forms by SMS.
+/// Settings for receiving forms by SMS.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Sms {
@@ -340,7 +340,7 @@ impl Default for Site {
 pub struct Telemetry {
     /// `text` or `json`.
     pub format: String,
-    /// Which events, such as `info,openraft=warn` or `info,cluster=debug`.
+    /// Which events are logged, such as `info,openraft=warn` or `info,cluster=debug`.
     pub filter: String,
     /// URL of an OpenTelemetry collector that takes traces over HTTP, such as `http://127.0.0.1:4318`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,7 +1,7 @@
 //! Makes new settings, and writes them as a file.
 //!
-//! Invariant: the file has no key with its default value. So a later release's defaults apply, an earlier release meets
-//! no unknown key, and a default that depends on the machine is not copied from another one.
+//! Invariant: the file omits every key that has its default value. So a later release applies its own defaults, an
+//! earlier release finds no unknown key, and a machine-dependent default is not copied to another machine.
 
 use toml::{Table, Value};
 

@@ -30,7 +30,7 @@ pub enum Side {
 }
 
 impl TlsAccept {
-    /// An acceptor that uses the certificates in force at each connection.
+    /// An acceptor that uses the most recently loaded certificates for each new connection.
     pub const fn new(tls: Arc<LiveTls>, side: Side) -> Self {
         Self { tls, side }
     }

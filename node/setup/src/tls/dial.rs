@@ -29,7 +29,7 @@ pub struct PeerDialer {
 }
 
 impl PeerDialer {
-    /// A dialer that shows the certificate in force at each connection.
+    /// A dialer that presents the most recently loaded certificate on each new connection.
     pub const fn new(tls: Arc<LiveTls>) -> Self {
         Self { tls }
     }
@@ -47,7 +47,7 @@ impl Dial for PeerDialer {
         Box::pin(async move {
             let stream = TcpStream::connect(&address).await?;
             prepare(&stream)?;
-            // The verifier ignores host names; the number in the certificate is what counts.
+            // Any name will do: the verifier ignores host names, and the node id in the certificate is checked below.
             let name = ServerName::try_from("rakit.invalid").map_err(io::Error::other)?;
             let stream = connector
                 .connect(name, stream)

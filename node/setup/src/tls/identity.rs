@@ -79,7 +79,7 @@ pub fn operator_account(certificate: &CertificateDer<'_>) -> Option<OperatorAcco
     })
 }
 
-/// The URI that a cluster's authority carries itself.
+/// The URI in the authority's own certificate: `rakit://CLUSTER`.
 pub(crate) fn authority_uri(cluster: [u8; 16]) -> String {
     format!("{SCHEME}{}", hex(&cluster))
 }

@@ -24,7 +24,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_secs(5);
 pub struct LiveTls {
     files: settings::Tls,
     current: ArcSwap<NodeTls>,
-    /// Hash of the files at the last check, valid or not.
+    /// Hash of the files at the last check, even if that check refused them.
     checked_hash: Mutex<[u8; 32]>,
 }
 

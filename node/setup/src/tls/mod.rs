@@ -36,7 +36,7 @@ const MODERN: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];
 /// Includes TLS 1.2 for officers' older phones.
 const COMPATIBLE: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13, &rustls::version::TLS12];
 
-/// Everything TLS that a serving node needs, read and checked.
+/// All TLS configurations of a serving node, built from validated files.
 #[derive(Clone)]
 pub struct NodeTls {
     /// Who this node is, from its peer certificate.
@@ -57,7 +57,7 @@ pub struct NodeTls {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct CertificateEnd {
-    /// Which: `authority`, `peer`, `server` or `common`.
+    /// The kind of certificate: `authority`, `peer`, `server` or `common`.
     pub name: &'static str,
     /// Seconds since 1970.
     pub at_s: i64,
@@ -207,7 +207,7 @@ pub(crate) fn covers(chain: &[CertificateDer<'_>], host: &str) -> bool {
     pair.is_some_and(|(certificate, name)| rustls::client::verify_server_name(&certificate, &name).is_ok())
 }
 
-/// A client's configuration that trusts one authority's servers, by host name; for the command line.
+/// A client configuration for the commands. It trusts only the authority in `ca`, and verifies host names.
 ///
 /// `identity` is a client certificate and its key.
 pub fn client_config(ca: &Path, identity: Option<(&Path, &Path)>) -> Result<ClientConfig, Failure> {
@@ -315,8 +315,8 @@ fn verify_chain(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Res
     rustls::client::verify_server_cert_signed_by_trust_anchor(&parsed, roots, rest, begin, algorithms)
 }
 
-/// Rejects only a bad encoding or signature. A public authority may have signed the certificate, and an expired one is
-/// accepted so that the node's other work continues.
+/// Rejects only a bad encoding or signature. An unknown issuer passes, because it may be a public authority. An expired
+/// certificate passes, so that the node's other work continues.
 fn verify_intact(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
     use rustls::CertificateError::{BadEncoding, BadSignature};
     match verify_chain(chain, roots) {

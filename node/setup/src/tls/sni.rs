@@ -1,4 +1,4 @@
-//! The certificate for the name that all nodes share, from an authority that phones trust.
+//! Chooses between the node's own certificate and the common one, which phones trust and all nodes share.
 //!
 //! Invariant: a client that asks for one of the node's own names gets the cluster's certificate. So `rakit` commands
 //! need no authority but the cluster's.

@@ -6,7 +6,7 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use crate::text;
 
-/// The node warns about a certificate with fewer days left.
+/// The node warns about a certificate that expires in fewer than this many days.
 pub const WARNING_DAYS: i64 = 30;
 
 /// The validity period of a certificate, in seconds since 1970.
@@ -58,7 +58,7 @@ pub fn date(at_s: i64) -> String {
     shown.unwrap_or_else(|_| at_s.to_string())
 }
 
-/// The command that replaces a node's certificate of that kind.
+/// How the operator renews a certificate of this `kind`: a command, or advice for the `common` certificate.
 pub fn renewal(kind: &str, node: u64) -> String {
     match kind {
         "authority" => "rakit ca rotate --dir CA".to_owned(),

@@ -11,7 +11,7 @@ fn empty() -> Messages {
     Messages::new(State::default(), 3, false)
 }
 
-/// Passes a new message through, and returns whether it is answered.
+/// Receives a new message and applies a node's result with this `cause`. Returns whether an answer is queued.
 fn is_answered(messages: &mut Messages, sender: &str, cause: &str, now: u64) -> bool {
     let (id, before) = (messages.state().totals.received.to_string(), messages.state().answers.len());
     let number = messages.receive(message(&id, sender, TYPED), 0, now).unwrap();
@@ -48,7 +48,7 @@ fn late_duplicate_part_gets_no_answer_or_reminder() {
 }
 
 #[test]
-fn resent_parts_of_rejected_form_wait_two_days() {
+fn resent_part_of_rejected_form_is_kept_two_days_for_the_other_part() {
     let mut messages = empty();
     messages.receive(message("a", OFFICER, PARTS[0]), 0, NOW);
     let number = messages.receive(message("b", OFFICER, PARTS[1]), 0, NOW).unwrap();
@@ -91,7 +91,7 @@ fn answers_to_unauthenticated_senders_are_rate_limited() {
 }
 
 #[test]
-fn flood_is_dropped_with_one_rejection() {
+fn messages_above_the_sender_limit_are_dropped_and_recorded_as_one_rejection() {
     let mut messages = empty();
     for waiting in 0..10 {
         messages.receive(message(&waiting.to_string(), OFFICER, &"\u{e9}".repeat(900)), waiting, NOW);
@@ -103,7 +103,7 @@ fn flood_is_dropped_with_one_rejection() {
 }
 
 #[test]
-fn answer_goes_by_either_response_or_send_url() {
+fn answer_uses_send_url_only_if_no_http_response_awaits_it() {
     for (has_send_url, is_awaited, in_response) in
         [(true, true, true), (true, false, false), (false, false, true)]
     {

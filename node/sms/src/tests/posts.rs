@@ -57,7 +57,7 @@ fn other_events_and_incomplete_posts_are_not_messages() {
 }
 
 #[test]
-fn message_identity_uses_id_then_time() {
+fn message_identity_uses_provider_id_and_falls_back_to_time() {
     let message =
         |query: &str, now| parse(&head(&format!("{query}&from=1&text=a"), &[]), b"", now).unwrap().0;
     let is_same = |one, other, later| message(one, NOW).identity == message(other, NOW + later).identity;
@@ -127,7 +127,7 @@ fn provider_response_must_contain_expected_text() {
 }
 
 #[test]
-fn segments_join_in_any_order_without_stale_ones() {
+fn segments_are_joined_in_any_order_and_stale_segments_are_discarded() {
     let whole = |segments: &[(u32, &str, u64)]| {
         let mut messages = Messages::new(State::default(), 600, true);
         for (id, (number, text, later)) in segments.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Senders, their order and their rates.
+//! Parsing of senders, and the order, rate limit and backoff of each sender's queue.
 
 use super::OFFICER;
 use crate::lanes::{Attempt, Lanes};
@@ -52,7 +52,7 @@ fn throttled_sender_does_not_delay_others() {
 }
 
 #[test]
-fn failures_back_off_and_rotate_senders() {
+fn failed_attempts_double_the_pause_and_alternate_between_senders() {
     let (mut lanes, ..) = filled(60, 1);
     let (mut now, mut attempts) = (0, Vec::new());
     while attempts.len() < 8 {

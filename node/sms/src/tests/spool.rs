@@ -53,7 +53,7 @@ fn inbox_yields_complete_messages_in_order() {
     }
     assert_eq!((names(&spool.path().join("inbox")).len(), inbox.backlog().count), (3, 3));
 
-    // A crash leaves the first part; the daemon reuses a name.
+    // A first part left by a crash keeps its identity. A reused file name with another text gets a new one.
     put(&spool, "153000_00_+6281234567890_00.txt", b"a1", 5_000);
     put(&spool, "153001_00_INFO_KU_00.txt", b"another", 5_000);
     let again = Inbox::open(spool.path()).unwrap().take();
@@ -80,7 +80,7 @@ fn inbox_joins_parts_despite_unordered_timestamps() {
 }
 
 #[test]
-fn after_a_crash_only_marked_answers_enter_the_outbox() {
+fn staged_answer_enters_outbox_after_a_crash_only_if_the_journal_marked_it() {
     let spool = spool();
     let answer = |number| Answer {
         number,

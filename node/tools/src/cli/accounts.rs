@@ -25,7 +25,7 @@ use uuid::Uuid;
 
 /// Timeout without any response.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Rows per page, and the limit for a whole list.
+/// Entries per page of the API, and the limit for the entries of all pages together.
 const PAGE: usize = 1_000;
 const ROWS_MAX: usize = 1_000_000;
 
@@ -225,7 +225,7 @@ async fn print_code(
     client: &Client,
     call: impl Future<Output = Result<CodeIssued, Failure>>,
 ) -> Result<(), Failure> {
-    // Fetch the numbers first: a failure after the code is issued would lose the code.
+    // Fetch the gateways' phone numbers first: a failure after the code is issued would lose the code.
     let numbers = gateway_numbers(client).await?.join(", ");
     let issued = &call.await?;
     let name = &issued.account.username;
