@@ -4,7 +4,8 @@ use std::io::Write as _;
 
 use serde_json::Value;
 
-/// Values at this depth stand on one line: a parameter, a response, a property. Indented, they would add half to the file.
+/// Values at this depth, such as a parameter, a response or a property, are printed on one line each. Indenting them
+/// too would make the file 50 % larger.
 const LINE_DEPTH: usize = 5;
 
 fn format(value: &Value, depth: usize) -> String {

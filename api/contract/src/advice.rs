@@ -8,8 +8,8 @@ use crate::dto::roles::{DiskState, NodeRole};
 /// A certificate needs attention once it expires in fewer than this many days.
 pub const CERTIFICATE_DAYS_MIN: i64 = 14;
 
-/// Whether the answering node reaches a majority of the voters. A leader that has lost its majority still reports
-/// itself as leader.
+/// Whether the answering node reaches a majority of the voters. `cluster.leader` does not show that, because a leader
+/// that has lost its majority still reports itself as leader.
 pub fn has_majority(cluster: &Cluster) -> bool {
     let voters = || cluster.nodes.iter().filter(|member| member.role == NodeRole::Voter);
     voters().filter(|member| member.reachable).count() > voters().count() / 2

@@ -68,7 +68,7 @@ impl<O: BallotOption> Choice<'_, O> {
         format!("{}. {}", self.number(), self.option.name())
     }
 
-    /// Like [`Self::line`] with the party added, for lists that lack the party's own line.
+    /// Like [`Self::line`], with the party's name added. For lists that show candidates without a heading per party.
     pub fn line_with_party(&self) -> String {
         let party = self.option.party().filter(|party| *party != self.option.name());
         party.map_or_else(|| self.line(), |party| format!("{} ({party})", self.line()))

@@ -1,4 +1,4 @@
-//! The notice that marks a demo cluster, whose numbers are synthetic.
+//! The notice that marks a demo cluster, whose results are synthetic.
 //!
 //! The cluster's name identifies a demo. The name is replicated, so every node, edge and backup has it.
 

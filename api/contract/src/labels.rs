@@ -1,7 +1,7 @@
 //! The short name and the colour of each contestant.
 //!
-//! Invariant: a label depends only on its ballot, so it is the same on every page. One rule shortens all names of a
-//! ballot. If two of them would then be equal, or one is unclear, all keep their full names.
+//! Invariant: a label depends only on its ballot, so it is the same on every page. If two short names of a ballot would
+//! be equal, or one name cannot be shortened safely, all options of that ballot keep their full names.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tally::contest::{ContestOption, same_name};
 use utoipa::ToSchema;
 
-/// The parties of 2024: the short name in the press, a colour near that of the logo, and other names.
+/// The parties of 2024: the short name that the press uses, a colour close to the logo's, and alternative names.
 const PARTIES: [(&str, &str, &[&str]); 24] = [
     ("PKB", "#0B8457", &["Kebangkitan Bangsa"]),
     ("Gerindra", "#B08A5A", &["Gerakan Indonesia Raya"]),
@@ -41,7 +41,7 @@ const COLORS: [&str; 12] = [
     "#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483", "#5B7FA6", "#C98B9B", "#5F8F7B",
     "#8A7B9E", "#9A9A5A", "#7D8B94",
 ];
-/// Separators between the two people of a pair.
+/// Separators between the names of a candidate and the running mate.
 const SEPARATORS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", " dan ", " DAN "];
 /// Titles and ranks that are written without a dot.
 const TITLES: &str = "akbp brigjen dr dra drs haji hajjah hj ir irjen jenderal kapten kh kolonel kombes komjen laksamana letjen letkol \

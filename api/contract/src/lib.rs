@@ -1,6 +1,6 @@
 //! The HTTP contract of Rakit: routes, request and response shapes, error codes, limits, import tables and a client.
 //!
-//! Knows no server and reads no state. `openapi.json` is generated from this crate.
+//! The crate contains no server code and reads no state. `openapi.json` is generated from it.
 #![forbid(unsafe_code)]
 
 pub mod advice;

@@ -42,13 +42,13 @@ pub const SEARCHES_MAX: usize = 64;
 pub const SEARCHES_PER_ADDRESS_MAX: u32 = 16;
 /// Maximum running searches.
 pub const SEARCHERS_MAX: usize = 4;
-/// Maximum queued and running station scans of one kind. Each reads thousands of rows.
+/// Maximum queued and running station scans of one kind. Each reads thousands of RocksDB rows.
 pub const WALKS_MAX: usize = 64;
 /// Maximum queued and running station scans per address.
 pub const WALKS_PER_ADDRESS_MAX: u32 = 16;
 /// Maximum running station scans.
 pub const WALKERS_MAX: usize = 2;
-/// Maximum queued and running reads of tiles and proofs. Each reads hundreds of rows.
+/// Maximum queued and running reads of transparency log tiles and proofs. Each reads hundreds of RocksDB rows.
 pub const PROOFS_MAX: usize = 512;
 /// Maximum queued and running reads of tiles and proofs per address. Many phones share their carrier's address.
 pub const PROOFS_PER_ADDRESS_MAX: u32 = 64;
@@ -79,7 +79,7 @@ pub const TOUCHES_MAX: usize = 64;
 pub const UPLOAD_BYTES_MAX: u64 = 10 * 1024 * 1024;
 /// Maximum uploads that are scanned, decoded or stored at once. Others wait in their temporary files.
 pub const UPLOADS_PROCESSED_MAX: usize = 64;
-/// Maximum bytes in the temporary files of all uploads. They share the disk with the Raft log.
+/// Maximum bytes in the temporary files of all uploads, so that they cannot fill the disk of the Raft log.
 pub const UPLOADS_BYTES_MAX: u32 = 1024 * 1024 * 1024;
 /// Maximum concurrent uploads per account, so that one account cannot take all slots.
 pub const UPLOADS_PER_ACCOUNT_MAX: usize = 16;
@@ -95,7 +95,7 @@ pub const DOWNLOADS_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum concurrent downloads on the officer listener. There is no per-address limit: users are signed in, and a
 /// whole office shares one address.
 pub const DOWNLOADS_OFFICER_MAX: usize = 64;
-/// Maximum exports being generated for one address: a quarter of the total.
+/// Maximum exports being generated for one address: a quarter of the limit for all addresses.
 pub const EXPORTS_PER_ADDRESS_MAX: usize = 4;
 /// Timeout for downloading an attachment, in milliseconds.
 pub const DOWNLOAD_MS_MAX: u64 = 5 * 60 * 1_000;
@@ -125,7 +125,8 @@ pub const fn session_ms(role: Role) -> (u64, u64) {
     }
 }
 
-/// Limits per client address and ten minutes. A mobile carrier may put thousands of phones behind one address.
+/// Limits per client address and ten-minute window. They are configurable, because a mobile carrier may put thousands
+/// of phones behind one address.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct AddressLimits {
     /// Failed sign-ins for one account.

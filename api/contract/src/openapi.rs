@@ -65,7 +65,7 @@ pub fn description() -> OpenApi {
         .build()
 }
 
-/// OpenAPI has no syntax for a parameter that spans segments.
+/// The path with `{*name}` written as `{name}`, because OpenAPI has no syntax for a parameter that spans segments.
 fn documented_path(route: &Route) -> String {
     route.path.replace("{*", "{")
 }
@@ -120,7 +120,7 @@ fn security(route: &Route) -> Option<Vec<SecurityRequirement>> {
     Some([SecurityRequirement::new(scheme, Vec::<String>::new())].into_iter().chain(anonymous).collect())
 }
 
-/// The access at each listener, which OpenAPI's own fields cannot express.
+/// A sentence about the credential that each listener requires. OpenAPI's own fields cannot express that.
 fn access(route: &Route) -> String {
     let at_each = route.listeners.iter().map(|(listener, access)| {
         let needs = match access {
@@ -184,8 +184,8 @@ fn parameter(parameter: &Parameter) -> ParameterBuilder {
     } else {
         (!parameter.example.is_empty()).then(|| Value::from(parameter.example))
     };
-    // When a reader tries a call, OpenAPI viewers send each parameter's `example`. They do not send the `examples` of a
-    // schema.
+    // When a user tries a call, OpenAPI viewers send each parameter's `example`, but not its schema's `examples`. So a
+    // value that should only be shown goes into the schema.
     let (sent, shown) = if parameter.in_example { (example, None) } else { (None, example) };
     ParameterBuilder::new()
         .name(parameter.name)

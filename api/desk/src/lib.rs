@@ -1,4 +1,4 @@
-//! What officials use: the back office and the intake of photos.
+//! The back office pages and the upload pipeline for photos.
 //!
 //! The back office is a client of the HTTP contract, so it has no rights of its own. Invariant: no file is stored before a
 //! scanner has read all of it.

@@ -1,4 +1,4 @@
-//! The address of a client, and which addresses count as one for limits.
+//! A client's address, and the grouping of addresses for per-address limits.
 
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};

@@ -20,11 +20,11 @@ use super::stream::Activity;
 /// The error type of request and response bodies.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Limit for draining the body of a refused request: four times the largest attachment.
+/// Limit on bytes read and discarded from the body of a refused request: four times the largest attachment.
 const DISCARD_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Time limit for draining such a body.
+/// Time limit for discarding the body of a refused request.
 const DISCARD_TIME_MAX: Duration = Duration::from_secs(10);
-/// Draining stops after this pause: the client is probably waiting for the response.
+/// Discarding stops when no data arrives for this time, because the client is then probably waiting for the response.
 const DISCARD_PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A request body with a read deadline, as passed to services.
@@ -66,12 +66,12 @@ impl Drop for RequestBody {
     }
 }
 
-/// The unread body of a refused request. It must be drained: some HTTP/2 clients read the response only after sending
-/// everything, and would report a stream reset instead of the response.
+/// The unread body of a refused request. The server must read it to its end: some HTTP/2 clients read the response only
+/// after sending everything, and would otherwise report a stream reset instead of the response.
 pub(super) struct UnreadBody(oneshot::Receiver<Incoming>);
 
 impl UnreadBody {
-    /// Drains the body, up to a byte limit and a time limit.
+    /// Reads and discards the body, up to a byte limit and a time limit.
     pub(super) async fn discard(mut self) {
         let Ok(mut incoming) = self.0.try_recv() else { return };
         let reading = async {

@@ -1,6 +1,6 @@
 //! Limits concurrent TLS handshakes, which cost the server far more than the client.
 //!
-//! A client first queues for its address's share and only then for a global slot, so one address cannot fill the global
+//! A client first queues for a per-address slot and only then for a global slot, so one address cannot fill the global
 //! queue. The per-address table has a fixed size; colliding addresses share an entry.
 
 use std::hash::RandomState;
@@ -12,7 +12,7 @@ use super::per_address::cell_of;
 
 /// Number of per-address semaphores (40 KiB).
 const CELLS: usize = 1 << 10;
-/// Minimum share of one address.
+/// Lower bound of the per-address limit on concurrent handshakes.
 const SHARE_MIN: usize = 8;
 
 /// The global and per-address handshake slots of a listener.

@@ -9,8 +9,8 @@ use std::time::Duration;
 pub struct Limits {
     /// Maximum open connections. Further ones are closed immediately.
     pub connections_max: usize,
-    /// Maximum concurrent TLS handshakes; one address gets an eighth, at least 8. Others wait up to
-    /// [`Self::handshake_timeout`].
+    /// Maximum concurrent TLS handshakes. One address may run an eighth of them, but at least 8. Further handshakes
+    /// wait up to [`Self::handshake_timeout`].
     pub handshakes_max: usize,
     /// Timeout for each setup step: the PROXY header, the first byte, the wait for a slot, and the handshake.
     pub handshake_timeout: Duration,
@@ -27,7 +27,7 @@ pub struct Limits {
     /// Timeout for a write that makes no progress.
     pub write_timeout: Duration,
     /// Size of an HTTP/1 connection's read and write buffers, in bytes. A request head can reach twice this size before
-    /// it is refused, because the buffer may already hold its start before the last read.
+    /// it is refused, because one more read can add a full buffer to the part that is already buffered.
     pub buffer_bytes_max: usize,
     /// Maximum concurrent streams per HTTP/2 connection.
     pub streams_max: u32,

@@ -1,8 +1,8 @@
 //! Keeps popular response bodies in a memfd, so that `sendfile` can send them without a copy per client. A thread then
-//! sends a third more pages of 41 KiB, and 5 % more of 12 KiB (`docs/adr/0013-special-paths.md`).
+//! serves a third more responses at a size of 41 KiB, and 5 % more at 12 KiB (`docs/adr/0013-special-paths.md`).
 //!
 //! The file is append-only: an extent is never modified or reused. When the last reference to a body is dropped, a hole
-//! is punched in its extent. The kernel keeps pages that are still queued on a socket until they are delivered.
+//! is punched in its extent. That is safe: the kernel keeps memory pages that are queued on a socket until delivery.
 
 use std::fs::File;
 use std::io;
@@ -99,14 +99,14 @@ pub struct ReadyBody {
 }
 
 impl From<Bytes> for ReadyBody {
-    /// A body on the heap only, for responses with few readers.
+    /// A body on the heap only, for responses that few clients request.
     fn from(bytes: Bytes) -> Self {
         Self { bytes, place: None }
     }
 }
 
 impl ReadyBody {
-    /// A body for many readers. If it is large enough, it is also stored in the memfd for `sendfile`.
+    /// A body that many clients request. If it is large enough, it is also stored in the memfd for `sendfile`.
     pub fn shared(bytes: Bytes) -> Self {
         let arena = ARENA.as_ref().filter(|_| bytes.len() >= LENGTH_MIN);
         let place = arena.and_then(|arena| arena.put(&bytes).ok()).map(Arc::new);

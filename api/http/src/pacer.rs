@@ -1,7 +1,7 @@
-//! Limits the share of a thread that clients without an account can take, by delaying their responses.
+//! Limits the CPU time that clients without an account can use, by delaying their responses.
 //!
-//! Invariant: each address has at most one response in the common queue, so addresses take turns and one flood delays
-//! others by one response. The per-address table has a fixed size; colliding addresses share an entry.
+//! Invariant: each address has at most one response in the common queue. A flood from one address therefore delays the
+//! others by only one response. The per-address table has a fixed size; colliding addresses share an entry.
 
 use std::hash::RandomState;
 use std::net::IpAddr;
@@ -13,8 +13,8 @@ use tokio::time::Instant;
 use crate::per_address::cell_of;
 
 const CELLS: usize = 1 << 10;
-/// The time charged per response, and per byte in nanoseconds. They allow 2,000 responses or 50 MB a second. Either
-/// rate takes about a tenth of a core, with TLS.
+/// Each response delays the next by `RESPONSE_COST`, plus `BYTE_COST_NS` per byte. That allows 2,000 responses or 50 MB
+/// a second. Either rate takes about a tenth of a core, with TLS.
 const RESPONSE_COST: Duration = Duration::from_micros(500);
 const BYTE_COST_NS: u64 = 20;
 /// Burst allowance, so that the files of one page are not delayed.
@@ -24,7 +24,7 @@ const BURST: Duration = Duration::from_millis(50);
 pub struct Pacer {
     secret: RandomState,
     by_address: Box<[Mutex<()>]>,
-    /// The instant at which the time charged for all responses so far runs out. Waiting for this lock is the common
+    /// When the delays caused by all responses so far have passed. The tasks that wait for this lock form the common
     /// queue.
     paid_until: Mutex<Instant>,
 }
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn cancelled_requests_leave_no_debt() {
+    async fn cancelled_requests_do_not_delay_other_clients() {
         let (pacer, began) = (Pacer::default(), Instant::now());
         for _ in 0..10_000 {
             tokio::task::unconstrained(pacer.wait(IpAddr::from([10, 0, 0, 0]), 975_000)).now_or_never();

@@ -28,7 +28,7 @@ impl Default for AddressCounters {
 }
 
 impl AddressCounters {
-    /// Takes one unit for `address`. Returns `None` if it already holds `most`.
+    /// Takes one unit of the resource for `address`. Returns `None` if the address already holds `most` units.
     pub fn enter(&self, address: IpAddr, most: u32) -> Option<Share> {
         let cell = self.cell(address);
         let more = |taken: u32| (taken < most).then(|| taken + 1);

@@ -7,7 +7,7 @@ use super::memfd::ReadyBody;
 
 /// Requests with more headers go to hyper.
 const HEADERS_MAX: usize = 48;
-/// Larger bodies are sent from their own buffer instead of being copied into the batch.
+/// Bodies above this size are sent from their own buffer instead of being copied into the output buffer.
 const COPIED_BYTES_MAX: usize = 4 * 1024;
 
 /// The parts of a request that select a prepared response.

@@ -4,8 +4,8 @@
 //! the connection with all unanswered bytes, so clients see no difference. The listener's deadlines apply.
 //!
 //! Why it exists: public pages take most of the load on election night, and a node should serve them as fast as nginx
-//! serves files, without needing a cache in front. Through hyper alone it does not; with this path it does (see
-//! `docs/start/performance.md`). It is only an optimisation: if that target is dropped, delete it first.
+//! serves files, without a cache in front. A node reaches that target only with this path, not with hyper alone (see
+//! `docs/start/performance.md`). The path is only an optimisation, and the first to delete if that target is dropped.
 
 use std::io;
 use std::pin::{Pin, pin};
@@ -25,8 +25,8 @@ use super::{BoxedStream, Counters, Limits, ReadyBody};
 const READ_BYTES: usize = 2 * 1024;
 /// Responses to pipelined requests are batched up to this size.
 const BATCH_BYTES_MAX: usize = 32 * 1024;
-/// Idle time is checked in quarters, so that responding never reads the clock. A connection that stays quiet for all
-/// four is closed.
+/// A timer fires four times per idle timeout, so that responding never reads the clock. A connection that stays quiet
+/// for four periods in a row is closed.
 const IDLE_PARTS: u32 = 4;
 
 /// How a connection left the fast path.
@@ -178,7 +178,8 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
         if self.stop.as_mut().poll(context).is_ready() {
             return Poll::Ready(WakeReason::Stop);
         }
-        // Without coop budget, tokio returns `Pending` without registering the waker, and reschedules the task.
+        // If the task's coop budget is used up, tokio returned `Pending` without registering the waker, and
+        // rescheduled the task. The next call must then poll both again.
         self.armed = tokio::task::coop::has_budget_remaining();
         Poll::Pending
     }

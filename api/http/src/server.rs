@@ -57,7 +57,7 @@ impl Server {
         Self { counters, ..self }
     }
 
-    /// The counters of this listener, which outlive it.
+    /// This listener's counters. They stay readable after the server stops.
     pub fn counters(&self) -> Arc<Counters> {
         Arc::clone(&self.counters)
     }

@@ -76,7 +76,7 @@ pub(super) struct TimeoutStream {
     write_timeout: Duration,
     head: Option<Head>,
     stalled: Option<Pin<Box<Sleep>>>,
-    /// The reader to wake when the stalled write completes.
+    /// The waker of the paused read, woken when the stalled write completes.
     reader: Option<Waker>,
 }
 

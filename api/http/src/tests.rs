@@ -343,7 +343,7 @@ async fn fast_path_answers_fragmented_pipeline_in_order() {
 }
 
 #[tokio::test]
-async fn sendfile_delivers_whole_body_after_drop() {
+async fn sendfile_delivers_whole_body_although_its_memfd_extent_is_freed() {
     assert!(ReadyBody::shared(huge().into()).in_memfd().is_some(), "this machine has no such memory");
     let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;

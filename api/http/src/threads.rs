@@ -1,4 +1,4 @@
-//! Runs one single-threaded server per socket of an address.
+//! Serves one listening address with several sockets, each with its own single-threaded server.
 //!
 //! The threads are dedicated and share no run queue or lock. The kernel spreads connections over the sockets
 //! (`SO_REUSEPORT`), and the connection limit is divided among them.

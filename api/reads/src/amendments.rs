@@ -7,7 +7,7 @@ use tally::row::{Row, RowKey};
 
 use crate::ports::{ReadError, StateView};
 
-/// Limit on entries per history. The audit log lists every amendment that has a reason, without a limit.
+/// Limit on entries per history. Beyond it, the audit log still lists every amendment that has a reason.
 const HISTORY_MAX: usize = 1_000;
 
 /// Reads the history of a contest, region or station.

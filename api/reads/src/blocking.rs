@@ -24,8 +24,8 @@ impl BlockingPool {
         Self { slots, turns: Arc::new(Semaphore::new(at_once)) }
     }
 
-    /// Queues `work` and returns its result. Fails with 429 if `address` uses its whole share, 503 if the queue is
-    /// full.
+    /// Queues `work` and returns its result. Fails with 429 if `address` has reached its per-address limit, and with
+    /// 503 if the queue is full.
     pub async fn run<T: Send + 'static>(
         &self,
         address: IpAddr,
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn queued_job_stays_pending_and_counts_towards_limit() {
+    async fn queued_blocking_job_waits_and_counts_towards_the_per_address_limit() {
         let address = IpAddr::from([192, 0, 2, 1]);
         let pool = BlockingPool::new(SlotPool::new(3, 3), 1);
         let (release, released) = mpsc::channel::<()>();

@@ -1,7 +1,7 @@
-//! Reads that work alike for a contest and for an election.
+//! Reads that accept either a contest or an election, which is a group of contests with one per constituency.
 //!
-//! Invariant: an election appears as its summary, a contest whose options are the parties. Only [`find`] returns a
-//! summary, and no write uses it.
+//! Invariant: an election is represented by its summary, a synthetic contest whose options are the parties. Only
+//! [`find`] looks up a summary by ID, and no write uses one.
 
 use std::sync::Arc;
 
@@ -43,7 +43,8 @@ pub fn narrowed<'v>(view: &'v dyn StateView, contest: &'v Contest, region: Regio
     only.map_or(contest, AsRef::as_ref)
 }
 
-/// The contest of the same ballot that covers the whole region: the only constituency there, or else the election.
+/// Finds what covers the whole region in `contest`'s election: the region's only constituency, or else the election's
+/// summary. A contest that belongs to no election is returned unchanged.
 pub fn covering<'v>(view: &'v dyn StateView, contest: &'v Contest, region: RegionCode) -> &'v Contest {
     narrowed(view, related(view, &contest.id).map_or(contest, Election::summary), region)
 }
@@ -104,7 +105,7 @@ fn sum_by_party(election: &Election, contest: &ContestId, tally: &mut Tally) {
     tally.form.votes.resize(election.summary().options.len(), 0);
 }
 
-/// The totals of a region on the wire. In an election, a disqualification counts only in its constituency.
+/// The totals of a region as a wire type. In an election, a disqualification voids votes only in its constituency.
 pub(crate) fn totals(
     view: &dyn StateView,
     contest: &Contest,
@@ -130,7 +131,7 @@ pub fn with_disqualified<'v>(
     parts.iter().map(AsRef::as_ref).filter(|part| part.contest.has_disqualified()).collect()
 }
 
-/// Subtracts a constituency's void votes from the counted votes of its election.
+/// Subtracts the votes for a constituency's disqualified options from the election's `counted_votes`.
 pub(crate) fn subtract_void_votes(
     totals: &mut Totals,
     part: &Constituency,

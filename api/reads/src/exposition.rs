@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn families_match_prometheus_text_format() {
+    fn metric_families_match_prometheus_text_format() {
         let mut page = Exposition::default();
         page.gauge("a_bytes", "One\nline, one \\").value(3_usize);
         page.counter("b_total", "Two").of(&[("who", "a \"b\"\n\\"), ("at", "1")], 7_u64).of(&[], true);

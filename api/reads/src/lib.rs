@@ -1,6 +1,6 @@
-//! Reads of the state, answered in the shapes of the contract, and the [`ports`] that a node implements.
+//! Queries that turn the state into the API's response types, and the traits ([`ports`]) that a node implements.
 //!
-//! Knows no route, no page, no Raft and no disk. Invariant: one answer comes from one view of the state.
+//! The crate has no routes, pages, Raft or disk access. Invariant: each response comes from one view of the state.
 #![forbid(unsafe_code)]
 
 pub mod amendments;

@@ -1,4 +1,4 @@
-//! The HTTP problem for each error of a port.
+//! Converts the errors of the traits in `ports` to HTTP problem responses.
 
 use api_contract::error::{Code, Problem};
 

@@ -37,8 +37,8 @@ fn successor_constituency(
     Ok(None)
 }
 
-/// The council of this region. `None` if there is no such council or its estimate is off. Also `None` if the plan lacks
-/// the seats of a constituency, unless a planned constituency was closed.
+/// The council of this region. `None` if there is no such council, or its seat estimate is disabled. An incomplete seat
+/// plan also gives `None`, unless a constituency in the plan was closed: then the gaps are listed in `missing`.
 pub fn council(
     view: &dyn StateView,
     election: &Election,
@@ -74,7 +74,7 @@ pub fn council(
     Ok((has_closed || missing.is_empty()).then_some(Council { plan, missing }))
 }
 
-/// The estimate for a council; `None` if there is no such council or the estimate is off.
+/// The seat estimate for a council; `None` if there is no such council or the estimate is disabled.
 pub fn read(view: &dyn StateView, id: ContestId, region: RegionCode) -> Result<Option<SeatsPage>, ReadError> {
     let Some(election) = view.catalog().election(&id) else { return Ok(None) };
     let Some(Council { plan, missing }) = council(view, election, region)? else { return Ok(None) };

@@ -1,8 +1,9 @@
-//! The turnout and the share of invalid votes of a region, over the forms that have both numbers.
+//! A region's turnout and its share of invalid votes. Each ratio covers only the forms that have both its numerator and
+//! its denominator.
 //!
 //! Invariant: the result depends only on the view. Where no form is partial, it comes from the stored sums. Elsewhere
-//! it is added up from the forms and cached, so it needs no feature level. A first read may take seconds: call it only
-//! on a blocking thread.
+//! it is added up from the forms and cached in memory. Nothing new is stored, so no feature level is needed. A first
+//! read may take seconds: call it only on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -16,7 +17,7 @@ use tally::shares::Shares;
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// The shares of a region in a contest or election.
+/// The turnout and the share of invalid votes of a region, in a contest or election.
 pub fn read(view: &dyn StateView, id: &ContestId, region: RegionCode) -> Result<Shares, ReadError> {
     let Some(sums) = elections::aggregate(view, id, region)? else { return Ok(Shares::default()) };
     let Some(election) = view.catalog().election(id).filter(|_| sums.partial > 0) else {

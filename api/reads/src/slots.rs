@@ -30,7 +30,7 @@ impl SlotPool {
         Self { all: Arc::new(Semaphore::new(all)), by_address: AddressCounters::default(), each }
     }
 
-    /// Takes a slot. Fails with 429 if `address` uses its whole share, 503 if no slot is free.
+    /// Takes a slot. Fails with 429 if `address` has reached its per-address limit, and with 503 if no slot is free.
     pub fn take(&self, address: IpAddr) -> Result<SlotPermit, Problem> {
         let share = self.by_address.enter(address, self.each).ok_or_else(address_busy)?;
         let place = Arc::clone(&self.all).try_acquire_owned();
@@ -47,7 +47,7 @@ impl SlotPool {
     }
 }
 
-/// The 429 for an address that uses its whole share. Slots are freed as requests finish, so retry after a second.
+/// The 429 for an address that has reached its limit. Slots are freed as requests finish, so retry after a second.
 pub fn address_busy() -> Problem {
     let detail = texts::address_busy();
     Problem { retry_after_s: Some(1), ..Problem::with_detail(Code::TooManyRequests, detail) }

@@ -97,7 +97,7 @@ impl Walk<'_> {
     }
 
     fn village(&mut self, code: RegionCode, name: &str) -> Result<(), ReadError> {
-        // Flags name boxes of the form as it was reported, so forms are not summed by party here.
+        // Read the constituency's own forms, not their sums by party, because flags refer to the boxes as reported.
         let contest = elections::narrowed(self.view, self.contest, code);
         for (station, tally) in with_forms(self.view, contest, code)? {
             if self.after.is_some_and(|after| station.code <= after) {

@@ -1,6 +1,7 @@
-//! What the public reads: pages, the cache that keeps them rendered, search, trends and exported files.
+//! The public site: pages, the cache that keeps them rendered, search, trends and exported files.
 //!
-//! Also holds the static files of the entry app, which shares scripts with the kiosk. Knows no account and cannot change the state.
+//! The crate also holds the static files of the entry app, which shares scripts with the kiosk. It has no access to
+//! accounts and cannot change the state.
 #![forbid(unsafe_code)]
 
 pub mod export;

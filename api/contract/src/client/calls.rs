@@ -118,7 +118,7 @@ impl<T: Transport> Client<T> {
         self.step(OfficerCall::ApproveCorrection, named, if_revision, key, reason).await
     }
 
-    /// Submits a second reading.
+    /// Submits a second reading: the values that a reviewer read from the form's photo.
     pub async fn review(
         &self,
         (contest, station): (&str, &str),
@@ -154,17 +154,17 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OfficerCall::SubmitBatch, &[]).with_json(body)?.with_key(key)?).await
     }
 
-    /// Defines regions and stations (also at `ops`).
+    /// Defines regions and stations. The `ops` listener serves this call too.
     pub async fn define_regions(&self, key: Uuid, body: &RegionsBody) -> Answer<Defined> {
         self.define(OfficerCall::DefineRegions, key, body).await
     }
 
-    /// Defines contests in the shape that `/contests` returns (also at `ops`).
+    /// Defines contests in the shape that `/contests` returns. The `ops` listener serves this call too.
     pub async fn define_contests(&self, key: Uuid, body: &serde_json::Value) -> Answer<Defined> {
         self.define(OfficerCall::DefineContests, key, body).await
     }
 
-    /// Defines accounts, at most 100 with plain passwords in one call (also at `ops`).
+    /// Defines accounts, at most 100 with plain passwords in one call. The `ops` listener serves this call too.
     pub async fn define_accounts(&self, key: Uuid, body: &AccountsBody) -> Answer<Defined> {
         self.define(OfficerCall::DefineAccounts, key, body).await
     }
@@ -179,7 +179,7 @@ impl<T: Transport> Client<T> {
     }
 }
 
-/// Reads, at `public` and `officer`.
+/// Read calls, which the `public` and `officer` listeners both serve.
 impl<T: Transport> Client<T> {
     /// Reads a path with its query, such as `/api/v1/contests?consistency=linearizable`.
     pub async fn read<V: serde::de::DeserializeOwned>(&self, path: impl Into<String>) -> Answer<V> {

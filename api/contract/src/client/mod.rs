@@ -22,8 +22,8 @@ use crate::error::ProblemBody;
 use crate::routes::Route;
 use retry::Endpoints;
 
-/// How long the client tries a draining node only after all others, in milliseconds. Such a node stops within seconds
-/// and restarts soon after. Until it stops, each of its responses renews this period.
+/// How long the client prefers other nodes after a node reports that it is draining, in milliseconds. A draining node
+/// stops within seconds and restarts soon after. Until it stops, each of its responses renews this period.
 const DRAINING_MS: u64 = 5_000;
 
 /// Endpoints, timeouts and backoff of a client.
@@ -96,7 +96,7 @@ pub enum ClientError {
         attempts: u32,
         /// The error of the last attempt.
         last: String,
-        /// The problem body that `last` describes, if a node sent one.
+        /// The problem body of the error in `last`, if a node sent one.
         problem: Option<Box<ProblemBody>>,
     },
     /// The response violates the contract, or the request could not be built.
@@ -237,7 +237,7 @@ impl<T: Transport> Client<T> {
         call.decode(&response).map(Some)
     }
 
-    /// Retries a call until a node returns something other than a node failure. A refusal is an error.
+    /// Retries a call until a node responds with a status other than 500, 502, 503 or 504. A refusal is an error.
     pub async fn send(&self, call: &Call) -> Result<(Response<Bytes>, u32), ClientError> {
         let (response, attempts) = self.send_for_any(call).await?;
         let (status, body) = (response.status(), response.body());
@@ -247,7 +247,7 @@ impl<T: Transport> Client<T> {
         Ok((response, attempts))
     }
 
-    /// Like [`Self::send`], but returns a refusal as a response, because HTML pages carry no problem body.
+    /// Like [`Self::send`], but returns a refusal as a response. For HTML pages, whose errors have no problem body.
     pub async fn send_for_any(&self, call: &Call) -> Result<(Response<Bytes>, u32), ClientError> {
         let transport = self.transport.as_ref();
         let began_ms = transport.now_ms();
@@ -301,7 +301,7 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    /// Avoids a draining node before it stops, so that no call waits for its restart.
+    /// Records that a node reported draining. Later calls prefer other nodes, so none waits for this one's restart.
     fn note_draining(&self, position: usize, headers: &HeaderMap) {
         if headers.contains_key("rakit-draining")
             && let Some(until_ms) = self.draining_until_ms.get(position)

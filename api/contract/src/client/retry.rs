@@ -50,7 +50,8 @@ impl Endpoints {
         next.map(|(position, wait_ms, _)| (position, wait_ms))
     }
 
-    /// Records a failure. The backoff doubles each time, with jitter in its upper half, and is at least `Retry-After`.
+    /// Records a failure. The backoff doubles each time. The wait is a random 50 to 100 % of the backoff, but at least
+    /// `Retry-After`.
     pub(super) fn failed(&mut self, position: usize, now_ms: u64, retry_after_s: u64, random: u64) {
         self.turn = position + 1;
         let Some(state) = self.states.get_mut(position) else { return };

@@ -29,8 +29,8 @@ pub fn new() -> Result<String, Problem> {
     Ok(printed(bytes))
 }
 
-/// Derives an account's code from a request, so that a retry yields the same code. Without the secret it is as hard to
-/// guess as a random code.
+/// Derives an account's code from a request, so that a retry yields the same code. Without `secret`, the code is as
+/// hard to guess as a random one.
 pub fn derived(secret: &str, request: &[u8], username: &str) -> String {
     let mut hash = Sha256::new();
     for part in [b"rakit code".as_slice(), secret.as_bytes(), request, username.as_bytes()] {

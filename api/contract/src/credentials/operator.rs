@@ -1,6 +1,6 @@
 //! Operators' accounts on an `ops` listener that is open to a network. The client's certificate names the account.
 //!
-//! Invariant: a route that is not listed here needs the role `admin`.
+//! Invariant: a route needs the role `admin` unless the table of routes or `needed_for` names a lower one.
 
 use http::Method;
 
@@ -15,7 +15,7 @@ pub enum OperatorRole {
     Admin,
 }
 
-/// The account of a connection, in the extensions of its requests.
+/// The operator's account on a connection. Each request of the connection carries it as an HTTP extension.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct OperatorAccount {
     /// The account's name, for the log.
@@ -39,7 +39,7 @@ impl OperatorRole {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
-    /// The lowest role that may send a request which has no row in the table of routes.
+    /// The lowest role that may send a request that is not in the table of routes.
     pub fn needed_for(method: &Method, path: &str) -> Self {
         match path.strip_prefix("/api/v1/") {
             Some(call) if method == Method::PUT && call.starts_with("backup/") => Self::Backup,
@@ -57,7 +57,7 @@ mod tests {
     use crate::routes::{self, Access, Listener};
 
     #[test]
-    fn secrets_and_changes_need_a_higher_role() {
+    fn ops_requests_for_secrets_or_changes_need_more_than_the_viewer_role() {
         for (method, path, role) in [
             (Method::GET, "/metrics", OperatorRole::Viewer),
             (Method::GET, "/api/v1/backup/7/objects/ab", OperatorRole::Backup),

@@ -10,7 +10,7 @@ use super::text::time;
 use crate::limits::PASSWORD_BYTES_MAX;
 
 /// Minimum length of a user's password in characters. NIST SP 800-63B, 3.1.1.2 asks for at least 8, or 15 if it is the
-/// only factor.
+/// only authentication factor.
 const PASSWORD_CHARACTERS_MIN: usize = 12;
 
 /// An account as its administrator sees it.
@@ -32,7 +32,7 @@ pub struct AccountEntry {
     pub code: String,
     /// Whether it has a second factor.
     pub second_factor: bool,
-    /// Its number, with which its SMS code begins.
+    /// Account number; its SMS code starts with it.
     #[serde(default)]
     pub number: u64,
 }
@@ -40,7 +40,7 @@ pub struct AccountEntry {
 /// Response of `GET /accounts`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Accounts {
-    /// Accounts, by name. A short or empty page may have a next one.
+    /// Accounts, by name. More may follow a short or empty page.
     pub accounts: Vec<AccountEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]

@@ -40,7 +40,7 @@ pub enum AmendmentEntry {
         /// The whole definition.
         definition: contests::Contest,
     },
-    /// Closes a contest. Its forms stay with it.
+    /// Closes a contest and keeps its forms.
     RetireContest {
         /// Its identifier.
         contest: String,
@@ -60,7 +60,7 @@ pub enum AmendmentEntry {
         /// Its identifier.
         option: String,
     },
-    /// Takes a disqualification back.
+    /// Undoes a disqualification.
     ReinstateOption {
         /// Its contest.
         contest: String,
@@ -80,7 +80,7 @@ pub enum AmendmentEntry {
         /// Its code.
         station: String,
     },
-    /// Gives a station another code. Forms and history go with it.
+    /// Changes a station's code. It keeps its forms and history.
     MoveStation {
         /// Its code.
         station: String,
@@ -119,7 +119,7 @@ pub struct AmendmentLine {
     pub index: u64,
     /// Log time.
     pub at: String,
-    /// Reason; null for a reloaded file of regions or stations.
+    /// Reason; null if a region or station import made the change.
     #[schema(required)]
     pub reason: Option<String>,
     /// The values that changed.
@@ -164,7 +164,7 @@ impl Closure {
     }
 }
 
-/// A variant of [`AmendmentEntry`]: its name, its keys and its parser. `body!` describes only structs.
+/// A variant of [`AmendmentEntry`]: its name, its keys and its parser. Written by hand, as `body!` supports no enums.
 type Action = (&'static str, &'static [&'static str], fn(&BodyField<'_>) -> Option<Amendment>);
 
 const ACTIONS: [Action; 12] = [

@@ -8,7 +8,7 @@ use super::sets;
 /// Response of `POST /attachments`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Uploaded {
-    /// SHA-256 of the stored file, hexadecimal. Forms refer to it by this.
+    /// SHA-256 of the stored file, hexadecimal: its ID in forms.
     pub sha256: String,
     /// Its media type.
     #[schema(value_type = sets::MediaType)]
@@ -45,7 +45,7 @@ pub struct Rescanned {
     /// Scan engine and signatures last used.
     #[schema(required)]
     pub engine: Option<String>,
-    /// Why it stopped, with `failed`.
+    /// The error, in state `failed`.
     #[schema(required)]
     pub failure: Option<String>,
 }
@@ -53,7 +53,7 @@ pub struct Rescanned {
 /// Response of `GET /attachments/lost`: the lost ones among the next 4,096 attachments.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct LostAttachments {
-    /// Attachments that accepted forms name, and that no node which answered stores.
+    /// Attachments of accepted forms that no responding node stores.
     pub lost: Vec<LostAttachment>,
     /// Nodes that did not answer. They may have copies.
     pub unanswered: Vec<u64>,

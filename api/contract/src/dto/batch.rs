@@ -98,7 +98,7 @@ pub struct BatchResult {
     /// Broken rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
-    /// With `Rakit-Check-Replays`: this repeats an earlier answer, and the form that it names is not the current one.
+    /// With `Rakit-Check-Replays`: true if this is a replayed result whose form is not the current one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub superseded: bool,
     /// Why it was refused.

@@ -27,7 +27,7 @@ pub struct BallotChoices {
 /// One ballot of a place.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BallotChoice {
-    /// For `/results` and `/contests/{contest}`: the only contest here, or else the election.
+    /// ID for `/results` and `/contests`: the contest, or its election if the place has several.
     pub id: String,
     /// Its name.
     pub name: String,
@@ -78,7 +78,7 @@ pub struct ContestPage {
     /// The election, unless the contest stands alone.
     #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
-    /// Most photos of one form at the cluster's feature level.
+    /// Photo limit per form at the cluster's feature level.
     pub photos_max: usize,
     /// Whether it is retired; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -86,7 +86,7 @@ pub struct ContestPage {
     /// The contest that replaced it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
-    /// Its disqualified options; none when missing. For an election, ask its constituencies.
+    /// Disqualified options, if any. For an election, read them from its constituencies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disqualified: Vec<DisqualifiedOption>,
     /// The short name and colour of each option, as the pages show them.
@@ -110,14 +110,14 @@ impl CatalogEntry {
 
 /// One ballot of a place, for pages.
 pub struct Ballot<'c> {
-    /// The only contest here, or else the summary of the election.
+    /// The contest. If the place has several contests of one election, this is the election's summary contest.
     pub contest: &'c contest::Contest,
     pub election: Option<&'c Election>,
     /// The name on tabs and menus.
     pub label: &'c str,
 }
 
-/// The ballots of a region: the president, the elections, then other contests.
+/// The ballots of a region: presidential contests first, then elections that consist of many contests, then the rest.
 pub fn ballots(catalog: &Catalog, region: RegionCode) -> Vec<Ballot<'_>> {
     let elections =
         KINDS.iter().filter_map(|kind| catalog.elections().find(|election| election.kind() == kind));

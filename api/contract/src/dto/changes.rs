@@ -31,7 +31,7 @@ pub struct Change {
     pub contest: String,
     /// The station.
     pub station: String,
-    /// Revision after it.
+    /// Resulting revision.
     pub revision: u32,
     /// Kind of event.
     #[schema(value_type = sets::EventKind)]
@@ -40,7 +40,7 @@ pub struct Change {
     pub form: Form,
     /// Its digest, hexadecimal.
     pub digest: String,
-    /// Whether the form is held after this event, and so in no sum; false when missing.
+    /// Whether the form is held (not counted) after this event; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub held: bool,
 }

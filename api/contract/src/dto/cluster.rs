@@ -26,12 +26,12 @@ pub struct Cluster {
     pub node: u64,
     /// Process run id; changes on each restart.
     pub run: String,
-    /// Why it is not ready for the public or for officers.
+    /// Why this node is not ready for the public or officers.
     pub not_ready: Vec<String>,
     /// Each line of `not_ready` as a code with values, or null if it has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_ready_causes: Vec<Option<Cause>>,
-    /// Last rollout progress reported to it.
+    /// Last rollout progress this node received.
     #[schema(required)]
     pub rollout: Option<Rollout>,
     /// Term.

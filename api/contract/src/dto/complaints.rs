@@ -1,6 +1,6 @@
 //! Wire types for public complaints about a form, and for their answers.
 //!
-//! Invariant: no field identifies the author of a complaint. A request that adds one is refused, like any unknown key.
+//! Invariant: no field identifies the author of a complaint. A request with such a field is refused as an unknown key.
 
 use serde::{Deserialize, Serialize};
 use tally::complaint::{
@@ -91,7 +91,7 @@ pub struct ComplaintTaken {
     pub contest: String,
     /// The station.
     pub station: String,
-    /// Number of the complaint among those about this form, from 1.
+    /// Position among this form's complaints, from 1.
     pub number: u32,
     /// `open`, `accepted`, `declined` or `duplicate`.
     #[schema(value_type = sets::ComplaintState)]
@@ -120,7 +120,7 @@ pub struct StationComplaints {
 pub struct WaitingComplaints {
     /// The queried region.
     pub region: String,
-    /// By station, contest and number. A short or empty page may have a next one. A form's complaints are never split,
+    /// By station, contest and number. More may follow a short or empty page. A form's complaints are never split,
     /// so a page may slightly exceed `limit`.
     pub complaints: Vec<WaitingComplaint>,
     /// Next-page cursor; null at the end.
@@ -144,7 +144,7 @@ pub struct WaitingComplaint {
 pub struct ComplaintEntry {
     /// The contest.
     pub contest: String,
-    /// Its number among those about this form, from 1.
+    /// Position among this form's complaints, from 1.
     pub number: u32,
     /// Revision of the form that it is about.
     pub revision: u32,

@@ -189,12 +189,12 @@ impl ContestOption {
     }
 }
 
-/// Reads a stored contest with its names as they are; errors begin with `pointer`.
+/// Parses a stored contest without cleaning its names. The JSON pointers of errors begin with `pointer`.
 pub fn parse_one(value: &Value, pointer: &str) -> Result<contest::Contest, Problem> {
     description::parse(value, pointer, Contest::read)
 }
 
-/// Reads a contest that is to be stored; errors begin with `pointer`.
+/// Parses a contest that is to be stored, and cleans its names. The JSON pointers of errors begin with `pointer`.
 pub fn parse_definition(value: &Value, pointer: &str) -> Result<contest::Contest, Problem> {
     description::parse(value, pointer, definition)
 }
@@ -206,7 +206,7 @@ pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> b
     cleaned.is_ok_and(|cleaned| cleaned == *definition)
 }
 
-/// The rule for a contest that is to be stored. Its names are cleaned, and each party has one spelling.
+/// Parses a contest that is to be stored. Cleans its names like table cells, and gives each party one spelling.
 pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let clean = |object: &BodyField<'_>, key, name: &mut String| {
         *name = object.get(key).or_refuse(table::cell::name(name), texts::name_broken()).unwrap_or_default();

@@ -3,8 +3,8 @@
 //! Invariant: every rule records its own error and parsing goes on, so one response lists all errors of a body. A body
 //! with an error is refused, whatever its rules returned.
 //!
-//! A JSON Schema checker cannot do this job: limits are in bytes, messages name the field's domain, and the result is
-//! typed. Forms are the hot path, so reading a valid field builds no pointer and no message.
+//! A JSON Schema checker cannot do this job: limits are in bytes, messages use election terms, and the result is
+//! typed. Forms are the hot path, so reading a valid field builds no JSON pointer and no message.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::cell::RefCell;
@@ -24,8 +24,9 @@ const ERRORS_MAX: usize = 100;
 /// The struct's field names are the allowed keys. After `=>`, a field has its rule: a chain of [`BodyField`] methods.
 /// A field without a rule is allowed, and left to `build` or the caller.
 ///
-/// `build` sees each rule's result under the field's name; it checks fields against each other and returns the typed
-/// value. Its first parameter is the object itself. Further ones are passed to `parse`, and the rules may use them.
+/// `build` gets each rule's result in a variable named after the field. It checks fields against each other and returns
+/// the typed value. Its first parameter is the JSON object. Any others become parameters of `parse`, and the rules may
+/// use them.
 macro_rules! body {
     (
         $(#[$attribute:meta])*
@@ -51,7 +52,7 @@ macro_rules! body {
                 $crate::dto::description::parse(value, "", |object| Self::read(object, $($context),*))
             }
 
-            /// The rule for a field of this shape.
+            /// Parses this struct where it is nested in another body.
             pub(super) fn read(
                 object: &$crate::dto::description::BodyField<'_>,
                 $($context: $context_type,)*
@@ -90,7 +91,7 @@ pub(super) fn parse<T>(
 pub(super) struct Errors(RefCell<Vec<FieldError>>);
 
 impl Errors {
-    /// A value whose errors are collected here.
+    /// Wraps a JSON value as the root field. Errors in it and in its children are collected in `self`.
     pub(super) fn root<'a>(&'a self, value: &'a Value, pointer: &'a str) -> BodyField<'a> {
         BodyField { value: Some(value), required: true, pointer: Pointer::Root(pointer), errors: self }
     }
@@ -170,7 +171,7 @@ impl<'a> BodyField<'a> {
         if self.value.is_some() { self.optional() } else { self }
     }
 
-    /// Any value.
+    /// The value, of any JSON type.
     pub(super) fn value(&self) -> Option<&'a Value> {
         if self.required { self.or_refuse(self.value, texts::key_missing()) } else { self.value }
     }
@@ -279,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_are_integers_from_zero_to_the_limit() {
+    fn count_field_accepts_only_integers_from_zero_to_its_maximum() {
         let count = |value: &Value| parse(value, "/x", |field| field.count(99_999));
         for wrong in ["-1", "1.0", "1.5", "1e2", "\"1\"", "null", "100000", "18446744073709551616", "[]"] {
             let problem = count(&serde_json::from_str(wrong).expect("JSON")).expect_err(wrong);

@@ -12,7 +12,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct EarlierBody {
-        /// Today's contest or election.
+        /// The current contest or election.
         pub contest: String => text(),
         /// Name of the earlier election.
         pub name: String => with(one_line).unwrap_or_default(),
@@ -53,11 +53,11 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct EarlierContestant {
-        /// Its name then.
+        /// Its name.
         pub name: String => with(one_line),
-        /// Its votes then.
+        /// Its votes.
         pub votes: u32 => count(u32::MAX),
-        /// Today's ballot number to compare with. Without it, an option of the same name is compared.
+        /// Ballot number of the current option to compare with. Default: the option of the same name.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub number_now: Option<u32> => optional().count(u32::MAX),
     }

@@ -23,7 +23,7 @@ pub struct Epoch {
     /// `restored` from a backup, or `recovered` from one node after quorum loss.
     #[schema(value_type = sets::EpochCause)]
     pub cause: String,
-    /// Time, by the clock of the machine that did it.
+    /// Time, by the clock of the recovering machine.
     pub at: String,
     /// The source cluster.
     pub from_cluster: String,

@@ -15,7 +15,7 @@ impl BodyField<'_> {
         self.text_if(|text| !text.trim().is_empty() && text.len() <= bytes_max, detail)
     }
 
-    /// A name of 1 to `bytes_max` bytes, cleaned as in tables.
+    /// A name of 1 to `bytes_max` bytes, cleaned like a cell of an imported table.
     pub(super) fn name(&self, bytes_max: usize, detail: Message) -> Option<String> {
         let name = self.parsed(table::cell::name, texts::name_broken())?;
         self.or_refuse(Some(name).filter(|name| (1..=bytes_max).contains(&name.len())), detail)

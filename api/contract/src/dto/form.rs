@@ -23,11 +23,11 @@ body! {
     #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct People {
-        /// Laki-laki.
+        /// Men.
         pub male: u32 => count(COUNT_MAX),
-        /// Perempuan.
+        /// Women.
         pub female: u32 => count(COUNT_MAX),
-        /// Jumlah, as written.
+        /// Sum, as written.
         pub total: u32 => count(COUNT_MAX),
     }
 
@@ -43,9 +43,9 @@ body! {
     pub struct Turnout {
         /// On the voter list (DPT).
         pub dpt: People => with(People::read),
-        /// Moved voters.
+        /// From other stations.
         pub dptb: People => with(People::read),
-        /// Special voters.
+        /// Unlisted, with an ID card.
         pub dpk: People => with(People::read),
         /// All of them.
         pub total: People => with(People::read),

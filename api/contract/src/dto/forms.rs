@@ -14,7 +14,7 @@ pub struct Forms {
     pub contest: String,
     /// The queried region.
     pub region: String,
-    /// Stations by code. A short or empty page may have a next one.
+    /// Stations by code. More may follow a short or empty page.
     pub forms: Vec<FormEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -45,7 +45,7 @@ pub struct FormEntry {
     /// When it last changed, log time; null if none.
     #[schema(required)]
     pub updated_at: Option<String>,
-    /// Whether the caller wrote or read this revision, and so cannot read it again; false when missing.
+    /// Whether the caller wrote or reviewed this revision, and so cannot review it; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub seen: bool,
     /// Whether the caller wrote this revision, and so cannot approve it; false when missing.

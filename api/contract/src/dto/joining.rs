@@ -96,9 +96,9 @@ body! {
 /// A new node's progress, sent in the `Rakit-Join` header of `POST /cluster/join`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum JoinStep {
-    /// It has no data yet, and will report when it has.
+    /// The node has no data yet. It sends `Installed` once it has.
     Asking,
-    /// Its certificates and data are on its disk.
+    /// The node's certificates and data are on its disk.
     Installed,
 }
 

@@ -9,7 +9,7 @@ use super::sets;
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LogSettings {
-    /// Which events, as in the setting `telemetry.filter`.
+    /// What to log, as in the setting `telemetry.filter`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub filter: Option<String>,
     /// `text` or `json`.

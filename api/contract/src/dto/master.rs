@@ -125,7 +125,7 @@ body! {
         pub role: String => role(),
         /// A region code, `0` for everywhere, or a station code.
         pub scope: String => scope(),
-        /// Whether the code replaces an existing account's credential. If false or missing, the account keeps it and is
+        /// Whether `code_digest` replaces an existing account's credential. If false or missing, the account is
         /// listed in `kept`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub reset: Option<bool> => optional().flag().unwrap_or_default(),
@@ -149,7 +149,7 @@ pub struct Defined {
     pub changed: u64,
     /// Rows unchanged.
     pub unchanged: u64,
-    /// Existing accounts that kept their credential instead of the code.
+    /// Existing accounts whose `code_digest` was ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<String>,
 }

@@ -1,6 +1,6 @@
-//! One message per rule, in Indonesian, with the numbers of the form in it.
+//! The Indonesian message for each broken rule. A message quotes the form's counts.
 //!
-//! Invariant: stored rows hold only rule numbers. All text about a rule is built here.
+//! Invariant: the database stores a broken rule by its number, without text. All text about a rule is built here.
 
 use tally::form::{Form, People};
 use tally::rules;
@@ -40,7 +40,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         13 => ballot_sums(form),
         14 => turnout_above_register(form),
         15 => votes_above_ballots(form),
-        // Omit the number: the register may have changed since the form was checked.
+        // Omit the register's count of voters, which may have changed since the form was checked.
         16 => format!(
             "DPT di formulir {} tidak sama dengan DPT di daftar pemilih.",
             number(form.registered.map(|registered| registered.total))

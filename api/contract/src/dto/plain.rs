@@ -1,8 +1,8 @@
-//! Reads the usual form straight from its bytes, without a tree of JSON values. That saves 6 % of the processor time of a
-//! single write, and a fifth of a batch (`docs/adr/0013-special-paths.md`).
+//! Fast path that parses a typical form straight from its bytes, without a tree of JSON values. It saves 6 % of the CPU
+//! time of a single write, and 20 % of that of a batch (`docs/adr/0013-special-paths.md`).
 //!
-//! Invariant: this reader never refuses. It returns `None` for anything wrong or unusual, such as an escape in a text,
-//! and the general parser then decides. For a body that it reads, both give the same submission and canonical text.
+//! Invariant: the fast path never refuses. It returns `None` for anything wrong or unusual, such as an escape in a
+//! string, and the general parser then decides. Otherwise both give the same submission and canonical text.
 
 use std::fmt;
 use std::marker::PhantomData;

@@ -26,7 +26,7 @@ pub struct Receipt {
     pub digest: String,
     /// Position among all accepted revisions, from 0.
     pub leaf_index: u64,
-    /// Null: a write is answered before it is signed. `/log/receipts/` has the checkpoint and the proof.
+    /// Always null, as signing follows the response. `/log/receipts/` has the checkpoint and the proof.
     #[schema(required)]
     pub checkpoint: Option<String>,
     /// Node that proposed it.

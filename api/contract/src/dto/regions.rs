@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use super::amendments::Closure;
 use super::sets;
 
-/// One step of a path.
+/// An ancestor region.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct PathStep {
     /// Code of the region.

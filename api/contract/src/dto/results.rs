@@ -28,7 +28,7 @@ pub struct Totals {
     pub total: u64,
     /// Registered voters, from the forms.
     pub registered: u64,
-    /// Voters who voted. Where forms are partial, this and `registered` may be sums over different forms.
+    /// Voters who voted. If forms omit parts, this and `registered` may be sums over different forms.
     pub turnout: u64,
     /// The votes that count for shares and seats. Present only where an option is disqualified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -78,10 +78,10 @@ pub struct ResultRegion {
 pub struct AsOf {
     /// Last log index that changed this region and contest; 0 before the first form.
     pub index: u64,
-    /// Log time of that.
+    /// Its log time.
     #[schema(required)]
     pub at: Option<String>,
-    /// Count of such changes.
+    /// Number of changes so far.
     pub version: u64,
     /// Whether these are the numbers of a rehearsal; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -31,9 +31,9 @@ pub struct OptionResult {
     /// A candidate's party.
     #[schema(required)]
     pub party: Option<String>,
-    /// The contest, or the election of a party.
+    /// The contest; for a party, the election.
     pub contest: String,
-    /// Its name.
+    /// The contest's name.
     pub contest_name: String,
     /// The region whose results have all its votes.
     pub region: String,

@@ -1,4 +1,4 @@
-//! Seat estimates on the wire, and the plan that turns them on.
+//! Wire types for seat estimates, and for the seat plan (threshold and seats per constituency) that enables them.
 //!
 //! Invariant: an estimate is computed from the sums of one view, and names every quotient that wins a seat.
 
@@ -50,7 +50,7 @@ pub struct SeatsPage {
     pub progress: Progress,
     /// The threshold, in hundredths of a percent.
     pub threshold_basis_points: u32,
-    /// The fewest votes that reach it.
+    /// The threshold in votes.
     pub votes_needed: u64,
     /// By ballot number.
     pub parties: Vec<PartySeats>,
@@ -68,7 +68,7 @@ pub struct MissingSeats {
     pub contest: String,
     /// Its name.
     pub name: String,
-    /// Its seats, if it was closed. Null for a new one whose seats are not loaded.
+    /// Seats of a closed constituency; null for a new one without loaded seats.
     #[schema(required)]
     pub seats: Option<u32>,
 }
@@ -82,7 +82,7 @@ pub struct PartySeats {
     pub order: u32,
     /// Name.
     pub name: String,
-    /// Votes for the party and its candidates that count.
+    /// Counted votes for the party and its candidates.
     pub votes: u64,
     /// Its votes on the forms. Present only if a disqualification took some away.
     #[serde(default, skip_serializing_if = "Option::is_none")]

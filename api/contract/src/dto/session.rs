@@ -65,7 +65,7 @@ pub struct Account {
 pub struct OwnStations {
     /// The contest.
     pub contest: String,
-    /// Stations in the account's scope that hold it, by code.
+    /// The contest's stations in the account's scope, by code.
     pub stations: Vec<OwnStation>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -75,7 +75,7 @@ pub struct OwnStations {
 /// A station in an account's scope.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct OwnStation {
-    /// The contest at this station; only in the list of an election.
+    /// This station's contest; only if an election was queried.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contest: Option<String>,
     /// Code.

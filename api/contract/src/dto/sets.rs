@@ -1,7 +1,7 @@
 //! Closed sets of words, which are enums in the OpenAPI document.
 //!
-//! A field names its set with `#[schema(value_type = ..)]`. In Rust it stays a `String`, because the command must read
-//! the words of later releases.
+//! A field names its set with `#[schema(value_type = ..)]`. In Rust the field stays a `String`, because the `rakit`
+//! command must accept words that later releases add.
 
 use tally::election::KINDS;
 use tally::region::Level;
@@ -46,7 +46,7 @@ closed_sets! {
     FormState = form_states();
     /// The state of a station's form; `absent` without a form.
     StationState = form_states().chain(["absent"]);
-    /// The state of a station's form; without a form `absent`, or `withdrawn` if the station is.
+    /// The state of a station's form; `absent` if none, `withdrawn` for a withdrawn station.
     TallyPageState = form_states().chain(["absent", "withdrawn"]);
     /// The state of a form after a second reading.
     ReviewState = [station::TallyState::Reviewed, station::TallyState::Disputed, station::TallyState::Held]
@@ -148,7 +148,7 @@ mod tests {
 
     /// These words are written by crates that depend on this one, so their sets cannot be derived.
     #[test]
-    fn literal_sets_match_the_code_that_writes_them() {
+    fn openapi_enums_match_the_string_literals_in_dependent_crates() {
         check::<OptionKind>(&["api/site/src/search/candidates.rs"], "kind: if", ",");
         check::<RequestOutcome>(&["api/src/routes/requests.rs"], "fn request_outcome", "\n}");
         check::<ScanResult>(&["api/src/routes/attachments.rs"], " scan:", ",");

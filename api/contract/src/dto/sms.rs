@@ -8,9 +8,9 @@ use super::description::body;
 use super::receipt::Receipt;
 use super::text::parse_time;
 
-/// Most phone numbers of gateways.
+/// Limit on the phone numbers of SMS gateways.
 pub const SMS_NUMBERS_MAX: usize = 8;
-/// Most rejections in one report of a gateway.
+/// Limit on rejected messages in one report of a gateway.
 pub const REJECTIONS_MAX: usize = 500;
 /// Longest text in a rejection, in bytes: 160 characters of any kind.
 pub const REJECTION_TEXT_BYTES_MAX: usize = 640;
@@ -30,7 +30,7 @@ pub struct OwnSms {
 pub struct SmsKey {
     /// The account's number.
     pub account: u64,
-    /// The last day of the secret, in days since 1970.
+    /// Last day `secret` is valid, in days since 1970.
     pub expires_day: u32,
     /// The key of the MAC, hexadecimal.
     pub secret: String,
@@ -43,7 +43,7 @@ body! {
     pub struct SmsBody {
         /// One typed message, or all parts of a form from the entry app.
         pub parts: Vec<String> => list(|part| part.str().map(str::to_owned)),
-        /// When the phone sent it, as the network says.
+        /// Send time, as the mobile network reports it.
         #[serde(default)]
         pub sent_at: Option<String> => optional().parsed(parse_time, texts::not_a_time()),
     }
@@ -61,7 +61,7 @@ pub enum SmsOutcome {
     Accepted,
     /// The form is not stored.
     Rejected,
-    /// The text is no form.
+    /// The text is not a form.
     Unknown,
 }
 
@@ -72,7 +72,7 @@ pub struct SmsResult {
     pub outcome: SmsOutcome,
     /// Whether its MAC or code was right.
     pub authenticated: bool,
-    /// The text for the sender: one SMS.
+    /// The reply; fits one SMS.
     pub answer: String,
     /// A stable word for the reason, unless it is accepted.
     #[schema(required)]
@@ -94,9 +94,9 @@ pub struct SmsRejection {
     pub at: String,
     /// The sender's phone number.
     pub sender: String,
-    /// The message, without the secret of its code.
+    /// The message, with the SMS secret removed.
     pub text: String,
-    /// See [`SmsResult::cause`]. A gateway adds its own words.
+    /// As [`SmsResult::cause`], or a gateway's own cause.
     pub cause: String,
     /// The explanation for the sender, also if it was not sent.
     pub answer: String,
@@ -110,25 +110,25 @@ pub struct SmsRejection {
 pub struct GatewayReport {
     /// Messages that arrived.
     pub received: u64,
-    /// Those that belong to an accepted form.
+    /// Messages of accepted forms.
     pub accepted: u64,
-    /// Those that were rejected.
+    /// Rejected messages.
     pub rejected: u64,
-    /// Those that are no form.
+    /// Messages that are not forms.
     pub unknown: u64,
-    /// Those that a limit discarded.
+    /// Messages dropped at a limit.
     pub dropped: u64,
     /// Answers that were handed to the modem or provider.
     pub answered: u64,
-    /// Messages that wait for the cluster, or for their sender's rate.
+    /// Messages delayed by the cluster or a sender's rate limit.
     pub waiting: u64,
-    /// The age of the oldest of those, in seconds.
+    /// Age of the oldest delayed message, in seconds.
     pub waiting_s: u64,
     /// Messages that wait for their other parts.
     pub incomplete: u64,
     /// Answers that the modem or provider has not sent yet.
     pub answers_waiting: u64,
-    /// The age of the oldest of those, in seconds.
+    /// Age of the oldest unsent answer, in seconds.
     pub answers_waiting_s: u64,
     /// The newest rejections, newest first; at most 500.
     pub rejections: Vec<SmsRejection>,

@@ -29,7 +29,7 @@ pub struct StationPage {
     /// Its location, if known.
     #[schema(required)]
     pub location: Option<Location>,
-    /// Contests it holds.
+    /// Contests held here.
     pub contests: Vec<String>,
     /// Set if it is withdrawn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -50,7 +50,7 @@ pub struct TallyPage {
     pub station: String,
     /// The contest.
     pub contest: String,
-    /// State of the form, `absent` if none. `withdrawn` when the station is: its form is in `history`.
+    /// State of the form, `absent` if none. A `withdrawn` station has its form in `history`.
     #[schema(value_type = sets::TallyPageState)]
     pub state: String,
     /// Revision of the form, 0 if none.
@@ -90,12 +90,12 @@ pub struct TallyPage {
 /// One event of a form's history.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct HistoryEntry {
-    /// Revision after it.
+    /// Resulting revision.
     pub revision: u32,
     /// Log time.
     pub at: String,
-    /// `report`, `correction`, `review`, `hold`, `release`, `certification` or `approval`. After a change of master
-    /// data `withdrawal`, `restoration`, `move` or `reevaluation`. `photos` when photos followed their form.
+    /// `report`, `correction`, `review`, `hold`, `release`, `certification`, `approval` or `photos` (added later).
+    /// Master data changes cause `withdrawal`, `restoration`, `move` and `reevaluation`.
     #[schema(value_type = sets::EventKind)]
     pub kind: String,
     /// The actor's role.

@@ -51,7 +51,7 @@ body! {
 }
 
 body! {
-    /// Body of the photos that follow a form.
+    /// Body that adds photos to a stored form.
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct PhotosBody {

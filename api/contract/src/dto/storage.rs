@@ -49,7 +49,7 @@ pub struct StorageStatus {
     /// `nodes`, `moving-to-bucket`, `bucket` or `moving-to-nodes`.
     #[schema(value_type = AttachmentStorage)]
     pub storage: String,
-    /// Log index at which that was chosen.
+    /// Log index at which `storage` was set.
     pub index: u64,
     /// The cluster's bucket; null while the storage is `nodes`.
     #[schema(required)]
@@ -71,7 +71,7 @@ pub struct StorageStatus {
     pub scrub: Option<BucketScrub>,
 }
 
-/// The findings of the last complete pass over the bucket, or of the running pass where they are higher.
+/// Bucket scrub results. Each count is the higher of the last complete pass and the running one.
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BucketScrub {
     /// Complete passes.
@@ -79,12 +79,12 @@ pub struct BucketScrub {
     /// How far the running pass has come; null between passes.
     #[schema(required)]
     pub percent: Option<u8>,
-    /// Intact attachments that forms name.
+    /// Intact attachments of forms.
     pub intact: u64,
     /// Their bytes.
     pub bytes: u64,
-    /// Attachments that forms name and that are nowhere.
+    /// Attachments of forms without any copy.
     pub missing: u64,
-    /// Attachments that forms name and that have no intact copy.
+    /// Attachments of forms without an intact copy.
     pub damaged: u64,
 }

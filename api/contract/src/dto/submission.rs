@@ -18,7 +18,7 @@ body! {
     pub struct TallyBody {
         /// The form.
         pub form: Form => with(|field| form::read(field, contest)),
-        /// Rules confirmed as broken on paper. `R31` says that the photos follow.
+        /// Rules confirmed as broken on paper. `R31` means that photos come later.
         #[serde(default)]
         pub confirm: Vec<String> =>
             optional().list(|item| item.code(RuleId::parse, texts::not_a_rule("R07"))),

@@ -1,4 +1,4 @@
-//! The count over time on the wire.
+//! Wire types for the progress of the count over time.
 
 use std::collections::BTreeMap;
 

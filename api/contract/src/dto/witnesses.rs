@@ -15,7 +15,7 @@ pub struct WitnessBody {
 /// A registered witness.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct WitnessEntry {
-    /// The name that readers see.
+    /// Its public name.
     pub name: String,
     /// Its verifier key.
     pub key: String,

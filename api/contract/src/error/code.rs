@@ -1,6 +1,6 @@
 //! Stable error codes with their HTTP status, text and retry advice.
 //!
-//! Invariant: every property of a code is an exhaustive match, so a new code cannot forget one.
+//! Invariant: every property of a code is an exhaustive match, so a new code does not compile until it has them all.
 
 use http::StatusCode;
 

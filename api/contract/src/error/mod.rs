@@ -31,7 +31,7 @@ pub struct FieldError {
     pub pointer: String,
     /// The error, in Indonesian.
     pub detail: String,
-    /// The same as a code with values.
+    /// `detail` as a code with values.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<Cause>,
 }
@@ -51,7 +51,7 @@ pub struct Problem {
     pub extra: Box<Extra>,
     /// Overrides the code's default retry delay, in seconds.
     pub retry_after_s: Option<u32>,
-    /// Methods that are allowed, with 405.
+    /// The `Allow` header of a 405 response.
     pub allow: Option<String>,
     /// URL of another node that may have the resource, sent as `Link`.
     pub instead: Option<String>,

@@ -50,7 +50,7 @@ impl AccountRow {
     }
 }
 
-/// The accounts of a file, each once.
+/// The accounts of a file, without duplicates.
 #[derive(Debug, Default)]
 pub struct AccountList {
     /// In the order of the file.

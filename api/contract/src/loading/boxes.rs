@@ -12,7 +12,7 @@ pub struct BoxColumn {
     pub name: String,
     /// For people, in Indonesian.
     pub heading: String,
-    /// The name in the feed of 2024.
+    /// The column's name in the data of the 2024 election.
     pub feed_name: String,
 }
 

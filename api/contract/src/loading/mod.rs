@@ -1,6 +1,6 @@
-//! The tables that operators load: their columns, and their rows as master data.
+//! The tables that operators import: their columns, and the conversion of their rows to master data.
 //!
-//! Invariant: the command and the back office read a file through these functions, so both accept the same files.
+//! Invariant: `rakit import` and the back office read a file through these functions, so both accept the same files.
 
 pub mod accounts;
 pub mod boxes;
@@ -11,7 +11,7 @@ use table::{Column, Fault, Input, Shape, Table, cause};
 
 pub use comparison::{Change, Comparison};
 
-/// With fewer matching columns, the kind of a table cannot be guessed.
+/// A file that lacks required columns needs this many matching ones before an error suggests a kind of table.
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
 pub fn constituencies_shape() -> Shape {

@@ -149,7 +149,7 @@ impl Register {
         Ok(())
     }
 
-    /// Adds a region that has no row in a file. It is created if missing, and renamed only with `renames`.
+    /// Adds a region that has no row in a file. It is created if missing. A stored region is renamed only if `renames`.
     pub fn name_region(&mut self, code: RegionCode, name: String, renames: bool) {
         self.regions.insert(code, RegionRow { line: 0, name, renames });
     }

@@ -3,7 +3,7 @@
 //! Invariant: every route of the three listeners has exactly one row, except for HTML pages and their files.
 //!
 //! To add a route, write its row in `public.rs`, `officer.rs` or `ops.rs`. The compiler then asks for its handler in
-//! `api/src/routes/dispatch.rs`. The rows of one path keep their order in the `Allow` header.
+//! `api/src/routes/dispatch.rs`. The `Allow` header lists the methods of a path in the order of their rows.
 
 mod examples;
 mod officer;

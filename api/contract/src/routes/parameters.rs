@@ -45,7 +45,7 @@ pub struct Parameter {
     pub description: &'static str,
 }
 
-/// Parameters that operations take together.
+/// A group of parameters that an operation takes as a whole.
 pub type Parameters = &'static [Parameter];
 
 type Text = &'static str;

@@ -74,7 +74,7 @@ pub(crate) fn register<T: ToSchema>(schemas: &mut Vec<(String, RefOr<Schema>)>) 
 /// The body of a request or response.
 #[derive(Clone, Copy, Debug)]
 pub enum Content {
-    /// Empty, or of a kind that only the description explains.
+    /// No body, or a body without a schema, which the route's description explains.
     Undescribed,
     Json(Register),
     /// `text/plain`.
@@ -135,10 +135,10 @@ pub(super) const ATTACHMENT: Content = Content::Binary(&[
     "application/pdf",
 ]);
 
-/// The listeners that serve an operation, each with its access.
+/// The listeners that serve an operation, each with the credential that it requires.
 pub type Listeners = &'static [(Listener, Access)];
 
-/// One row of the table.
+/// One row of the table of routes.
 #[derive(Debug)]
 pub struct Route {
     /// The name of the operation's enum variant. The OpenAPI document lowercases its first letter.
@@ -193,7 +193,7 @@ impl Route {
         named.chain(declared.clone().filter(|parameter| !in_path(parameter))).collect()
     }
 
-    /// Name and value of each parameter that the example request has in this place.
+    /// Name and value of each parameter in one part of the example request: its path, query or headers.
     pub fn example(&self, place: Place) -> Vec<(&'static str, &'static str)> {
         let sent = self.parameters().into_iter().filter(|parameter| parameter.in_example);
         sent.filter(|parameter| parameter.place == place).map(|sent| (sent.name, sent.example)).collect()

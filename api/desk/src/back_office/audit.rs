@@ -1,4 +1,4 @@
-//! The audit log and the check of one transaction.
+//! Back office pages that show the audit log, and that look up one write by its log index or idempotency key.
 //!
 //! A page shows the newest lines first. An export covers a range of log indexes. Both say when they are truncated.
 
@@ -148,7 +148,7 @@ fn row(line: &AuditLine, actor: &str, event: &str, detail: fn(&str, &str) -> Str
     ])
 }
 
-/// A row for export. It keeps the API's untranslated names, because programs read them.
+/// A table row for export. It keeps the API's untranslated names, because programs read them.
 fn file_row(line: &AuditLine) -> Row {
     row(line, &line.actor, &line.event, |name, value| format!("{name}={value}"))
 }

@@ -1,4 +1,4 @@
-//! The audit log's names in Indonesian. An unknown name is shown as it is.
+//! Indonesian labels for the events, actors and details of the audit log. An unknown name is shown untranslated.
 
 /// Events, by their names in the API.
 pub(super) const EVENTS: [(&str, &str); 31] = [

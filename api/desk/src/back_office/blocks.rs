@@ -5,7 +5,7 @@
 use api_site::export::{Column, Sheet, Value};
 use qrcode::{Color, EcLevel, QrCode};
 
-/// Pairs of a column heading on pages and its heading in exports. Programs rely on the second.
+/// Column headings that differ between pages (first) and exports (second). Programs rely on the export headings.
 const FILE_HEADINGS: [(&str, &str); 3] =
     [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 
@@ -17,7 +17,7 @@ pub(super) struct Section {
     pub(super) side: Option<Side>,
 }
 
-/// The column of a section on a wide screen.
+/// The column in which a section appears in the two-column layout for wide screens.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Side {
     Photo,
@@ -36,7 +36,7 @@ pub(super) enum Block {
     Table(Table),
     Form(Form),
     Links(Vec<Link>),
-    /// The link to the main thing to do.
+    /// The page's main action: a link styled as a button.
     Button(Link),
     /// A button that prints only its section.
     Print,
@@ -101,7 +101,7 @@ pub(super) struct Form {
     pub(super) groups: Vec<Group>,
     /// Selectable rows.
     pub(super) table: Option<Table>,
-    /// The sums that the script checks, as JSON; empty for none.
+    /// The sums that the page's script checks while the user types, as JSON; empty for none.
     pub(super) sums: String,
     pub(super) button: String,
 }

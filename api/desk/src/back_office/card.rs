@@ -40,7 +40,7 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
 async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
     let (name, is_officer) = (&account.username, account.role == "officer");
     let address = format!("https://{}/{}/", visitor.host, if is_officer { "entri" } else { "meja" });
-    // Only an officer's link carries the code. The back office has no script that could read it from the URL.
+    // Only the link to the entry app carries the code. The back office has no script to read it from the URL fragment.
     let link = if is_officer { format!("{address}#akun={name}&kode={code}") } else { address.clone() };
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [

@@ -19,7 +19,7 @@ use super::steps;
 use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 
-/// Forms per page, and so per bulk certification.
+/// Forms per page, which is also the limit of one bulk certification.
 const PAGE: usize = 100;
 
 /// States in which a form may be certified.

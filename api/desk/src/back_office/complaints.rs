@@ -1,6 +1,6 @@
 //! Back office pages for complaints: a region's open complaints, and the page for replying to one.
 //!
-//! A complainant's text is attributed to them. A reply goes to the complaint shown, under that page's idempotency key.
+//! A complaint's text is labelled as the complainant's own words. A reply uses the idempotency key of its page.
 
 use api_contract::client::Call;
 use api_contract::dto::complaints::{

@@ -1,4 +1,4 @@
-//! The contests that a page of the back office offers: those of the region that it shows.
+//! The contest menu of back office pages. It lists the contests of the region that the page shows.
 
 use api_contract::dto::catalog::{BallotChoice, BallotChoices, CatalogPage};
 use api_contract::dto::contests::Contest;

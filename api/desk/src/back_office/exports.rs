@@ -16,11 +16,11 @@ use super::failure::Failure;
 use super::urls;
 use super::visitor::Visitor;
 
-/// Maximum rows per file, and maximum calls to fetch them, since pages may be short.
+/// Maximum rows per file. The API calls that fetch them are limited too, because a page may hold few rows or none.
 const ROWS_MAX: usize = 10_000;
 const CALLS_MAX: usize = 200;
 
-/// Takes a slot, or fails immediately with 503.
+/// Takes one of the slots that limit concurrent exports and uploads, or fails immediately with 503.
 pub(super) fn take_slot(visitor: &Visitor) -> Result<OwnedSemaphorePermit, Failure> {
     Arc::clone(&visitor.export_slots).try_acquire_owned().map_err(|_| Failure::overloaded())
 }

@@ -1,4 +1,4 @@
-//! The back office page of one form: numbers, flags, photos, history and the actions open to the account.
+//! The back office page of one form: its counts, flags, photos and history, and the actions that the account may take.
 //!
 //! An action applies to the revision shown and uses that page's idempotency key.
 
@@ -201,7 +201,7 @@ pub(super) async fn attachment(
         return Err(failure_of(response).await);
     }
     if response.headers().get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"image/")) {
-        // Display it instead of downloading it. Its content security policy stops it from acting as a page.
+        // Display the image inline. That is safe: the response's content security policy lets no script run.
         response.headers_mut().insert(CONTENT_DISPOSITION, HeaderValue::from_static("inline"));
     }
     Ok(response)

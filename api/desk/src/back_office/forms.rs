@@ -86,7 +86,8 @@ fn filter(visitor: &Visitor, contests: &Menu, place: &Place) -> Form {
     Form::query("/meja/formulir", fields)
 }
 
-/// With `blind`, forms that await a reading link straight to the reading page, which hides their numbers.
+/// With `blind`, a form that awaits a second reading links straight to the reading page, so that the reviewer does not
+/// see its counts first.
 fn table(contests: &Menu, place: &Place, forms: Vec<FormEntry>, blind: bool) -> Table {
     let rows = forms.into_iter().map(|form| {
         let at = form.updated_at.as_deref().map_or(Value::Unknown, |at| when(at, &form.station).into());

@@ -1,6 +1,7 @@
 //! The layout shared by all back office pages.
 //!
-//! Pages must not be cached or framed. Their only script helps with typing and printing, and forms submit only to this host.
+//! Pages must not be cached or embedded in a frame. Their only script helps with typing and printing. Forms submit only
+//! to this host.
 
 use api_contract::error::{Code, Problem};
 use api_contract::words::role_label;
@@ -47,7 +48,7 @@ pub(super) struct AccountBadge {
     pub(super) scope: String,
 }
 
-/// The node and state that a page was read from.
+/// The node that served a page's data, and the log index that the node had applied.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Origin {
     pub(super) node: u64,
@@ -70,7 +71,7 @@ pub(super) struct Frame {
     pub(super) origin: Option<Origin>,
 }
 
-/// The messages that a URL may name. Other values are ignored, so a URL cannot inject text.
+/// The notices that the query parameter `pesan` can select. Other values are ignored, so a URL cannot inject text.
 const MESSAGES: [(&str, &str); 16] = [
     ("disimpan", "Formulir disimpan. Angka sebelumnya tetap ada dalam riwayat."),
     ("ditahan", "Formulir ditahan dan tidak ikut dijumlahkan."),
@@ -192,7 +193,7 @@ pub(super) fn page(frame: Frame, heading: &str, sections: Vec<Section>) -> Respo
     }
 }
 
-/// Like [`page`], with the script.
+/// Like [`page`], but the page loads the script that helps with typing and printing.
 pub(super) fn page_with_script(frame: Frame, heading: &str, sections: Vec<Section>) -> Response {
     let page = page(Frame { runs_script: true, ..frame }, heading, sections);
     ([(header::CONTENT_SECURITY_POLICY, format!("{POLICY}; script-src 'self'"))], page).into_response()

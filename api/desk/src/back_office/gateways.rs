@@ -15,7 +15,7 @@ use super::failure::Failure;
 use super::frame::{self, Frame};
 use super::visitor::Visitor;
 
-/// A gateway whose last report is older than this is silent, in seconds.
+/// The page warns about a gateway whose last report is older than this many seconds.
 const SILENT_S: u64 = 120;
 /// Rejections on the page.
 const REJECTIONS_MAX: usize = 200;
@@ -93,7 +93,7 @@ fn counters(numbers: &[String], gateways: &[GatewayEntry]) -> Section {
     Section::new("Gerbang", blocks)
 }
 
-/// The digits of a phone number without the prefix for Indonesia, so that 0812 finds +62812.
+/// The digits of a phone number without the leading 62 or 0, so that a search for 0812 finds +62812.
 fn national(number: &str) -> String {
     let number: String = number.chars().filter(|character| character.is_alphanumeric()).collect();
     number.strip_prefix("62").or_else(|| number.strip_prefix('0')).unwrap_or(&number).to_lowercase()

@@ -1,6 +1,6 @@
 //! The back office home page: each contest's progress in the account's region, and the account's pending work.
 //!
-//! All numbers come from the API; nothing is computed here.
+//! All counts come from the API; no results are computed here.
 
 use api_contract::dto::catalog::BallotChoice;
 use api_contract::dto::forms::Forms;
@@ -141,7 +141,8 @@ impl PendingWork {
     ) -> Result<(), Failure> {
         let (queues, has_steps): (&[Queue], bool) = match visitor.account.role.as_str() {
             "reviewer" => (&[UNREAD, DISPUTED, HELD], true),
-            // Above a regency, skip the reviewed forms: `Progress` does not count them, and a scan is too slow.
+            // For a province or the nation, omit the queue of reviewed forms: `Progress` does not count them, and a
+            // scan is too slow.
             "certifier" | "super_admin" if visitor.account.scope.len() < Level::Regency.digits() => {
                 (&[UNAPPROVED, HELD], true)
             }
@@ -160,7 +161,7 @@ impl PendingWork {
                 (false, _, 0) => continue,
                 (false, _, all) => all.to_string(),
                 (true, Some(all), _) => grouped(all),
-                // The first page has no match, but it covers only a part of the region.
+                // The length is unknown: the first page has no match, but it covers only a part of the region.
                 (true, None, 0) => "belum terhitung".to_owned(),
                 (true, None, first) => format!("{first}+"),
             };

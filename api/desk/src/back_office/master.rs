@@ -1,7 +1,7 @@
 //! Uploads of master data files: regions, stations, contests and accounts.
 //!
 //! A file is validated completely before any of it is submitted. Errors are reported with their line, and nothing
-//! changes. A resubmitted page gets the stored result, including the same activation codes.
+//! changes. A resubmitted upload gets the stored result, including the same activation codes.
 
 use api_contract::client::ClientError;
 use api_contract::credentials::code;
@@ -90,7 +90,7 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
 /// Loads a file through the API. Returns the outcome and any accounts with their codes.
 async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Defined, Vec<NewCodes>), Failure> {
     let client = &posted.visitor.client;
-    // The API would also refuse other roles, but only after the file was decompressed.
+    // Check the role early. The API would refuse other roles too, but only after the costly decompression of the file.
     if !posted.visitor.is(&["super_admin"]) {
         return Err(Failure::forbidden());
     }
@@ -105,8 +105,8 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
             let secret = client.token().ok_or_else(Failure::signed_out)?;
             let mut accounts = Vec::with_capacity(list.rows.len());
             for account in list.rows.iter().map(|row| AccountEntry { password: None, ..row.entry() }) {
-                // Derived, not random: after a double submit or a lost response, the user must see the codes that are
-                // valid.
+                // Derive the code from the request. After a double submit or a lost response, a random code would
+                // differ from the one that is already stored.
                 let code = code::derived(&secret, key.as_bytes(), &account.username);
                 let digest = code::digest(&account.username, &code).ok_or_else(no_code)?;
                 let (username, scope) = (account.username.clone(), account.scope.clone());
@@ -125,7 +125,7 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
     Ok((defined, issued))
 }
 
-/// Stores only the differences. That makes a retry idempotent without a shared key.
+/// Stores only what differs from the cluster's master data. A retry is therefore safe with new idempotency keys.
 async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<Defined, Failure> {
     let index =
         client.read::<Status>("/api/v1/status?consistency=linearizable").await?.index.unwrap_or_default();
@@ -148,7 +148,8 @@ async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<D
     Ok(defined)
 }
 
-/// Shows the form again with the same key. The file may have been loaded, and a new key would lose its codes.
+/// Shows the upload form again with the same idempotency key. The file may have been loaded already, and only the same
+/// key derives the same activation codes.
 fn retry_page(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response {
     let text = format!("{} Pilih lagi berkas yang sama.", failure.text());
     let mut frame = Frame::signed_in("Unggah berkas", visitor);

@@ -1,6 +1,6 @@
-//! The page that enters the form of a repeated or delayed vote, or removes such a mark that was set by mistake.
+//! The page for entering the form of a repeated or delayed vote. It also unmarks a form that was wrongly marked as one.
 //!
-//! Invariant: such a count has a new paper form, so its boxes begin empty. Typed numbers stay until they are stored.
+//! Invariant: such a vote has a new paper form, so the boxes start empty. After an error the page keeps what was typed.
 
 use api_contract::client::{Call, ClientError};
 use api_contract::words;
@@ -28,7 +28,7 @@ const KINDS: [CountKind; 5] = [
     CountKind::Recount,
     CountKind::DelayedCount,
 ];
-/// The field that confirms broken rules. Its value is the digest of the numbers, followed by the rule IDs.
+/// The checkbox that confirms broken rules. Its value is the digest of the typed form, followed by the rule IDs.
 const CONFIRMATION: &str = "yakin";
 
 /// The page's state, apart from what was typed.
@@ -110,7 +110,7 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     frame::page_with_script(frame, &heading, vec![Section::new("", blocks)])
 }
 
-/// The rules that a refusal asks to confirm.
+/// The broken rules that the user must confirm, according to the API's refusal.
 fn to_confirm(error: &ClientError) -> Vec<&str> {
     let ClientError::Refused(problem) = error else { return Vec::new() };
     let flags = problem.extra.flags.iter().flatten();

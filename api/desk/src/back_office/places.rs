@@ -17,7 +17,7 @@ const NATION: &str = "Seluruh Indonesia";
 /// A code and its name.
 type Choice = (String, String);
 
-/// The region of a scope: that of a station is its village.
+/// The region of a scope. For a station, this is its village.
 pub(super) fn region_of(scope: &str) -> &str {
     scope.get(..10).filter(|_| scope.len() > 10).unwrap_or(scope)
 }
@@ -63,7 +63,7 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// The best match of the search, or else the chosen region, or else the account's own.
+    /// Picks the page's region: the best search match, or else the region in the query, or else the account's own.
     pub(super) async fn read(visitor: &Visitor) -> Result<Self, Failure> {
         let text = visitor.query_value("cari").trim();
         let mut found = if text.is_empty() { Vec::new() } else { search(visitor, text).await? };

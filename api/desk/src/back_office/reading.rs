@@ -1,6 +1,6 @@
 //! The second reading: a reviewer types the numbers from the photo into empty boxes, then gets the next form.
 //!
-//! Invariant: the page shows no number of the first reading. Typed numbers stay in their boxes until they are stored.
+//! Invariant: the page shows no count of the first reading. After an error it keeps what the reviewer typed.
 
 use api_contract::client::Call;
 use api_contract::dto::forms::{FormEntry, Forms};
@@ -28,7 +28,7 @@ const LIST_PAGES_MAX: usize = 8;
 /// The field that confirms a reading that does not add up.
 const CONFIRMATION: &str = "yakin";
 
-/// Whether the account has not seen a listed form yet, and the form is not waiting for its photos.
+/// Whether the account can review a listed form: it neither wrote nor reviewed this revision, and no photos are due.
 pub(super) fn can_be_read(form: &FormEntry) -> bool {
     !form.seen && !form.rules.contains(&PHOTOS_FOLLOW.to_string())
 }
@@ -96,7 +96,7 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     frame::page_with_script(frame, &heading, sections)
 }
 
-/// The box that confirms exactly these numbers: after a change the reviewer confirms again.
+/// The checkbox that confirms a reading. Its value is the form's digest, so a changed form needs a new confirmation.
 fn confirmation(form: &serde_json::Value) -> Field {
     let label = "Sudah saya cocokkan: di formulir memang tertulis angka ini, walaupun jumlahnya tidak cocok";
     Field::new(CONFIRMATION, label, Kind::Check).optional().with_value(hex(&Sha256::digest(form.to_string())))
@@ -149,7 +149,7 @@ pub(super) async fn send(
         .into_response())
 }
 
-/// After a stored reading: the next form, or both readings if they differ.
+/// Redirects after a reading is stored: to the next form, or to a page with both readings if they conflict.
 async fn redirect_after_reading(
     visitor: &Visitor,
     details: &FormDetails,

@@ -99,7 +99,7 @@ pub(super) async fn fields(request: Request) -> Result<Vec<(String, String)>, Fa
 }
 
 impl FormPost {
-    /// Checks a submission whose fields are already parsed, such as a multipart form.
+    /// Checks the CSRF token of a submission whose fields are already parsed, such as a multipart form.
     pub(super) fn with(visitor: Visitor, fields: Vec<(String, String)>) -> Result<Self, Failure> {
         let posted = Self { visitor, fields };
         if posted.has_valid_csrf_token() { Ok(posted) } else { Err(Failure::forged()) }

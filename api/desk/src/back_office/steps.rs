@@ -1,4 +1,4 @@
-//! The steps that an account is offered on a form: only those that the cluster would accept.
+//! The actions that a form's page offers, such as hold or certify. It offers only those that the cluster would accept.
 
 use api_contract::dto::catalog::ContestPage;
 use api_contract::dto::forms::{FormEntry, Forms};
@@ -13,7 +13,7 @@ use super::failure::Failure;
 use super::places::region_of;
 use super::visitor::Visitor;
 
-/// The levels at which the account can certify a form, with their labels. The account's own level is first.
+/// The region levels at which the account can certify a form, with their labels. The account's own level is first.
 pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'static str, &'static str)> {
     let own = RegionCode::parse(&visitor.account.scope).map_or(Level::District, RegionCode::level);
     let higher = Level::ALL.into_iter().take_while(|level| Some(level.name()) != certified);
@@ -21,7 +21,7 @@ pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'stati
     allowed.map(|level| (level.name(), level_words(level.name()))).collect()
 }
 
-/// Whether a form has confirmed a broken rule and still waits for its photo.
+/// Whether the form has a confirmed broken rule, and the photo for it has not arrived yet.
 fn needs_awaited_photo(tally: &TallyPage) -> bool {
     tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string())
         && tally.flags.iter().any(|flag| flag.severity == Severity::Confirm.name())
@@ -29,7 +29,7 @@ fn needs_awaited_photo(tally: &TallyPage) -> bool {
 
 /// Whether a listed form lacks a required photo, without which it cannot be certified.
 pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEntry) -> Result<bool, Failure> {
-    // The list has no severities, so read each form that may be affected.
+    // The list lacks severities, so fetch each form that has both R31 (photos follow) and another rule.
     if form.rules.len() < 2 || !form.rules.contains(&PHOTOS_FOLLOW.to_string()) {
         return Ok(false);
     }
@@ -60,7 +60,7 @@ impl Rights {
         if !is_open || !visitor.is(&["reviewer", "certifier", "super_admin"]) {
             return Ok(Some(Self { reads: false, approves: false, lacks_photo }));
         }
-        // The public history names no accounts. The list of forms shows whether this account read or wrote the form.
+        // Only the list of forms shows whether this account reviewed or wrote the form. The history names no accounts.
         let (contest, village, state) = (&tally.contest, region_of(&tally.station), &tally.state);
         let path = format!("/api/v1/tallies/{contest}?region={village}&state={state}&limit={LIST_MAX}");
         let forms = visitor.client.read::<Forms>(path).await?.value.forms;

@@ -1,6 +1,6 @@
-//! The sums that a form must satisfy within itself, for a second reading.
+//! Checks that the totals on a typed form equal the sums of their parts, as a second reading requires.
 //!
-//! Invariant: the page's script and the server check the same list. Neither uses the first reading.
+//! Invariant: the page's script and the server check the same list of sums. Neither uses the first reading.
 
 use api_contract::dto::contests::Contest;
 use api_site::web::paper::PEOPLE;

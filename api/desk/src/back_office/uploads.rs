@@ -16,7 +16,7 @@ use super::failure::Failure;
 const UNPACKED_BYTES_MAX: u64 = 32 << 20;
 /// Maximum accounts per file, since one page shows all their codes.
 const ACCOUNTS_MAX: usize = 500;
-/// Maximum stations per file. More would outlast the browser's timeout.
+/// Maximum stations per file. Loading more would take longer than a browser waits.
 const STATIONS_MAX: usize = 200_000;
 const FAULTS_MAX: usize = 20;
 
@@ -58,7 +58,7 @@ pub(super) fn read(kind: &str, file: Bytes) -> Result<Upload, Failure> {
     }
 }
 
-/// `add` returns whether the file is still within its limit.
+/// Passes each row of the table to `add`, which returns false once the file has too many accounts or stations.
 fn rows(
     input: Input,
     shape: &Shape,
@@ -86,7 +86,7 @@ fn rows(
 
 /// Accepts a list of contests, a single contest, or a `/contests` response.
 fn contests(input: &Input) -> Result<serde_json::Value, Failure> {
-    // The API accepts no more than this, and parsed JSON takes many times the memory of its text.
+    // Stop at the API's body limit, because parsed JSON takes many times the memory of its text.
     let text = input.text().take(to_u64(BULK_BYTES_MAX));
     let value: serde_json::Value = serde_json::from_reader(text).map_err(|error| {
         let cause = cause!("bukan JSON yang sah, atau lebih dari 4 MB", "not valid JSON, or more than 4 MB");

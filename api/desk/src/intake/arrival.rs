@@ -1,4 +1,4 @@
-//! Receives an upload's body into a quarantine file.
+//! Receives an upload's body into a temporary file, where it stays until it is scanned.
 //!
 //! The upload has a deadline, a size limit and a minimum rate. Only one chunk is held in memory.
 
@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::slots::UploadSlot;
 
-/// Bytes that are gathered before a write. Thousands of slow phones hold that much each.
+/// Size of the write buffer. It is small, because each of thousands of slow uploads has one.
 const PART_BYTES: usize = 16 * 1024;
 
 /// Enforces an upload's deadline and minimum rate.

@@ -24,8 +24,8 @@ impl Fault {
     }
 }
 
-/// Early checks: refuses oversized images and PDFs with active content. The virus scanner flags such PDFs too, but with
-/// unhelpful messages. All other checks come later. Returns the bytes that rewriting an image needs.
+/// The checks before the virus scan: refuses oversized images, and PDFs with active content. The scanner would flag
+/// such PDFs too, but with unhelpful messages. Returns the memory that re-encoding an image needs, in bytes.
 pub(super) fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<u64, Fault> {
     match found {
         Some(kind @ (MediaType::Jpeg | MediaType::Png | MediaType::Webp)) => {

@@ -1,6 +1,6 @@
 //! Threads that decode untrusted files: at most one for each core, within a memory budget.
 //!
-//! They run at low priority, so uploads do not slow down reports. A decoder panic fails only that file.
+//! They run at low priority, so uploads do not slow down the writes of forms. A decoder panic fails only its own file.
 
 use std::num::NonZero;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 /// The same niceness as the public listener's threads.
 const NICENESS: i32 = 10;
-/// Memory of all running decoders. The largest image needs most of it.
+/// Memory budget for all running decoders together. One image of the largest allowed size needs most of it.
 const MEMORY_BYTES_MAX: u32 = 512 * 1024 * 1024;
 const TURN_MAX: Duration = Duration::from_millis(UPLOAD_TURN_MS_MAX);
 
@@ -23,7 +23,7 @@ pub(super) struct Decoders {
     memory: Arc<Semaphore>,
 }
 
-/// A thread and memory for one file.
+/// Reserves one decoder thread, and memory, for one file.
 pub(super) struct DecoderPermit([OwnedSemaphorePermit; 2]);
 
 impl Default for Decoders {

@@ -34,15 +34,15 @@ use tally::ids::AccountId;
 use tally::units;
 use tokio::sync::Semaphore;
 
-/// Chunk size for reads from quarantine.
+/// Chunk size for reading an upload's temporary file.
 const PART_BYTES: usize = 256 * 1024;
-/// Memory for a file of any type but JPEG. Its header does not show how far its compressed parts expand.
+/// Memory reserved for checking a non-JPEG file. It is fixed, because the header does not show the decompressed size.
 const UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
 
 /// State shared by all uploads on a node.
 pub struct Intake {
     upload_slots: Arc<UploadSlots>,
-    /// Taken only after the whole body has arrived, so a slow phone holds none.
+    /// Limits the uploads being checked or stored. A permit is taken after the body arrives, so slow phones hold none.
     processing: Semaphore,
     decoders: Decoders,
 }
@@ -60,7 +60,7 @@ impl Intake {
 
 /// The request headers that describe an upload.
 pub struct UploadHeaders {
-    /// `None` if the client leaves the type to the bytes, as generated clients do.
+    /// `None` for `application/octet-stream`, which generated clients send. The type is then detected from the bytes.
     media_type: Option<MediaType>,
 }
 
@@ -116,8 +116,8 @@ pub async fn receive(
     Ok(ports.attachments.store(bytes, media_type, scan).await?)
 }
 
-/// Runs a check of the whole file on a decoder thread. The file is loaded only once its `size` and the `memory` of the
-/// check are reserved.
+/// Runs a check of the whole file on a decoder thread. It loads the file only after reserving memory for both the file
+/// (`size`) and the check (`memory`).
 async fn check_whole_file<T: Send + 'static>(
     intake: &Intake,
     file: &dyn ScratchFile,

@@ -57,7 +57,7 @@ fn unreadable(error: &ImageError) -> PhotoFault {
     }
 }
 
-/// Checks the dimensions in the header against the limits, and returns the bytes that [`rewrite`] needs. An unreadable
+/// Checks the dimensions in the header against the limits, and returns the memory that [`rewrite`] needs. An unreadable
 /// header passes here and fails later.
 #[expect(clippy::arithmetic_side_effects, reason = "`open_decoder` has checked both limits")]
 pub(super) fn measure(media_type: MediaType, bytes: &[u8]) -> Result<u64, PhotoFault> {
@@ -112,7 +112,7 @@ fn encode_jpeg(pixels: DynamicImage) -> io::Result<Vec<u8>> {
         return Err(io::ErrorKind::InvalidInput.into());
     }
     let mut encoder = Compress::new(colours);
-    // The settings of libjpeg-turbo. Those of MozJPEG trade time for smaller files.
+    // Use the defaults of libjpeg-turbo. The defaults of MozJPEG give smaller files, but are slower.
     encoder.set_fastest_defaults();
     encoder.set_size(width, height);
     encoder.set_quality(JPEG_QUALITY);

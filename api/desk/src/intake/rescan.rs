@@ -75,7 +75,7 @@ impl Rescan {
     async fn scan_one(&self, ports: &Ports, id: AttachmentId) -> Result<(), String> {
         let reader = match ports.attachments.open(id).await {
             Ok(reader) => reader,
-            // Deleted since it was listed, because no form refers to it. A damaged one is not served.
+            // Skip an attachment that was deleted as unused after the listing. Skip a damaged one, as it is not served.
             Err(AttachmentError::Unknown | AttachmentError::Damaged) => return Ok(()),
             Err(error) => return Err(error.to_string()),
         };

@@ -49,7 +49,7 @@ impl UploadSlots {
 
 impl UploadSlot {
     /// Counts bytes that have arrived, and returns this upload's size. Fails with 503 if all uploads together are too
-    /// large. An announced length reserves nothing, so a client cannot use up the budget without sending.
+    /// large. `Content-Length` reserves nothing, so a client cannot use up the budget without sending data.
     pub(super) fn grow(&mut self, bytes: u64) -> Result<u64, Problem> {
         let mut usage = self.slots.usage.lock();
         let total = usage.bytes.checked_add(bytes).filter(|total| *total <= UPLOADS_BYTES_MAX.into());
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_beyond_the_budget_are_refused_until_an_upload_ends() {
+    fn upload_above_the_shared_byte_budget_is_refused_until_another_ends() {
         let slots = UploadSlots::new(2);
         let [mut first, mut second] = [1, 2].map(|account| slots.take(AccountId(account)).unwrap());
         first.grow(u64::from(UPLOADS_BYTES_MAX) - 1).unwrap();

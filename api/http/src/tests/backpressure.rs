@@ -9,7 +9,7 @@ use super::*;
 const HELD_MAX: u64 = 30;
 
 #[tokio::test]
-async fn slow_reader_limits_pipelined_responses() {
+async fn server_answers_few_pipelined_requests_ahead_of_a_slow_client() {
     const REQUESTS: u64 = 100;
     let running = start(generous_limits(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;

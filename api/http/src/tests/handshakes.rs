@@ -4,10 +4,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::*;
 
-/// The per-address share of 16 slots.
+/// The per-address handshake limit when the listener has 16 handshake slots.
 const SHARE: usize = 8;
 
-/// A fake handshake of two bytes.
+/// A fake handshake that completes once the client has sent two bytes.
 #[derive(Default)]
 struct FakeHandshake {
     begun: AtomicUsize,

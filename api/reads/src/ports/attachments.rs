@@ -1,7 +1,8 @@
 //! Ports for uploading, scanning and serving attachments.
 //!
-//! Invariant: bytes are streamed in chunks. An upload stays in quarantine until the scanner has read all of it, and is
-//! acknowledged once a majority of the nodes or the bucket has it. A reader serves only bytes that were verified against their hash.
+//! Invariant: bytes are streamed in chunks. An upload stays in a temporary file until the scanner has read all of it.
+//! It is acknowledged once the bucket or a majority of the nodes has it. Downloads serve only bytes that were verified
+//! against their hash.
 
 use api_contract::dto::attachments::LostAttachments;
 use api_contract::dto::storage::StorageStatus;
@@ -106,7 +107,7 @@ pub trait Scanner: Send + Sync + 'static {
 
 /// Photos and scans of forms, on the nodes or in a bucket.
 pub trait Attachments: Send + Sync + 'static {
-    /// Fails if an upload would be refused now, so that its body need not be received.
+    /// Fails if an upload would be refused at this moment. Call it first, to avoid receiving a body in vain.
     fn admit(&self) -> Result<(), AttachmentError>;
     /// Stores an upload. Resolves once a majority has it on disk, or the bucket has confirmed it.
     fn store(
@@ -136,7 +137,7 @@ pub trait Attachments: Send + Sync + 'static {
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
     /// Stores a new scan result on this node. Also updates the verdict in the bucket if it differs.
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>>;
-    /// Where attachments are stored, and this node's progress in a move.
+    /// Where attachments are stored, and this node's progress in moving them to or from the bucket.
     fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>>;
     /// Checks that this node can use its configured bucket.
     fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>>;

@@ -11,8 +11,8 @@ pub struct Freshness {
     pub node: NodeId,
     /// The log index that the node has applied.
     pub index: u64,
-    /// Upper bound on staleness in milliseconds: the time since a leader last confirmed a quorum, with all its earlier
-    /// writes applied here. `-1` if that never happened.
+    /// Upper bound on staleness in milliseconds: the time since a leader last confirmed its quorum. A confirmation
+    /// counts once this node has applied all writes before it. `-1` if there was none.
     pub leader_age_ms: i64,
     /// This node's uptime when the values were read.
     pub at: Duration,

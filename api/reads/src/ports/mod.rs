@@ -1,7 +1,7 @@
 //! The traits through which the HTTP layer uses the rest of a node.
 //!
 //! Invariant: nothing here depends on Raft, a disk or a socket. `node` implements these traits on the cluster; tests
-//! implement them on the model.
+//! implement them on the in-memory model of the state.
 
 mod attachments;
 mod backups;
@@ -87,7 +87,7 @@ pub trait Queries: Send + Sync + 'static {
     fn freshness(&self) -> Freshness;
     /// Changes whenever the applied index does.
     fn applied(&self) -> tokio::sync::watch::Receiver<u64>;
-    /// Takes the set of pages invalidated since the last call. Only the publisher may call this.
+    /// Takes the set of pages invalidated since the last call. Only the publisher, which renders pages, may call this.
     fn take_dirty(&self) -> DirtyPages;
     /// Makes the next [`Self::take_dirty`] return [`DirtyPages::All`].
     fn mark_dirty(&self);
@@ -114,9 +114,9 @@ pub trait Operations: Send + Sync + 'static {
     fn serves_officers(&self) -> bool;
     /// Whether Raft's main loop responds. Waits at most a second, and needs no leader.
     fn live(&self) -> BoxFuture<'_, HealthCheck>;
-    /// Checks of public readiness: state open, pages rendered. Never blocks.
+    /// Checks readiness for the public: the state is open and the pages are rendered. Never blocks.
     fn ready_public(&self) -> Vec<HealthCheck>;
-    /// Checks of officer readiness: recovered, leader heard, disk. Never blocks.
+    /// Checks readiness for officers: recovery is done, a leader is in contact, the disk has space. Never blocks.
     fn ready_officer(&self) -> Vec<HealthCheck>;
     /// Allocates the next node number.
     fn allocate_node(&self) -> BoxFuture<'_, Result<NodeId, OperationError>>;

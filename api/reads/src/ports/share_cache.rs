@@ -1,4 +1,5 @@
-//! A node's cache of turnout and invalid-vote shares, for regions where they must be computed from the forms.
+//! A node's cache of turnout and invalid-vote percentages. It is for regions with partial forms, where the stored sums
+//! cannot give them.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +21,7 @@ struct Cached {
     count: usize,
 }
 
-/// The shares of regions with partial forms.
+/// The cached turnout and invalid-vote percentages of regions with partial forms.
 #[derive(Default)]
 pub struct ShareCache(Mutex<Cached>);
 

@@ -20,7 +20,7 @@ pub struct NodeSummary {
     pub release: String,
     /// Newest feature level that this release knows.
     pub level_newest: u32,
-    /// The last leaderships seen here, oldest first.
+    /// The most recent leaders that this node has seen, oldest first.
     pub leaderships: Vec<Leadership>,
     /// How often the leader changed since the node started.
     pub leader_changes: u64,
@@ -40,7 +40,7 @@ pub struct NodeSummary {
     pub clock_deviation_ms: Option<i64>,
     /// Attachments that accepted forms refer to and that this node still lacks.
     pub attachments_missing: u64,
-    /// The missing attachments that no node has.
+    /// How many of the missing attachments are on no node at all.
     pub attachments_lost: u64,
     /// The virus scanner's error, if its last scan failed recently.
     pub scanner_failure: Option<String>,

@@ -11,7 +11,8 @@ use super::share_cache::ShareCache;
 
 /// A consistent view of the state at one index. Calls are short reads of memory or local disk.
 pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
-    /// The latest instant at which the view was known to contain all acknowledged writes. Taken before pinning.
+    /// The latest instant at which the view was known to contain all acknowledged writes. It is read before the view's
+    /// snapshot is taken, so it never overstates freshness.
     fn confirmed(&self) -> ConfirmationTime;
     /// This node's public URL without a trailing slash, for links in content that is read outside the site.
     fn public_url(&self) -> &str;
@@ -21,7 +22,7 @@ pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
         None
     }
-    /// Whether the nation's map shows who leads. An operator can turn that off.
+    /// Whether the national map shows the leading candidate or party of each region. An operator can turn that off.
     fn maps_leaders(&self) -> bool {
         true
     }

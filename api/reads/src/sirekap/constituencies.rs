@@ -1,4 +1,4 @@
-//! `hhcd`: sums by constituency, and the keys that Sirekap's files give to constituencies and candidates.
+//! Sirekap's `hhcd` files, which have sums by constituency, and its JSON keys for constituencies and candidates.
 //!
 //! Invariant: a candidate has one key in all files. It is a number that no other candidate of the election has.
 
@@ -56,7 +56,7 @@ pub(super) fn with_candidates<'c>(
     Cow::Owned(Contest { options: only.options.iter().enumerate().map(keyed).collect(), ..only.clone() })
 }
 
-/// The options of a constituency with their positions, by the key of their party.
+/// Groups a constituency's options by the ID of their party. Each option comes with its position in the contest.
 pub(super) fn party_lists<'e>(
     election: &'e Election,
     constituency: &'e Constituency,

@@ -29,7 +29,7 @@ pub(super) fn percent(reported: u64, stations: u64) -> Value {
     Value::from(f64::from(u16::try_from(hundredths).unwrap_or(10_000)) / 100.0)
 }
 
-/// A line of a `table`. Only a station has a `kind` of count.
+/// Adds the progress fields to one entry of a file's `table`. `kind` is a station's kind of count; `None` for a region.
 pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kind: Option<&str>) -> Value {
     row.insert("psu".to_owned(), Value::from(count_kind_label(kind)));
     row.insert("persen".to_owned(), percent(reported, stations));
@@ -37,7 +37,7 @@ pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kin
     Value::Object(row)
 }
 
-/// A file of sums, without `psu`.
+/// A file of sums, without the key `psu` (the kind of count), which only some such files have.
 pub(super) fn sums_file(
     page: &ResultsPage,
     contest: &Contest,

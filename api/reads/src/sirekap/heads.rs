@@ -1,4 +1,4 @@
-//! The files of Sirekap's site for regional heads (Pilkada). Their numbers are under the JSON key `tungsura`.
+//! Sirekap's files for elections of governors, regents and mayors (Pilkada). Counts are under the JSON key `tungsura`.
 //!
 //! Invariant: a line has votes only if its region lies within one contest. Other lines have only progress.
 

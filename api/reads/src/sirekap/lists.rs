@@ -1,4 +1,4 @@
-//! Sirekap's lists: options, parties, candidates, regions and constituencies. No form changes them.
+//! Sirekap's lists: options, parties, candidates, regions and constituencies. They depend only on master data.
 
 use api_contract::dto::text::station_name;
 use serde_json::{Map, Value, json};
@@ -81,7 +81,7 @@ pub(super) fn candidates(catalog: &Catalog, code: ContestId, by_party: bool) -> 
     Some(Value::Object(lists.collect()))
 }
 
-/// The constituencies of a council. The list of the DPR and those of a DPRD name their fields differently.
+/// The constituencies of a council. Field names differ between the national council (DPR) and regional ones (DPRD).
 pub(super) fn constituencies(election: &Election, council: RegionCode) -> Value {
     let lines = election.constituencies_in(council).iter().filter_map(|part| {
         let ((code, number), name) = (code_of(&part.contest)?, &part.contest.name);

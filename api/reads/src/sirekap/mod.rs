@@ -29,12 +29,12 @@ pub enum SirekapFile {
     NationalConstituencies(ContestId),
     /// `/pemilu/caleg/partai/{dapil}.json` and `/pemilu/caleg/dpd/{dapil}.json`.
     Candidates {
-        /// The identifier of its contest, with `dapil` in place of the election.
+        /// `dapil-` and the constituency's code. The prefix is a placeholder, because the path names no election.
         code: ContestId,
         /// Whether its candidates are on party lists.
         by_party: bool,
     },
-    /// `/pemilu/hhcw/{contest}/...`: sums of a region and of what lies below it.
+    /// `/pemilu/hhcw/{contest}/...`: sums of a region and of its direct children.
     Results(ContestId, RegionCode),
     /// `/pemilu/hhcd/{election}/{council}.json`: sums of a council and of its constituencies.
     Council(ContestId, RegionCode),
@@ -186,7 +186,7 @@ mod tests {
     use crate::ports::Queries as _;
 
     #[test]
-    fn files_have_absolute_image_urls_and_timestamps() {
+    fn sirekap_files_have_absolute_image_urls_and_timestamps() {
         let country = Country::new();
         let code = station("3101011001001");
         country.report(code, counted([90, 41, 7]));

@@ -1,4 +1,4 @@
-//! `hhcw`: the sums of a region and of the regions or stations below it.
+//! Sirekap's `hhcw` files: the sums of a region and of the regions or stations below it.
 
 use api_contract::dto::results::{ResultChild, Totals};
 use api_contract::words::count_kind_label;

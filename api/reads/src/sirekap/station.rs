@@ -1,4 +1,4 @@
-//! The file of one station.
+//! Sirekap's file for the form of one station.
 
 use api_contract::dto::results::Totals;
 use serde_json::{Map, Value, json};
@@ -80,7 +80,7 @@ fn party_lists(election: &Election, constituency: &Constituency, form: Option<&F
     json!({ "chart": chart, "caleg": candidates, "kode_dapil": code_of(contest).map(|(code, _)| code) })
 }
 
-/// Parts I, I.B and V; `None` unless all of them are known.
+/// The `administrasi` block: registered voters, turnout, and valid, invalid and total votes. `None` if any is unknown.
 fn administration(form: &Form) -> Option<Value> {
     let Turnout { dpt, dptb, dpk, total } = form.turnout?;
     let mut block = Map::new();

@@ -1,6 +1,6 @@
 //! Tables as files: CSV, XLSX, PDF.
 //!
-//! All three formats hold the same cells in the same order and identify their subject and source. Text is never
+//! All three formats hold the same cells in the same order. XLSX and PDF also show a title and a source. Text is never
 //! interpreted as a formula.
 
 mod csv_file;

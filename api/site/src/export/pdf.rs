@@ -24,7 +24,7 @@ const ROWS_PER_PAGE: usize = 33;
 const GAP: f32 = 8.0;
 /// Maximum column width.
 const COLUMN_MAX: f32 = 210.0;
-/// The minimum fraction of their width that text columns keep when counts need the space.
+/// Text columns shrink down to this fraction of their width before numeric columns shrink too.
 const TEXT_SHRINK_MIN: f32 = 0.3;
 /// Helvetica's glyph widths from space to tilde, in thousandths of the font size. Other glyphs are estimated.
 const WIDTHS: [u16; 95] = [

@@ -19,7 +19,7 @@ use self::encoding::Encoding;
 
 /// The content security policy of all pages: only same-origin styles, scripts, images and data.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-/// [`POLICY`] with the origin of a CDN, which browsers check after a redirect too.
+/// [`POLICY`] plus the CDN as an image source. Photo URLs redirect there, and browsers check redirect targets too.
 static CDN_POLICY: OnceLock<String> = OnceLock::new();
 /// The policy of the pages that other sites may embed. They have no form.
 const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
@@ -56,7 +56,8 @@ pub enum Kind {
     Notice,
     /// An immutable file with a content hash in its URL. Holds the media type.
     Asset(&'static str),
-    /// The current file, served for a URL with another hash. Other nodes may run the release that the URL belongs to.
+    /// This release's file, served for a URL with the hash of another release. It is cached only briefly, because other
+    /// nodes may run that release and have the right file.
     AssetOfNow(&'static str),
 }
 
@@ -113,8 +114,8 @@ impl Page {
         Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY)
     }
 
-    /// Creates a page with a gzip variant. [`Self::compress`] adds Brotli at its highest quality, which is too slow for a
-    /// request to wait for. For files compressed once per process.
+    /// For files that are compressed once per process. Builds the gzip variant at once. Brotli at its highest quality
+    /// is too slow for a request to wait for, so [`Self::compress`] adds it later.
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
         let page = Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY_MAX);
         page.gzip();

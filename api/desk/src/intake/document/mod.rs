@@ -42,7 +42,7 @@ const ACTIVE: [&[u8]; 11] = [
     b"GoToE",
     b"Rendition",
 ];
-/// Names of active content that are too short to search for in compressed data.
+/// Names of active content that are short enough to occur by chance in compressed data. The raw scan ignores them.
 const ACTIVE_SHORT: [&[u8]; 6] = [b"JS", b"AA", b"XFA", b"Movie", b"Sound", b"EF"];
 const ENCRYPTED: &[u8] = b"Encrypt";
 const PACKED: &[u8] = b"ObjStm";
@@ -81,15 +81,15 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
     let packed = scan_raw_names(bytes)?;
     let mut scan = TokenScan::default();
     scan.document(bytes)?;
-    // A mismatch means an object stream hidden in a comment, string or other stream, which some viewers would still
-    // find.
+    // If the two counts differ, an object stream is hidden in a comment, string or other stream. Some viewers would
+    // still find it.
     if scan.packed != packed {
         return Err(DocumentFault::Opaque);
     }
     objects(bytes)
 }
 
-/// Checks for long active names at every slash, regardless of syntax. Returns the number of object stream markers.
+/// Checks the name after every slash against `ACTIVE`, ignoring PDF syntax. Returns the number of `/ObjStm` markers.
 fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     let mut packed = 0_usize;
     for (offset, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {

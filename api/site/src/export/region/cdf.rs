@@ -1,7 +1,7 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Votes equal those of `/results` for the same view. Counts that readers divide by each other are of the same forms, or
-//! left out. Facts that the format has no field for, such as held forms, go into its notes.
+//! Votes equal those of `/results` for the same view. Two counts that form a ratio, such as turnout and registered
+//! voters, are summed over the same forms or else omitted. Facts without a field, such as held forms, go into `Notes`.
 
 use std::collections::BTreeMap;
 

@@ -20,7 +20,7 @@ pub(super) struct Source {
     pub(super) region: RegionCode,
 }
 
-/// The notes about disqualifications. The general note comes first, because a sheet shows only a few notes.
+/// The notes about disqualifications. The general note comes first, because a PDF page shows only the first few.
 fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut notes = crate::web::disqualifications(view, contest, region);
     if !notes.is_empty() {

@@ -1,6 +1,6 @@
 //! The columns of a station's row: location, form state and every box of the form.
 //!
-//! The columns depend only on the contest. The last two let an import check where a row comes from.
+//! The columns depend only on the contest. The last two let an import check each row's contest and kind of count.
 //! An unknown value is empty, never zero.
 
 use api_contract::dto::text::station_name;

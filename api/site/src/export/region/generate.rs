@@ -1,7 +1,7 @@
 //! Generates one export file.
 //!
-//! The file shows the state at the start of its generation. Its size counts against the disk budget until its last
-//! reader closes it. An abandoned file is deleted.
+//! The file shows the state at the start of its generation. Its size counts against the disk budget until it has left
+//! the cache and its last download has ended. If generation is abandoned, the partial file is deleted.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -28,7 +28,6 @@ pub enum Format {
 
 impl Format {
     const ALL: [(Self, &'static str, &'static str); 8] = [
-        // Longest extension first, so that `.cdf.json` does not match as `.json`.
         (Self::Cdf, "cdf.json", "application/json"),
         (Self::Json, "json", "application/json"),
         (Self::PeopleCsv, "people.csv", CSV),

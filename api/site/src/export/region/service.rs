@@ -1,8 +1,8 @@
 //! The export cache. It generates files in the background and shares each among all requests for it.
 //!
-//! One file is generated at a time, with a bounded queue. Generation continues after a request times out, so a retry
-//! finds the file even if the count has moved on: a file stays cached until its successor is ready. Both the cached
-//! files and all open files have a size limit.
+//! One file is generated at a time, with a bounded queue. Generation continues after a request times out, and a file
+//! stays cached until a newer one is ready. A retry therefore gets a file even if more forms have arrived meanwhile.
+//! There is one size limit for the cached files, and one for all open files.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,10 +25,10 @@ const CACHE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 const BYTES_MAX: u64 = 2 * CACHE_BYTES_MAX;
 /// Age at which a file is regenerated even if the count is unchanged, since region names may have changed.
 const RENEWED_AFTER: Duration = Duration::from_mins(5);
-/// Timeouts for queueing and for generation. The second also bounds how long a view stays pinned.
+/// Timeouts for queueing and for generation. `GENERATION_MAX` also bounds how long an export holds a state view open.
 const QUEUE_MAX: Duration = Duration::from_mins(5);
 const GENERATION_MAX: Duration = Duration::from_mins(1);
-/// Cache lifetime: long enough for the successor to finish in the worst case.
+/// How long a file stays cached: long enough for its replacement to be generated in the worst case.
 const LIFETIME: Duration = RENEWED_AFTER.saturating_add(QUEUE_MAX).saturating_add(GENERATION_MAX);
 /// How long a request waits. Generation continues afterwards.
 const WAIT_MAX: Duration = Duration::from_secs(25);
@@ -42,7 +42,7 @@ pub struct ExportFreshness {
     pub epoch: u64,
     /// The current version of the region's sums. An older file is acceptable if a current one is not ready in time.
     pub version: u64,
-    /// The minimum log index, which is never relaxed.
+    /// The minimum log index. A file below it is never served, not even as a fallback.
     pub index: u64,
 }
 
@@ -56,7 +56,7 @@ impl ExportFreshness {
 struct CachedExport {
     file: Arc<ExportFile>,
     since: Instant,
-    /// Whether it took longer than [`WAIT_MAX`].
+    /// Whether queueing and generating this file took longer than [`WAIT_MAX`].
     late: bool,
 }
 
@@ -256,7 +256,7 @@ impl Exports {
         next
     }
 
-    /// Waits in the queue, then generates the file. No view is pinned while it waits.
+    /// Waits in the queue, then generates the file. A waiting job holds no state view open.
     async fn generate_queued(&self, job: ExportJob) -> Outcome {
         let turn = tokio::time::timeout(QUEUE_MAX, self.generator.acquire()).await;
         let Ok(Ok(_turn)) = turn else { return Err(Failure::Overloaded) };

@@ -17,11 +17,11 @@ use super::Format;
 use super::tests::file;
 use crate::web::{Conditions, Target, render};
 
-/// Two villages of one district, and one of another province.
+/// The stations in use: those of two villages in one district, and of one village in another province.
 const STATIONS: usize = 9;
 
-/// A form whose missing numbers are chosen by the bits of `parts`. From 248 up, the voter list has only 40 voters,
-/// which can be less than the turnout.
+/// A form whose missing parts are chosen by the bits of `parts`. If `parts` is 248 or more, the form has only 40
+/// registered voters, so its turnout can exceed 100 %.
 fn partial_form(votes: [u32; 3], parts: u8) -> Form {
     let (whole, has) = (form(votes), |bit: u8| parts & (1 << bit) == 0);
     let registered =
@@ -35,7 +35,7 @@ fn partial_form(votes: [u32; 3], parts: u8) -> Form {
     }
 }
 
-/// The command of a step. The rules may refuse it.
+/// Converts a random step of the property test to a command, which the state machine may refuse.
 fn command(view: &dyn StateView, (kind, place, votes, parts): (u8, usize, [u32; 3], u8)) -> Command {
     let (station, reason) = (station_codes()[place], "uji".to_owned());
     let revision = view.tally(&ppwp(), station).unwrap().map_or(0, |tally| tally.revision);
@@ -72,7 +72,7 @@ fn pairs(view: &dyn StateView, region: RegionCode) -> Vec<(u64, u64)> {
     station_codes().into_iter().filter(|code| region.contains(code.village())).filter_map(pair).collect()
 }
 
-/// The shares in a text, in hundredths of a percent.
+/// The percentages that appear in the HTML, in hundredths of a percent.
 fn shares(html: &str) -> Vec<u64> {
     let before_signs = html
         .rsplit('%')
@@ -120,7 +120,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 24, rng_seed: RngSeed::Fixed(49), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn share_exceeds_100_percent_only_if_a_form_does(
+    fn percentage_exceeds_100_only_if_a_form_has_more_turnout_than_registered_voters(
         steps in prop::collection::vec((0..14_u8, 0..STATIONS, [0..90_u32, 0..90, 0..90], any::<u8>()), 10..30),
     ) {
         let country = Country::new();

@@ -1,4 +1,4 @@
-//! The region's children as sheets to print.
+//! Builds the printable tables (sheets) of a region's results, with a row for each child region or station.
 //!
 //! Every option has a column on one of the sheets, with a note that names it. Every sheet has the totals.
 
@@ -103,7 +103,7 @@ fn row(
     stations: u64,
 ) -> Vec<Value> {
     let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
-    // Votes without totals mean that the source lacked the totals, so they are unknown rather than zero.
+    // If there are votes but the valid and total sums are 0, the forms omitted those sums. Show them as unknown.
     let summed = totals.filter(|totals| {
         totals.total > 0 || totals.valid > 0 || totals.votes.0.iter().all(|(_, votes)| *votes == 0)
     });

@@ -26,7 +26,7 @@ use crate::export::workbook::{Style, Workbook};
 /// Target chunk size before compression. A chunk may exceed it by one village.
 const CHUNK_BYTES: usize = 512 * 1024;
 
-/// A file of stations.
+/// The format of a file that has one entry per station.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Kind {
     /// RFC 4180.

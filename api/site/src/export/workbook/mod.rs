@@ -21,7 +21,7 @@ const HEAD_ROWS: u32 = 3;
 /// Width of columns, in characters.
 const TEXT_WIDTH: u16 = 28;
 const COUNT_WIDTH: u16 = 14;
-/// Spreadsheets store numbers as floats and keep only 15 digits.
+/// Larger counts are written as text, because spreadsheets keep only 15 digits of a number.
 const COUNT_MAX: u64 = 999_999_999_999_999;
 
 const SHEET: &str = "xl/worksheets/sheet1.xml";

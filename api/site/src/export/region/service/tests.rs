@@ -68,7 +68,7 @@ impl Node {
         self.exports.get(order, wanted, begin).await
     }
 
-    /// The log index of the file that such a request returns.
+    /// Like `file`, but returns only the log index of the file.
     async fn file_index(&self, index: u64) -> Result<u64, Failure> {
         self.file(index).await.map(|file| file.index)
     }
@@ -143,7 +143,7 @@ async fn open_downloads_count_against_the_disk_budget() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn busy_generator_falls_back_to_the_previous_file() {
+async fn previous_export_is_served_while_the_generator_is_busy() {
     let node = Node::new(1, 1);
     assert_eq!(node.file_index(0).await, Ok(0));
     node.form();
