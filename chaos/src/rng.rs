@@ -34,7 +34,7 @@ impl Rng {
         self.below(100) < times
     }
 
-    /// A separate generator for one component, so that its draws do not affect the others.
+    /// A separate generator for the component `part`, so that its draws do not shift those of other components.
     pub(crate) fn of(seed: u64, part: u64) -> Self {
         let mut mixed = Self::new(seed ^ part.wrapping_mul(0xd6e8_feb8_6659_fd93));
         Self::new(mixed.next())
@@ -61,7 +61,7 @@ impl Rng {
         self.below(2) == 1
     }
 
-    /// A random string of `length` letters and digits.
+    /// A random string of `length` characters: letters, digits, `-` and `_`.
     pub(crate) fn text(&mut self, length: usize) -> String {
         const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
         let mut text = String::with_capacity(length);

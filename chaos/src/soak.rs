@@ -62,7 +62,7 @@ pub struct Total {
     unknown: u64,
     /// Longest waits around faults, by fault.
     waits: BTreeMap<String, Vec<u64>>,
-    /// Verdicts by promise: kept, broken, open.
+    /// For each promise, the numbers of runs in which it was kept, broken and undecided.
     verdicts: BTreeMap<String, [u64; 3]>,
 }
 
@@ -100,7 +100,7 @@ impl Total {
         }
     }
 
-    /// Share of the time outside gaps of more than 100 ms, in percent with three decimals.
+    /// The share of time in which writes were answered, in percent with three decimals. Gaps up to 100 ms are ignored.
     pub fn availability_percent(&self) -> String {
         percent_available(self.took_us, self.missing_us)
     }
@@ -173,7 +173,7 @@ const BROKEN: i32 = 1;
 const HARNESS: i32 = 3;
 const SKIPPED: i32 = 4;
 
-/// The more severe of two exit codes, in this order: broken, harness, too little, skipped, kept.
+/// The more severe of two exit codes. From most to least severe: broken, harness failure, inconclusive, skipped, kept.
 fn most_severe(one: i32, other: i32) -> i32 {
     let severity = |code: i32| match code {
         0 => 0,

@@ -1,11 +1,11 @@
 //! Chooses the next review or certification step for a form: usually one that advances it, sometimes a random one.
 //!
-//! Invariant: the state here comes from answers to clients. It is never checked, so it may be stale or wrong.
+//! Invariant: the clients' view of a form comes from their responses. No checker uses it, so it may be stale or wrong.
 
 use crate::checkers::readings::life::{FormAction, FormStepRequest, Level};
 use crate::rng::Rng;
 
-/// Whether a change is large (R27): another option leads, or an option's votes change by more than 50.
+/// Whether a correction is large (rule R27): the winning option changes, or an option's votes change by more than 50.
 pub(crate) fn is_large_change(old: [u64; 3], new: [u64; 3]) -> bool {
     const VOTES_CHANGE_MAX: u64 = 50;
     let leader = |votes: [u64; 3]| {
@@ -23,7 +23,7 @@ pub(crate) struct FormSnapshot {
     pub(crate) state: String,
     pub(crate) revision: u32,
     pub(crate) value: u64,
-    /// The second reading, while it differs from the form.
+    /// The value that a reviewer read, as long as it differs from the stored form.
     read: Option<u64>,
     pub(crate) author: u64,
     /// Whether the form was corrected, so that a large change may be waiting for approval.
@@ -54,7 +54,7 @@ impl FormSnapshot {
         (self.state, self.revision) = (state.to_owned(), revision);
     }
 
-    /// Chooses the next step. `new` is an unused form number.
+    /// Chooses the next step. `new` is an unused value, for a step that writes or reads a different form.
     pub(crate) fn next(&self, new: u64, rng: &mut Rng) -> FormAction {
         let level = Level::UPWARDS.get(rng.index(4)).copied().unwrap_or(Level::District);
         let write = FormAction::Write { value: new, reason: rng.percent(70) };
@@ -62,7 +62,7 @@ impl FormSnapshot {
             return FormAction::Write { value: new, reason: false };
         }
         let drawn = rng.below(100);
-        // A differing reading: the second reader's, or a new one.
+        // A reading that differs from the stored form: the earlier reviewer's value, or a new one.
         let other = self.read.filter(|_| rng.percent(70)).unwrap_or(new);
         match (self.state.as_str(), drawn) {
             ("reported" | "reviewed", 0..20) if self.corrected => FormAction::Approve,

@@ -1,4 +1,4 @@
-//! Runs a scenario of the library, prints its report, and chooses the exit code.
+//! The subcommands of `rakit-chaos`: each runs a scenario, prints its report, and chooses the exit code.
 
 use std::fmt::Display;
 use std::io::Write as _;

@@ -17,7 +17,7 @@ use crate::types::{Answers, TypeConfig};
 /// Capacity of the thread's queue, in batches. openraft sends one at a time.
 const QUEUE_ROUNDS: usize = 4;
 
-/// The entries of one batch. Those that were proposed here have a responder.
+/// The entries of one batch. Entries that this node proposed have a responder.
 #[derive(Default)]
 pub(crate) struct Round {
     pub(crate) entries: Vec<LogEntry>,
@@ -68,7 +68,7 @@ impl<E: Engine> Applier<E> {
 
     fn apply(&self, round: Round) -> Result<(), StoreError> {
         self.machine.apply(round.entries).map(|answers| {
-            // Update the applied index before any answer is sent. Its watchers are notified only after the callers.
+            // Set the applied index before the callers get their answers. `run` notifies the index's watchers later.
             self.applied.send_if_modified(|applied| {
                 *applied = index_of(&self.machine);
                 false

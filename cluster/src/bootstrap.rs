@@ -1,7 +1,7 @@
 //! Bootstraps a new cluster: its members, its name and its first items.
 //!
 //! Invariant: a cluster is founded once. A second attempt is refused, unless the first was interrupted: then it
-//! resumes. The name and the first items are one log entry, so no node ever serves a state between them.
+//! resumes. The name and the first items share one log entry, so no node ever serves a half-founded cluster.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

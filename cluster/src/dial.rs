@@ -9,7 +9,7 @@ use futures_util::future::BoxFuture;
 use tally::ids::NodeId;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// The traffic class of a connection. Each has its own connection, which avoids head-of-line blocking.
+/// A class of peer traffic. Each class has its own connection, which avoids head-of-line blocking.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Purpose {
     /// Votes, heartbeats, leadership transfers and reads.

@@ -17,7 +17,7 @@ use crate::runtime::{self, Instant};
 use crate::space::DiskLevel;
 use crate::types::{RaftEntry, TypeConfig, voters};
 
-/// The free space on this node's disk, combined with the levels that peers report.
+/// Tracks the free space on this node's disk, and the disk space levels that peers report.
 pub(crate) struct DiskMonitor<E: Engine> {
     node: Arc<LocalNode<E>>,
     greetings: Arc<Greetings<E>>,
@@ -72,7 +72,7 @@ impl<E: Engine> DiskMonitor<E> {
         }
     }
 
-    /// A member's last reported level, or `Plenty` if it has not reported.
+    /// A member's last reported disk space level, or `Plenty` if it has not reported.
     pub(crate) fn pressure_of(&self, id: NodeId) -> DiskLevel {
         if id == self.node.id() {
             return self.pressure();
@@ -80,7 +80,7 @@ impl<E: Engine> DiskMonitor<E> {
         self.greetings.reports().get(&id).map(|report| report.pressure).unwrap_or_default()
     }
 
-    /// Whether a majority of the voters is at this level or worse.
+    /// Whether a majority of the voters is at this disk space level or a worse one.
     pub(crate) fn majority_is(&self, pressure: DiskLevel) -> bool {
         // Fast path: every write calls this, and disks are rarely low on space.
         if self.pressure() < pressure && !self.greetings.any_report(|report| report.pressure >= pressure) {
@@ -92,8 +92,8 @@ impl<E: Engine> DiskMonitor<E> {
         short > voters.len() / 2
     }
 
-    /// Whether disk space allows a write by `principal`. Refreshes all levels before it refuses, because one disk may
-    /// have recovered while another filled up.
+    /// Whether disk space allows a write by `principal`. Before it refuses, it measures all disks again: old reports
+    /// can show a full majority when one disk has recovered while another filled up.
     pub(crate) async fn allows_write_by(&self, principal: Principal, deadline: Instant) -> bool {
         if !is_client(principal) || !self.majority_is(DiskLevel::Scarce) {
             return true;

@@ -14,11 +14,11 @@ use crate::local::LocalNode;
 /// Why a node must not lead. Each obstacle is one bit on the wire.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Obstacle {
-    /// Its clock is wrong.
+    /// The node's clock is wrong.
     Clock,
-    /// An operator is about to stop it.
+    /// An operator is about to stop the node.
     Draining,
-    /// Its state is quarantined.
+    /// The node's state is quarantined.
     State,
 }
 

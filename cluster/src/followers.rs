@@ -1,8 +1,8 @@
 //! Tracks when each voter last acknowledged this node as leader.
 //!
 //! Invariant: an acknowledgement is dated at the send time of the heartbeat that it answers, never later. openraft's
-//! own quorum time is not used: it misses late heartbeat responses, and dates responses to appends by their index (see
-//! `confirmation`).
+//! own quorum time is not used: it misses late heartbeat responses, and it can match a response to the wrong append
+//! (see `read::confirmation`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -43,7 +43,7 @@ impl Followers {
         recent.map(|(voter, _)| *voter).collect()
     }
 
-    /// The latest moment at which a majority of each configuration followed this node in a term.
+    /// The latest time at which a majority of each configuration acknowledged this node as the leader of `term`.
     pub(crate) fn majority_at(
         &self,
         myself: u64,

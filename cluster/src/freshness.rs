@@ -1,8 +1,8 @@
 //! An upper bound on the age of this node's state: the time since it last provably held every acknowledged write.
 //!
 //! Invariant: the age is never underestimated, whatever the network delay or this node's lag. A follower does not
-//! measure from the arrival of a leader's message. It measures from its own earlier response, which the message echoes,
-//! and only after it has applied what the leader had applied when it sent the message.
+//! measure from the arrival of a leader's message, but from the time of its own earlier response, which the message
+//! echoes. The message counts only once the follower has applied up to the leader's applied index in that message.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::runtime::{self, Instant};
 
 /// Assumed bound on clock drift between two machines: one part in this many.
 const DRIFT_PARTS: u64 = 1_000;
-/// Low bits of a stamp, which count milliseconds. The high bits identify one run of the node.
+/// Number of low bits in a stamp, which count milliseconds of uptime. The high bits are random and change at a restart.
 const STAMP_BITS: u32 = 40;
 const STAMP_MASK: u64 = (1 << STAMP_BITS) - 1;
 
@@ -28,8 +28,8 @@ pub(crate) struct Freshness {
     applied: watch::Receiver<u64>,
     /// A confirmation that takes effect once an index is applied: that index, and the new `confirmed_us`.
     pending: Mutex<Option<(u64, u64)>>,
-    /// The latest time at which a majority followed a leader whose state at that time is applied here. Microseconds
-    /// since this node started, plus one. Zero means never.
+    /// The latest time such that every write acknowledged before it is known to be applied here. In microseconds since
+    /// this node started, plus one. Zero means never.
     confirmed_us: AtomicU64,
 }
 
@@ -99,12 +99,12 @@ impl Freshness {
         *self.applied.borrow()
     }
 
-    /// This node's monotonic time, sent with responses. Only this run of this node can interpret it. Never 0.
+    /// This node's monotonic time, which it sends with responses. Only this process can interpret the value. Never 0.
     pub(crate) fn stamp(&self) -> u64 {
         self.run_bits | ((self.elapsed_us() / 1_000) & STAMP_MASK)
     }
 
-    /// Updates the age from the pulse of an accepted leader.
+    /// Updates the age from a pulse. Call it only if Raft has accepted the sender as leader.
     pub(crate) fn count(&self, pulse: Pulse) {
         if pulse.age_ms == u32::MAX || pulse.stamp & !STAMP_MASK != self.run_bits {
             return;
@@ -115,7 +115,7 @@ impl Freshness {
         let drift_ms = (held_ms + age_ms).div_ceil(DRIFT_PARTS);
         let less_ms = age_ms + drift_ms + 1;
         let written_ms = (pulse.stamp & STAMP_MASK) + held_ms;
-        // A time before this run cannot be represented, and clamping it to the start would underestimate the age.
+        // Ignore a time before this process started: clamping it to the start would underestimate the age.
         let Some(confirmed_ms) = written_ms.checked_sub(less_ms) else { return };
         // Only a faulty leader reports a time in the future.
         let at_us = (confirmed_ms * 1_000).min(self.elapsed_us());
@@ -128,8 +128,8 @@ impl Freshness {
         if let Some((_, then_us)) = pending.take_if(|(index, _)| *index <= applied) {
             self.raise(then_us);
         }
-        // Keep the older pending confirmation. Under constant writes, replacing it would prevent any from taking
-        // effect.
+        // Keep the older pending confirmation. Under constant writes, a newer one would always replace it before its
+        // index is applied, so none would take effect.
         pending.get_or_insert((pulse.applied, at_us));
     }
 
@@ -184,7 +184,7 @@ mod tests {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
-        // A pulse counts only once the leader has a response to echo and a majority.
+        // A pulse counts only once the leader has a response to echo and a majority has acknowledged the leader.
         follower.count(echo.pulse(&leader));
         echo.record(follower.stamp());
         follower.count(echo.pulse(&leader));
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn stamp_from_earlier_run_is_ignored() {
+    async fn stamp_from_before_restart_is_ignored() {
         let ((_one, leader), echo) = (node(), Echo::default());
         leader.acknowledged(runtime::now());
         let (_other, earlier) = node();

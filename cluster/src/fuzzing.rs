@@ -1,7 +1,7 @@
 //! Fuzz targets for input from peers. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
-//! Invariant: no input causes a panic unless it breaks a round trip: a decoded value has one encoding, which decodes to
-//! the same value. Checksums are fixed up first. Not compiled into releases.
+//! Invariant: no input causes a panic, and a decoded value has one encoding, which decodes to the same value. Inputs
+//! get a valid checksum first, so that they reach the decoders. Not compiled into releases.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use bytes::{Bytes, BytesMut};
@@ -21,7 +21,7 @@ const fn round_trip(kind: Kind, round_trip: RoundTrip) -> (Kind, RoundTrip) {
     (kind, round_trip)
 }
 
-/// Composes each decoder and its encoder into one function: first the codecs, then the pairs of functions.
+/// Builds a round trip function for each frame kind. Takes a list of codecs, then pairs of decode and encode functions.
 macro_rules! round_trips {
     ([$($codec:expr),*] $($kind:ident: $decode:expr => $encode:expr;)*) => {
         &[

@@ -65,7 +65,8 @@ async fn slowest_round_trip(others: &[Member], peers: &Peers, enough: Duration) 
     futures_util::future::join_all(asked).await.into_iter().flatten().max()
 }
 
-/// The slowest round trip of the best round. Stops after the first round within `enough`.
+/// Measures several rounds of round trips, and returns the slowest trip of the fastest round. Stops early once all
+/// trips of a round take at most `enough`.
 async fn round_trip(link: &Link, enough: Duration) -> Option<Duration> {
     // The first request opens the connection and is not measured.
     hello::request(link).await.ok()?;

@@ -1,8 +1,8 @@
 //! The feature level, which selects the active rules and formats.
 //!
 //! Invariant: the level is raised only when every member, including learners and edges, has just reported that its
-//! release supports it. The log never holds a command above the active level, because an older release that is still
-//! allowed could not read it. Only the founding entry sets a level without asking: no member has data to lose yet.
+//! release supports it. The log never holds a command above the active level, because a member with an older release
+//! could not read the command. Only the founding entry sets a level without this check: no member has data to lose yet.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ pub(crate) async fn raise<E: Engine>(
     if let Some((id, newest)) = newest.find(|(_, newest)| *newest < level) {
         return Err(OperateError::Precondition(texts::release_too_old(id.0, newest)));
     }
-    // The caller may be retrying at another node after a lost response.
+    // Succeed if the level is already active: the caller may be retrying at another node after a lost response.
     let view = reads.read(ReadMode::Linearizable, None).await;
     let view = view.map_err(|error| {
         OperateError::Unavailable(if error == ReadError::NoLeader {

@@ -1,7 +1,7 @@
 //! The background loops that check this node's health: its quorum, clock, disk space and state.
 //!
-//! The features only measure. Their results turn into obstacles and leadership transfers here, so that no measuring
-//! feature can change who leads.
+//! The clock, disk and state components only measure. This module turns their results into obstacles (see `fitness`)
+//! and leadership transfers, so that none of those components can change who leads.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use crate::space::DiskLevel;
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
 /// A leader transfers leadership after this many checks of the disk with a full write buffer and nothing applied.
 const STALLED_CHECKS_MAX: u32 = 3;
-/// Interval between state comparisons: several per hash point, which comes every ten seconds.
+/// Interval between state comparisons. Hash points come every ten seconds, so each is compared several times.
 const STATE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Runs one of the loops until the node stops.
@@ -44,7 +44,7 @@ impl<E: Engine> Monitor<E> {
         Self { node, fitness, transfer }
     }
 
-    /// Keeps the freshness sent with heartbeats current, and transfers leadership when the watchdog requests it.
+    /// Updates the leader's age, which heartbeats carry. Transfers leadership when the watchdog requests it.
     pub(crate) async fn watch_quorum(self, tracker: Arc<LeaderTracker<E>>, drain: Arc<Drain<E>>) {
         let interval = Duration::from_millis(self.node.settings().timers.heartbeat_ms);
         while !self.node.should_stop() {

@@ -30,11 +30,11 @@ pub struct RecoveryPlan {
     pub best: Option<usize>,
     /// Voters that did not survive.
     pub missing: BTreeSet<u64>,
-    /// Whether the survivors are a majority. If so, start them instead of recovering.
+    /// Whether the survivors are a majority. If so, the operator should start them instead of recovering.
     pub majority_lives: bool,
     /// Whether an entry may have been acknowledged that no survivor has.
     pub acknowledged_may_be_lost: bool,
-    /// The last entry kept.
+    /// The last entry that the recovery keeps.
     pub kept: LogId,
     /// The last entry that any survivor knows to be committed.
     pub committed: LogId,

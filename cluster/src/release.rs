@@ -23,7 +23,7 @@ const RECOVERY_ROUND: Duration = Duration::from_secs(5);
 
 /// How the recorded release compares with the running one.
 enum ReleaseRecord {
-    /// The active level does not record releases.
+    /// The active feature level is too low for recording releases.
     Unsupported,
     /// The running release is recorded.
     Current,
@@ -58,7 +58,7 @@ async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
             Ok(ReleaseRecord::Unsupported) => {}
             Ok(ReleaseRecord::Current) => return,
             Ok(ReleaseRecord::Outdated) => {
-                // The next iteration reads the result from the state.
+                // The next iteration checks in the state whether this write succeeded.
                 let noted =
                     proposals.system(Command::NoteStart { node: node.id(), release: release.clone() }).await;
                 if let Err(error) = noted {

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use crate::runtime::{self, Instant};
 
-/// Time between two lines about one condition.
+/// Time between two log lines about one condition.
 pub(crate) const INTERVAL: Duration = Duration::from_mins(10);
 const KEYS_MAX: usize = 64;
 

@@ -18,7 +18,7 @@ pub struct LogRetention {
     pub bytes_max: u64,
     /// Entries kept behind the snapshot, so that a follower can catch up from the log after a short absence.
     pub entries_kept: u64,
-    /// Most bytes kept for that purpose.
+    /// Most bytes of entries kept behind the snapshot.
     pub bytes_kept: u64,
 }
 
@@ -68,7 +68,7 @@ pub struct Settings {
     pub node: NodeId,
     /// The node's name, for the logs of its peers.
     pub name: String,
-    /// A random number of this process. Without it, peers cannot tell the node from a clone.
+    /// A random number that identifies this process. Without it, peers cannot distinguish the node from a clone.
     pub run: Option<u64>,
     pub cluster: [u8; 16],
     pub epoch: u64,
@@ -144,7 +144,7 @@ pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 /// Most appends in flight to one peer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
-/// Longest that a proposal waits for the group before it, in milliseconds. On a slow link groups overlap after that.
+/// Longest wait of a proposal for the previous group of proposals, in milliseconds. On a slow link, groups overlap.
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
 /// From this feature level on, followers forward writes over one stream.
 pub const FORWARD_STREAM_LEVEL: u32 = 6;

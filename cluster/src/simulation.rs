@@ -136,7 +136,7 @@ pub struct Within<F> {
     future: Option<Pin<Box<F>>>,
 }
 
-/// Makes a process the current one until it is dropped.
+/// A guard that makes a process the current one until the guard is dropped.
 struct ProcessScope(Option<Process>);
 
 impl ProcessScope {

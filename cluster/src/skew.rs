@@ -46,8 +46,8 @@ struct MajorityTime {
     at: Instant,
 }
 
-/// The latest time that a majority of the voters' clocks has reached. This node counts towards that majority. `None` if
-/// too few clocks are known.
+/// The latest time that enough of the other voters' clocks have reached to form a majority together with this node.
+/// `None` if too few clocks are known.
 fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
     let mut clocks = others_ms.to_vec();
     clocks.sort_unstable_by(|one, other| other.cmp(one));
@@ -80,7 +80,7 @@ impl<E: Engine> ClockSkew<E> {
         })
     }
 
-    /// Updates the majority's time. Call after each round of greetings.
+    /// Updates the time that a majority of the clocks has reached. Call after each round of greetings.
     pub(crate) fn note_reached(&self) {
         let (others, voters) = self.voter_reports(PeerReport::clock_now_ms);
         let reached = reached_ms(&others, voters).map(|ms| MajorityTime { ms, at: runtime::now() });
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reached_time_is_capped_by_majority_of_clocks() {
+    fn majority_time_is_latest_that_a_majority_of_clocks_reached() {
         let cases: [(&[u64], usize, Option<u64>); 6] = [
             (&[], 1, None),
             (&[], 3, None),

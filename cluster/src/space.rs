@@ -22,7 +22,7 @@ pub enum DiskLevel {
 impl DiskLevel {
     const ALL: [Self; 4] = [Self::Plenty, Self::NoUploads, Self::Scarce, Self::Critical];
 
-    /// The threshold of this level in percent and in bytes. The smaller one applies.
+    /// The free space below which this level begins, in percent of the disk and in bytes. The smaller one applies.
     const fn limit(self) -> (u64, u64) {
         match self {
             Self::Plenty => (100, u64::MAX),
@@ -39,7 +39,7 @@ impl DiskLevel {
         (total_bytes / 100).min(bytes / percent) * raised_percent
     }
 
-    /// The level that follows `before`, given the current free space.
+    /// The new level for the current free space. `before` is the previous level, for hysteresis.
     pub(crate) fn after(before: Self, space: Space) -> Self {
         let is_below = |level: &Self| {
             let extra_percent = if *level <= before { HYSTERESIS_PERCENT } else { 0 };

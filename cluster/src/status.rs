@@ -25,8 +25,8 @@ pub struct MemberStatus {
     pub role: Role,
     /// Whether this node has a connection to the member or a recent acknowledgement from it. Always true for this node.
     pub reachable: bool,
-    /// Its last known log index. The leader knows it from replication. Other nodes use the applied index from its last
-    /// report.
+    /// The member's last known log index. The leader knows the index from replication. Other nodes use the applied
+    /// index from the member's last report.
     pub index: Option<u64>,
     /// Its release, once it has reported.
     pub release: Option<String>,
@@ -36,7 +36,7 @@ pub struct MemberStatus {
     pub draining: bool,
     /// Its last reported disk space level.
     pub disk_pressure: DiskLevel,
-    /// The acknowledged index that the member lost, if this node fenced the member as leader.
+    /// The index that the member acknowledged and then lost. Only a node that detected the loss while leading knows it.
     pub lost_index: Option<u64>,
     /// Its clock minus this node's at its last report, in milliseconds.
     pub clock_offset_ms: Option<i64>,

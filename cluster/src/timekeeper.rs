@@ -24,7 +24,7 @@ const ROUND: Duration = Duration::from_secs(1);
 const POINT_ENTRIES: u64 = 1_000;
 /// A mark is due after this time, if anything was written.
 const POINT_INTERVAL: Duration = Duration::from_secs(10);
-/// Most marks per round. A cluster that was off for a month catches up in a minute or two. Logins fail until then.
+/// Most marks per round. After a month of downtime, log time catches up in a minute or two. Logins fail until then.
 const MARKS_MAX: usize = 1_000;
 
 /// The task that writes time marks and hash points while this node leads.
@@ -77,11 +77,11 @@ impl<E: Engine> Timekeeper<E> {
             return;
         }
         let reached = async { applied.wait_for(|applied| *applied >= wanted).await.is_ok() };
-        // The caller checks either way whether a mark is due.
+        // Which of the two ends first does not matter: the caller checks whether a mark is due.
         select(std::pin::pin!(reached), std::pin::pin!(self.node.pause(ROUND))).await;
     }
 
-    /// Marks a hash point when one is due.
+    /// Writes a mark if a hash point is due.
     async fn mark_point(&self, marked_at: &mut Instant) {
         let written = self.node.applied_index().saturating_sub(self.last_point());
         let due = written >= POINT_ENTRIES || runtime::since(*marked_at) >= POINT_INTERVAL;

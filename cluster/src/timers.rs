@@ -1,7 +1,7 @@
 //! Raft timers, and whether disk and network are fast enough for them.
 //!
-//! Invariant: heartbeat x 3 <= election minimum < election maximum, as [`Timers::check`] enforces. Fitting never slows
-//! the heartbeat: the peers keep their configured timeouts and would start an election between two heartbeats.
+//! Invariant: heartbeat x 3 <= election minimum < election maximum, as [`Timers::check`] enforces. `Timers::fitting`
+//! never slows the heartbeat: peers keep their configured timeouts, and would start an election between heartbeats.
 
 use std::time::Duration;
 
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_responses_select_slower_profile_with_same_heartbeat() {
+    fn slow_responses_lengthen_election_timeouts_but_not_heartbeat() {
         let millis = Duration::from_millis;
         let with = |heartbeat_ms, profile| Timers { heartbeat_ms, ..profile };
         let cases = [

@@ -16,12 +16,12 @@ use crate::local::LocalNode;
 use crate::{runtime, simulation};
 
 const ROUND: Duration = Duration::from_millis(50);
-/// Check interval while no write is unsynced. The first reaction is due only after twice the election timeout, 300 ms
-/// at the earliest.
+/// Check interval while all writes are synced. It can be long, because the watchdog first reacts to a stall after twice
+/// the election timeout, which is at least 300 ms.
 const IDLE_ROUND: Duration = Duration::from_millis(200);
 /// A check that is this late means that the process was paused. Load alone does not explain such a delay.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
-/// A write stalled for this long ends the process. Only that guarantees that another node takes over.
+/// The process exits when a write has stalled for this long. Only an exit guarantees that another node takes over.
 const EXIT_MS: u64 = 10_000;
 
 /// The reaction to the age of the oldest unsynced write.
@@ -63,8 +63,8 @@ impl<E: Engine> Watchdog<E> {
         Self { raft, node, admission, transfer }
     }
 
-    /// Starts the thread, or a task in the simulator. `election_max_ms` is the configured value, not the fitted one, so
-    /// that a slow disk does not earn more time to stall.
+    /// Starts the thread, or a task in the simulator. `election_max_ms` is the configured value, not the longer one
+    /// that a slow disk selects at startup. Otherwise a slow disk would be allowed to stall for longer.
     pub(crate) fn spawn(self, election_max_ms: u64) -> io::Result<()> {
         if self.node.settings().apply_inline {
             runtime::spawn(async move {

@@ -1,7 +1,7 @@
 //! The report of a run: one HTML page for people, JSON for programs.
 //!
-//! Invariant: the page is one self-contained file, and every number on it was recorded by the run. An undecided promise
-//! is never shown as kept.
+//! Invariant: the page is one self-contained file, and every number on it was recorded by the run. A promise that no
+//! checker could decide is never shown as kept.
 
 mod availability;
 mod drawing;
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn open_verdict_is_not_reported_as_kept() {
+    fn undecided_verdict_is_not_reported_as_kept() {
         let with = |kept: &[Option<bool>]| RunReport {
             verdicts: kept.iter().copied().map(verdict).collect(),
             ..RunReport::default()

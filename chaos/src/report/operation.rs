@@ -27,8 +27,8 @@ pub struct Operation {
     pub index: u64,
 }
 
-/// The kind of a write that is sent once, to one node. Without an answer it counts as a failed attempt, not as an
-/// abandoned form.
+/// The `kind` of a write that is sent once, to one node, without retries. If it gets no answer, it counts as one failed
+/// attempt, not as a form that the client gave up on.
 pub const WRITE_ONCE: &str = "write-once";
 
 impl Operation {

@@ -1,6 +1,6 @@
 //! The HTML page of a report.
 //!
-//! Invariant: the first line says whether the promises were kept. The template escapes all external text.
+//! Invariant: the page's first line says whether the promises were kept. The template escapes all external text.
 
 use std::io;
 

@@ -9,9 +9,9 @@ use super::operation::Operation;
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     Leader,
-    /// It answered and did not lead.
+    /// The node answered and did not lead.
     Follower,
-    /// It did not answer.
+    /// The node did not answer.
     Silent,
 }
 
@@ -27,7 +27,7 @@ pub struct Stretch {
 #[derive(Clone, Debug, Serialize)]
 pub struct FaultSpan {
     pub name: String,
-    /// Positions of its targets.
+    /// The affected nodes, as positions in `RunReport::nodes`.
     pub nodes: Vec<usize>,
     pub from_us: u64,
     /// End; equal to the start for an instantaneous fault.
@@ -40,30 +40,30 @@ pub struct Verdict {
     pub checker: String,
     /// The promise, in words.
     pub promise: String,
-    /// The number and unit of its checks, as text.
+    /// How much the checker examined, as text such as "3 regions".
     #[serde(rename = "looked_at")]
     pub coverage: String,
-    /// Whether the promise was kept; `None` when that stayed open.
+    /// Whether the promise was kept; `None` if the checker could not decide.
     pub kept: Option<bool>,
-    /// The violations, or why the verdict stayed open.
+    /// The violations, or why the checker could not decide.
     pub why: String,
 }
 
-/// The write gaps around faults of one kind, in milliseconds.
+/// The gaps around faults of one kind, in milliseconds. A gap is a period in which no write was answered.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Waits {
     pub fault: String,
-    /// How often it occurred.
+    /// How often the fault was injected.
     pub times: usize,
     /// Median of each injection's longest gap.
     pub median_ms: u64,
     pub percentile_99_ms: u64,
     pub worst_ms: u64,
-    /// When the longest began, in microseconds since the start of the run.
+    /// When the worst gap began, in microseconds since the start of the run.
     pub worst_from_us: u64,
     /// The longest gap of each injection, ascending.
     pub longest_ms: Vec<u64>,
-    /// The promised limit, if any.
+    /// The longest gap that is allowed for this fault, if there is a limit.
     pub must_ms: Option<u64>,
 }
 
@@ -92,7 +92,7 @@ pub struct RunReport {
 }
 
 impl RunReport {
-    /// Whether all promises were kept; `None` when one stayed open and none was broken.
+    /// Whether all promises were kept; `None` if none was broken but at least one is undecided.
     pub fn kept(&self) -> Option<bool> {
         if self.verdicts.iter().any(|verdict| verdict.kept == Some(false)) {
             return Some(false);

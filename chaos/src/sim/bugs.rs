@@ -39,7 +39,7 @@ pub enum InjectedBug {
 }
 
 impl InjectedBug {
-    /// The bugs in a node's databases, each with the prefix of the database names.
+    /// The storage faults that cause this bug on `node`, each with the name prefix of the databases that get the fault.
     pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
         const VOTE: [u8; 2] = [0, 3];
         const LEDGER: u8 = 0x10;
@@ -65,13 +65,13 @@ impl InjectedBug {
         }
     }
 
-    /// The checker that must detect it. Others may detect it too.
+    /// The checker that must detect this bug. Other checkers may detect it too.
     pub(super) const fn checker(self) -> &'static str {
         match self {
             Self::UnsyncedAcknowledgement => "acknowledged",
             Self::LeaderRestore | Self::StaleRead => "linearizability",
             Self::RetryWithNewKey => "exactly-once",
-            // Some nodes still remember the request, others do not.
+            // These bugs make the nodes' states diverge: for example, only some nodes recognise a retry.
             Self::SkippedDeduplication | Self::DoubleApply | Self::UnevenApply => "equality",
             Self::WrongAggregate => "sums",
             Self::ForgottenVote => "agreement",
@@ -89,12 +89,12 @@ impl InjectedBug {
         Timers::LAN
     }
 
-    /// Whether the sync marks must be faulty too, because they would reveal the bug in the log.
+    /// Whether the file that records the log's flushed position must be faulty too. Otherwise it would reveal the bug.
     pub(super) const fn lies_about_marks(self) -> bool {
         matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
     }
 
-    /// Its name on the command line.
+    /// The bug's name on the command line.
     pub fn name(self) -> String {
         crate::name_of(&self)
     }

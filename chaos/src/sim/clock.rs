@@ -18,7 +18,7 @@ const BEGIN_MS: u64 = 1_707_890_400_000;
 pub(super) struct WallClock(Arc<AtomicI64>);
 
 impl WallClock {
-    /// Sets it forward or back.
+    /// Moves the clock forward, or back if `by_ms` is negative.
     pub(super) fn jump_ms(&self, by_ms: i64) {
         self.0.fetch_add(by_ms, Ordering::Relaxed);
     }

@@ -1,6 +1,6 @@
-//! The simulation's variant of the sample country, its officers, and a form for each number.
+//! The simulation's master data and accounts, and the forms that its clients write.
 //!
-//! Invariant: a form encodes its number, so a reader can identify the write.
+//! Invariant: each write has a unique number, which is encoded in the form's votes. A read thus identifies the write.
 
 use tally::account::Role;
 use tally::command::{AccountDefinition, Command, FormStep, Item, NewCredential, Principal, RequestIdentity};
@@ -15,7 +15,7 @@ use crate::checkers::readings::life;
 use crate::steps;
 
 pub(super) const STATIONS: u64 = 9;
-/// The first of the stations whose forms the staff review and certify. These stations follow the others.
+/// Position of the first station whose forms the staff review and certify. These come after the ordinary stations.
 pub(super) const READ_FIRST: u64 = STATIONS;
 pub(super) const READ: u64 = 3;
 pub(super) const ALL_STATIONS: u64 = STATIONS + READ;
@@ -59,7 +59,7 @@ pub(super) fn regions() -> Vec<RegionCode> {
     REGIONS.iter().filter_map(|code| RegionCode::parse(code)).chain([RegionCode::NATION]).collect()
 }
 
-/// An item with a key made from a number.
+/// An item whose idempotency key is derived from `number`.
 pub(super) fn keyed(number: u64, command: Command) -> Item {
     let mut key = [0x5e; 16];
     key.iter_mut().zip(number.to_be_bytes()).for_each(|(slot, byte)| *slot = byte);
@@ -77,7 +77,7 @@ pub(super) fn founding() -> Vec<(Principal, Command)> {
     };
     let staff = STAFF.map(|(name, role, _)| account(name, role));
     country.accounts = [account("petugas", Role::SuperAdmin)].into_iter().chain(staff).collect();
-    // The first command founds the cluster, which `Cluster::initialize` has done.
+    // Skip the first command: it founds the cluster, and `Cluster::initialize` has already done that.
     let mut commands = country.master_data().split_off(1);
     let contest = commands.pop();
     let principal = |command: Command| {
@@ -109,7 +109,7 @@ fn form(number: u64) -> Form {
     }
 }
 
-/// The number of a form that no rule holds. It is unique for each `serial` below 80,000.
+/// A form number whose votes break no rule, so that the form is not held. Unique for each `serial` below 80,000.
 pub(super) fn unflagged_number(serial: u64) -> u64 {
     let votes = [60 + serial % 50, 40 + serial / 50 % 40, 10 + serial / 2_000 % 40];
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
@@ -132,12 +132,12 @@ pub(super) fn unflagged_submission(at: u64, seen: u32, number: u64, reason: bool
     report_or_correction(at, seen, submission)
 }
 
-/// Whether replacing `old` by `new` is a large change (R27).
+/// Whether replacing form number `old` by `new` is a large change (rule R27).
 pub(super) fn is_large_change(old: u64, new: u64) -> bool {
     steps::is_large_change(votes(old), votes(new))
 }
 
-/// The number of a form.
+/// Decodes the write's number from the form's votes.
 pub(super) fn number_of(form: &Form) -> u64 {
     form.votes
         .iter()

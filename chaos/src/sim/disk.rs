@@ -67,7 +67,7 @@ impl DiskState {
         *content = left;
     }
 
-    /// How many of `count` unflushed writes or bytes survive.
+    /// Draws how many of the `count` unflushed writes or bytes at `path` survive a crash.
     fn surviving(&self, path: &str, count: usize) -> usize {
         // The state has no write-ahead log. Only a flush, which writes whole tables, persists it.
         if path.starts_with("state") || (path == MARKS && self.marks_lie) {
@@ -81,7 +81,7 @@ impl DiskState {
         }
     }
 
-    /// Longest time a flush takes, in milliseconds.
+    /// Sets the longest time that a flush takes, in milliseconds.
     pub(super) fn set_flush_ms(&self, flush_ms: u64) {
         self.flush_ms.store(flush_ms.max(1), Ordering::Relaxed);
     }
@@ -122,7 +122,7 @@ impl DiskState {
     /// Store options for this disk: [`DiskState::drive`] flushes, and a failed flush calls `fatal`.
     pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
-        // Each start draws new cache and buffer sizes. The nodes' states must still be equal.
+        // Each start draws random cache and buffer sizes, to check that the state does not depend on them.
         let rows = || match self.rng.lock().below(4) {
             _ if self.injected => 0,
             0 => 4,

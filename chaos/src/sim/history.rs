@@ -21,7 +21,7 @@ pub(super) struct History {
     pub(super) acknowledged: Writes,
     pub(super) by_time: age::AckTimeline,
     pub(super) counts: Counts,
-    /// The steps on reviewed forms by station, and the clients' view of those forms.
+    /// The staff's review and certification steps, by station. `snapshots` holds the staff's view of those forms.
     pub(super) steps: BTreeMap<u64, Vec<Step>>,
     pub(super) snapshots: BTreeMap<u64, FormSnapshot>,
 }
@@ -53,7 +53,7 @@ pub(super) enum ClientOutcome {
     Unknown,
 }
 
-/// A write, with when it was sent.
+/// A write and the time at which it was sent.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Write {
     pub(super) station: u64,

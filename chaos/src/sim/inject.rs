@@ -46,7 +46,7 @@ pub(super) async fn inject_all(world: Arc<World>, plan: Plan) -> FaultCounts {
     }
     until_ms(plan.end_ms).await;
     for fault in faults {
-        // Operator actions time out by themselves. All other faults have ended.
+        // Only operator actions can still be running, and they have their own timeouts.
         drop(tokio::time::timeout(Duration::from_millis(OPERATOR_MS * 2), fault).await);
     }
     fault_counts
@@ -75,7 +75,7 @@ async fn inject(world: &Arc<World>, fault: Fault, rng: Rng, operator: &tokio::sy
         Fault::HandOver => hand_over(world, rng).await,
         Fault::Snapshot(who) => {
             if let Some(node) = target(world, who).and_then(|id| world.node(id)) {
-                // The node may be killed meanwhile.
+                // Ignore a failure: another fault may kill the node meanwhile.
                 asked(&node, |cluster| async move { cluster.snapshot().await.is_ok() }).await;
             }
         }
@@ -201,7 +201,7 @@ async fn surround(world: &World, who: FaultTarget, out: bool, into: bool, during
     cut(world, ways.unwrap_or_default(), during_ms).await;
 }
 
-/// The links to cut so that all nodes but one form two separate halves.
+/// The links to cut so that the nodes form two halves, connected only through one remaining node.
 fn bridge(world: &World, mut rng: Rng) -> Ways {
     let mut ids = world.ids();
     rng.shuffle(&mut ids);
@@ -245,7 +245,7 @@ async fn flap(world: &World, who: FaultTarget, during_ms: u64) {
 async fn hand_over(world: &World, mut rng: Rng) {
     let nodes = world.nodes();
     let Some((_, node)) = rng.pick(&nodes) else { return };
-    // Transfer to the best node or a random one. A refusal is acceptable.
+    // Transfer leadership to the best voter or to a random node. A refusal is acceptable.
     let to = if rng.coin() { None } else { rng.pick(&nodes).map(|(id, _)| NodeId(*id)) };
     asked(node, move |cluster| async move { cluster.transfer(to).await.is_ok() }).await;
 }
@@ -286,7 +286,7 @@ async fn leave(world: &World, who: FaultTarget) {
         let removing =
             asked(&node, move |cluster| async move { cluster.remove(NodeId(id), false).await.is_ok() });
         if removing.await == Some(true) {
-            // Either the voter is removed, or a retry reports that it is no member.
+            // Success means that this attempt or an earlier one removed the node.
             sleep_ms(500).await;
             world.remove_site(id);
             return;

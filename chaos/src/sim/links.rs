@@ -1,7 +1,7 @@
 //! The simulated links: reachability and latency between nodes.
 //!
-//! Invariant: a cut direction carries nothing, and everything else arrives. TCP retransmits lost segments, so loss
-//! appears as delay.
+//! Invariant: a link delivers nothing in a direction that is cut, and delivers everything otherwise. TCP retransmits
+//! lost segments, so loss appears as delay.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::moment::now_ms;
 use super::trace::Trace;
 use crate::rng::Rng;
 
-/// A lost segment is sent again after this and up to twice as long.
+/// Delay before the first retransmission of a lost segment. It doubles with each further loss.
 const RETRANSMIT_MS: u64 = 200;
 
 #[derive(Default)]
@@ -103,7 +103,7 @@ impl Links {
         self.state.lock().cut.clear();
     }
 
-    /// A node without power neither sends nor receives.
+    /// Marks a node as without power: it neither sends nor receives.
     pub(super) fn power_off(&self, node: u64) {
         self.state.lock().down.insert(node);
     }

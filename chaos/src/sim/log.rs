@@ -1,6 +1,6 @@
-//! Starts the transparency log in a simulated cluster, and passes it to the checker `log`.
+//! Starts the transparency log in a simulated cluster, and verifies it with the `log` checker.
 //!
-//! Invariant: only the tree is simulated. Signing belongs to the serving process, which a simulation does not run.
+//! Invariant: only the Merkle tree is simulated. Checkpoints are signed by the server, which a simulation does not run.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use super::world::World;
 use crate::checkers::Violation;
 use crate::checkers::log::{Revisions, check_entries, head_of};
 
-/// How often the leader is checked, and the deadline of one command.
+/// Interval between checks of the leader's progress. Also the timeout of one `Extend` command.
 const POLL_MS: u64 = 200;
 
 /// Whether the leader's feature level includes the transparency log, and whether that log is complete.
@@ -28,7 +28,7 @@ fn progress(world: &World) -> Option<(bool, bool)> {
     Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
 }
 
-/// Extends the log until it has all older events, as a leader's signer does.
+/// Adds the events from before the transparency log was enabled to that log, as the signer on a real leader does.
 pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
     loop {
@@ -39,7 +39,7 @@ pub(super) async fn backfill(world: Arc<World>) {
     }
 }
 
-/// Waits until the leader's log is complete, or until `give_up_ms`.
+/// Waits until the leader's transparency log is complete, or until `give_up_ms`.
 pub(super) async fn completed(world: &World, give_up_ms: u64) {
     while progress(world) != Some((true, true)) && now_ms() < give_up_ms {
         sleep_ms(POLL_MS).await;

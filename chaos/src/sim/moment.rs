@@ -39,7 +39,7 @@ pub(super) fn reached_ms() -> u64 {
     REACHED_MS.load(Ordering::Relaxed)
 }
 
-/// The store's clock: never zero.
+/// The clock for the store, in microseconds. It starts at 1, so it is never zero.
 pub(super) fn store_us() -> u64 {
     now_us() + 1
 }

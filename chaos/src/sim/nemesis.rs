@@ -25,7 +25,7 @@ pub enum Fault {
     Power(FaultTarget, u64),
     /// All machines lose their power and get it back one after the other.
     PowerAll(u64),
-    /// The leader's flushes hang. It then loses power, and is back before an election. Fields: hang time, downtime.
+    /// The leader's flushes hang, then the leader loses power and restarts before an election. Fields: hang, downtime.
     PowerDip(u64, u64),
     /// A process is paused.
     Pause(FaultTarget, u64),
@@ -35,9 +35,9 @@ pub enum Fault {
     Mute(FaultTarget, u64),
     /// A node's incoming traffic is dropped.
     Deafen(FaultTarget, u64),
-    /// Two halves that only one node connects.
+    /// The cluster is partitioned into two halves, and only one node reaches both.
     Bridge(u64),
-    /// Each node hears its neighbours in a ring only.
+    /// The nodes form a ring, and each reaches only its two neighbours.
     Ring(u64),
     /// A node's links flap.
     Flap(FaultTarget, u64),
@@ -64,14 +64,14 @@ pub enum Fault {
     Leave(FaultTarget),
     /// An operator requests the next feature level.
     RaiseLevel,
-    /// All nodes restart with the new release in turn, then an operator requests its feature level.
+    /// All nodes restart with the new release in turn, then an operator requests the new feature level.
     RollOut,
-    /// A node is downgraded for a while. If the new level is active, it must refuse to start.
+    /// A node is downgraded for a while. The node must refuse to start if the new feature level is active.
     GoBack(FaultTarget, u64),
 }
 
 impl Fault {
-    /// Its kind, for counting.
+    /// The name under which faults of this kind are counted.
     pub const fn kind(self) -> &'static str {
         match self {
             Self::Kill(..) => "kill",
@@ -135,7 +135,7 @@ pub struct Plan {
     pub steps: Vec<Step>,
 }
 
-/// No fault starts before this, so that the country can be loaded.
+/// No fault starts before this time, so that the master data can be loaded.
 const BEGIN_MS: u64 = 4_000;
 /// Number of plans that together contain every kind of fault.
 const PLANS_WITH_EVERY_KIND: u64 = 200;
@@ -168,8 +168,8 @@ impl Plan {
     }
 }
 
-/// Draws the `PowerDip` that every plan has. Other faults seldom make a leader lose entries that its followers have
-/// committed.
+/// Draws a `PowerDip`. Every plan gets one, because other faults seldom make a leader lose entries that its followers
+/// have committed.
 fn power_dip(seed: u64, end_ms: u64) -> Step {
     let mut rng = Rng::of(seed, 79);
     let at_ms = rng.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));
@@ -179,7 +179,7 @@ fn power_dip(seed: u64, end_ms: u64) -> Step {
 /// Adds a rollout to most plans, and downgrades before and after it. Returns the nodes that start with the old release.
 fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeSet<u64> {
     let mut rng = Rng::of(seed, 78);
-    // Every third run is at the newest level from its first fault on.
+    // Every third run has no old nodes, and raises the feature level before its first fault.
     if seed.is_multiple_of(3) {
         steps.insert(0, Step { at_ms: BEGIN_MS, fault: Fault::RaiseLevel });
         return BTreeSet::new();

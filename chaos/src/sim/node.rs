@@ -22,7 +22,7 @@ pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 const RETENTION: LogRetention =
     LogRetention { entries_max: 400, bytes_max: u64::MAX, entries_kept: 60, bytes_kept: u64::MAX };
 
-/// The newest feature level of the old and of the new release. The two differ in nothing else.
+/// The newest feature levels that the old and the new release support. The simulated releases differ in nothing else.
 pub(super) const LEVEL_OLD: u32 = LEVEL_NEW - 1;
 pub(super) const LEVEL_NEW: u32 = tally::LEVEL_NEWEST;
 
@@ -64,7 +64,7 @@ impl Site {
         self.level_newest.load(Ordering::Relaxed)
     }
 
-    /// Installs the release for the next start.
+    /// Installs a release that supports feature levels up to `level_newest`. It takes effect at the next start.
     pub(super) fn install(&self, level_newest: u32) {
         self.level_newest.store(level_newest, Ordering::Relaxed);
     }

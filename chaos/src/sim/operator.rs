@@ -21,7 +21,7 @@ pub(super) fn target(world: &World, who: FaultTarget) -> Option<u64> {
     }
 }
 
-/// Runs a slow request on a node.
+/// Runs an operator's request on a node. `None` if the node dies or `OPERATOR_MS` passes first.
 pub(super) async fn asked<T, F>(
     node: &Node,
     work: impl FnOnce(cluster::Cluster<store::MemoryEngine>) -> F,

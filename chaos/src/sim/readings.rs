@@ -1,7 +1,7 @@
-//! Staff who review and certify forms at separate stations, two steps at a time.
+//! Simulated staff who review and certify forms, at stations that no other client uses. Two steps run concurrently.
 //!
-//! Invariant: each has a separate account and session, and a retried step keeps its key. The outcomes are checked
-//! against every node's rows at the end.
+//! Invariant: each person has a separate account and session, and a retried step keeps its idempotency key. At the end,
+//! the outcomes are checked against every node's stored forms.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,13 +25,13 @@ use crate::rng::Rng;
 
 /// Concurrent steps.
 const WORKERS: u64 = 2;
-/// Between two steps of a worker.
+/// Shortest and longest pause between two steps of a worker.
 const PAUSE_MS: (u64, u64) = (20, 250);
 /// How long a step is retried.
 const PATIENCE_MS: u64 = 8_000;
 /// Percentage of steps taken by a random person, whatever their role.
 const ANY_ROLE_PERCENT: u64 = 15;
-/// First key number, above the values of all other clients.
+/// Base of the staff's idempotency keys. It is high enough to avoid the keys of the other clients.
 const KEYS_FIRST: u64 = 1 << 40;
 const REASON: &str = "rapat pleno";
 
@@ -152,7 +152,7 @@ fn command(at: u64, asked: &FormStepRequest) -> Option<Command> {
     })
 }
 
-/// The form of a station with its history, as a node has it.
+/// Reads a station's form and its history from a node's state.
 fn held(view: &View<MemoryEngine>, at: u64) -> Result<NodeForm, String> {
     let contest = country::contest().ok_or("no contest")?;
     let station = country::station(at).ok_or("no station")?;
@@ -177,7 +177,7 @@ fn held(view: &View<MemoryEngine>, at: u64) -> Result<NodeForm, String> {
     Ok(held)
 }
 
-/// Checks all steps against the rows of a node.
+/// Checks all recorded steps against the forms that a node stores.
 pub(super) fn check_node(
     node: u64,
     view: &View<MemoryEngine>,

@@ -1,7 +1,7 @@
 //! Simulates rollouts, downgrades and raising the feature level.
 //!
-//! Invariant: a node starts its installed release. The old release must refuse to start once the new level is active,
-//! and only then.
+//! Invariant: a node runs the release that is installed on its machine. The old release must refuse to start if, and
+//! only if, the new feature level is active.
 
 use cluster::Cluster;
 use store::MemoryEngine;
@@ -28,7 +28,7 @@ pub(super) async fn raise_level(world: &World, give_up_ms: u64) -> bool {
         sleep_ms(50).await;
         if let Some(node) = world.leader_node() {
             let raised = asked(&node, |cluster| async move {
-                // Levels rise one at a time. If one step fails, the last one fails too.
+                // Levels rise one at a time. Ignore errors here: if an earlier raise fails, the final one fails too.
                 let active = cluster.view().ledger().map_or(LEVEL_OLD, |ledger| ledger.level);
                 for level in active + 1..LEVEL_NEW {
                     drop(cluster.raise_level(level).await);

@@ -12,7 +12,7 @@ use super::run::Summary;
 /// Every promise was kept.
 pub(super) const KEPT: u8 = 0;
 pub(super) const BROKEN: u8 = 1;
-/// Too little happened, or a checker could not decide.
+/// The run had too few operations to prove anything, or a checker could not decide.
 pub(super) const TOO_LITTLE: u8 = 2;
 pub(super) const HARNESS: u8 = 3;
 

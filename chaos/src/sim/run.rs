@@ -31,10 +31,10 @@ use crate::checkers::{exactly_once, liveness};
 
 /// Step budget of the linearizability search, per station.
 const STEPS_MAX: u64 = 5_000_000;
-/// Fewer acknowledged writes or linearizable reads than this prove nothing.
+/// A run with fewer acknowledged writes or linearizable reads than these proves nothing.
 const ACKNOWLEDGED_MIN: u64 = 100;
 const READS_MIN: u64 = 50;
-/// The same for steps on forms that are read a second time.
+/// A run with fewer review and certification steps than this proves nothing.
 const STEPS_MIN: u64 = 20;
 
 #[derive(Clone, Debug, Default)]
@@ -47,11 +47,11 @@ pub struct Summary {
     pub harness: Option<String>,
     /// Hash of all events.
     pub trace: u64,
-    /// How many events it covers.
+    /// Number of events that `trace` covers.
     pub events: u64,
     /// Virtual time that passed.
     pub virtual_ms: u64,
-    /// How long it took to write again after the end of all faults, and until all had caught up.
+    /// After the last fault: the time until a write succeeded, and the further time until all nodes had caught up.
     pub healed_ms: (Option<u64>, Option<u64>),
     /// Number of faults, by kind.
     pub fault_counts: BTreeMap<&'static str, u64>,
@@ -101,7 +101,7 @@ async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> S
     if caught_up(&world, 30_000).await.is_none() {
         world.report_violation("liveness", "not all nodes came back from the last loss of power");
     }
-    // All nodes restarted with the new release.
+    // All nodes run the new release, so raising the feature level must succeed.
     if !raise_level(&world, now_ms() + liveness::CATCH_UP_MS_MAX).await {
         world.report_violation("level", "all run the new release, and its level is not raised");
     }
@@ -112,7 +112,7 @@ async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> S
     summary(&world, fault_counts, healed_ms, open)
 }
 
-/// Starts the nodes, forms the cluster and loads the country.
+/// Starts the nodes, forms the cluster and loads the master data.
 async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
     for id in 1..=plan.nodes {
         world.add_site(id);
@@ -159,7 +159,7 @@ fn members(world: &World) -> Option<Vec<(u64, Node)>> {
     known.iter().map(|status| status.member.id.0).map(|id| Some((id, world.node(id)?))).collect()
 }
 
-/// Waits until all members run and have applied what the leader had when the wait began, or later.
+/// Waits until all members have applied the leader's log as of the start of the wait. Returns the time that this took.
 async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
     let begun_ms = now_ms();
     let mut wanted = None;
@@ -192,7 +192,7 @@ fn held(node: &Node) -> Result<Vec<(WriteId, WriteRecord)>, String> {
     Ok(found)
 }
 
-/// Runs the final checks. Returns the number of stations that stayed undecided.
+/// Runs the final checks. Returns the number of stations whose linearizability could not be decided.
 fn check_final_state(world: &World) -> usize {
     let history = world.history.lock();
     let asked = members(world);

@@ -50,7 +50,7 @@ impl Pipe {
     }
 }
 
-/// Both directions. The first is from the dialling node.
+/// Both directions of a connection. Side 0 is the dialling node.
 #[derive(Debug)]
 pub(super) struct Connection {
     ends: [u64; 2],
@@ -91,7 +91,7 @@ impl Connection {
         self.break_side(1);
     }
 
-    /// Handles a node's death. Its kernel notifies the peer, unless the machine died too (`silently`).
+    /// Handles the death of a node's process. The peer gets an end of stream, unless the machine died too (`silently`).
     pub(super) fn lose(&mut self, node: u64, silently: bool, links: &Links) {
         for side in [0, 1] {
             if self.end(side) == node && !self.is_broken(side) {
@@ -179,7 +179,7 @@ fn reset() -> io::Error {
     io::ErrorKind::ConnectionReset.into()
 }
 
-/// Breaks a side whose bytes stay unacknowledged.
+/// Starts a timer that breaks this side of the connection if its data stays unacknowledged.
 fn start_timeout(shared: &SharedConnection, side: usize, since_ms: u64) {
     let shared = Arc::downgrade(shared);
     tokio::spawn(async move {

@@ -127,7 +127,7 @@ impl Child {
         Outcome { code: HARNESS, summary: json!({"harness": harness}), ..first }
     }
 
-    /// The first seed at which the given checker finds a violation, with all checkers that do.
+    /// The first seed at which `checker` finds a violation, and the names of all checkers that find one at that seed.
     pub(super) fn first_detected(
         self,
         checker: &str,
@@ -160,7 +160,7 @@ pub(super) struct Sweep {
     pub(super) seeds: u64,
     pub(super) jobs: usize,
     pub(super) child: Child,
-    /// Whether each is run a second time and compared.
+    /// Whether each seed runs twice, to check that both runs are identical.
     pub(super) twice: bool,
 }
 

@@ -38,7 +38,7 @@ const fn fold(hash: u64, number: u64) -> u64 {
 }
 
 impl Trace {
-    /// Adds an event with some numbers about it.
+    /// Hashes an event: its kind, the virtual time, and the values that describe it.
     pub(super) fn add(&self, kind: Kind, numbers: &[u64]) {
         let mut state = self.0.lock();
         let first = fold(fold(state.hash, kind as u64), now_us());

@@ -26,8 +26,8 @@ impl Violations {
         self.0.lock().clone()
     }
 
-    /// Turns every later panic of this process into a violation. A panic ends only its task, and the rest of the node
-    /// may livelock.
+    /// Records every later panic of this process as a violation. A panic ends only its own task, so it could otherwise
+    /// go unnoticed or show only as a livelock.
     pub(super) fn record_panics(&self) {
         let (violations, before) = (self.clone(), panic::take_hook());
         panic::set_hook(Box::new(move |panic| {

@@ -52,7 +52,7 @@ impl Watch {
         self.applied.remove(&id);
     }
 
-    /// Terms with a leader, entries committed, states compared.
+    /// The counts so far of terms with a leader, of committed entries, and of compared states.
     pub(super) fn seen(&self) -> (usize, usize, usize) {
         let (terms, entries) = self.agreement.seen();
         (terms, entries, self.states.len())
@@ -120,7 +120,7 @@ impl Watch {
     }
 }
 
-/// Compares the sums that a view shows with its forms.
+/// Checks that the stored sums of each region equal the sums of its stations' forms.
 fn check_sums(id: u64, view: &View<MemoryEngine>) -> Option<Violation> {
     let contest = country::contest()?;
     let mut kept = BTreeMap::new();

@@ -1,7 +1,7 @@
-//! Simulated officers and readers, who use any node that answers.
+//! Simulated clients that write and read forms through any node that answers.
 //!
-//! Invariant: each value has one key, which retries keep unless a bug is injected. Every hop takes at least a
-//! millisecond, so no loop can spin without advancing time.
+//! Invariant: each write has one idempotency key, which its retries keep unless a bug is injected. Every request takes
+//! at least a millisecond, so no loop can spin without advancing virtual time.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -40,7 +40,7 @@ struct Client {
     node: Option<u64>,
 }
 
-/// Source of unique values. With the matching injected bug it also supplies new keys for retries.
+/// Source of a unique value for each write. With `InjectedBug::RetryWithNewKey` it also supplies the keys of retries.
 static VALUES: AtomicU64 = AtomicU64::new(1);
 
 pub(super) fn next_value() -> u64 {
@@ -84,7 +84,7 @@ impl Client {
         if self.rng.percent(60) { self.rng.below(HOT) } else { self.rng.below(country::STATIONS) }
     }
 
-    /// The node to ask: the same one until it fails.
+    /// Picks the node for the next request: the previous one, or a random one after a failure or a switch.
     async fn ask(&mut self) -> Option<(u64, Node)> {
         sleep_ms(self.rng.between(1, 3)).await;
         let nodes = self.world.nodes();
@@ -243,7 +243,7 @@ fn outcome_of(answer: &Answer) -> ClientOutcome {
     }
 }
 
-/// Proposes one item on a node. The error says what is known about an unanswered proposal.
+/// Proposes one item on a node. Without an answer, the error says whether the item may have been written.
 pub(super) async fn propose(
     node: &Node,
     principal: Principal,

@@ -132,7 +132,7 @@ impl World {
         self.violations.add(checker, what);
     }
 
-    /// Stops new writes and new faults.
+    /// Marks the run as over. The clients stop, and nodes that exit are not restarted.
     pub(super) fn finish(&self) {
         *self.over.lock() = true;
     }
@@ -141,7 +141,7 @@ impl World {
         *self.over.lock()
     }
 
-    /// Allows the node to exit by itself.
+    /// Records that the node had a disk fault, so that its exit or failed start is not a violation.
     pub(super) fn excuse(&self, id: u64) {
         self.excused.lock().insert(id);
     }
@@ -157,7 +157,7 @@ impl World {
         old && *self.level_asked.lock() && why.contains("needs feature level")
     }
 
-    /// Starts a node unless it runs.
+    /// Starts a node unless it is already running.
     pub(super) async fn start(&self, id: u64) {
         let Some(site) = self.site(id).filter(|_| self.node(id).is_none()) else { return };
         if !self.starting.lock().insert(id) {
@@ -166,7 +166,7 @@ impl World {
         self.start_site(&site).await;
         self.starting.lock().remove(&id);
         if self.kept_down.lock().contains_key(&id) || self.site(id).is_none() {
-            // A fault took it down while it started.
+            // A fault took the node down while it was starting.
             self.take_down(id, false);
         }
     }

@@ -1,5 +1,5 @@
-//! Uses log entries to bring a peer up to the leader's snapshot, after an earlier leader has sent the peer an older
-//! snapshot.
+//! Answers openraft's request to send a snapshot by sending log entries instead, if the log reaches back to the peer's
+//! state. That happens when an earlier leader has sent the peer an older snapshot.
 //!
 //! openraft repeats a snapshot call until it succeeds, and then assumes that the peer has the snapshot's last entry.
 //! openraft never falls back to log replication by itself.
@@ -61,7 +61,7 @@ pub(super) async fn send<E: Engine>(
     }
 }
 
-/// The id of the entry at `index`, if the log has it or begins right after it. A peer without a state reports 0.
+/// The id of the entry at `index`, if the log has it or begins right after it. `None` for 0: that peer has no state.
 fn id_at<E: Engine>(log: &Log<E>, index: u64) -> Option<LogId> {
     match log.state().purged {
         _ if index == 0 => None,

@@ -19,7 +19,7 @@ pub(crate) fn store_entry(entry: RaftEntry) -> LogEntry {
     LogEntry { id: store_log_id(entry.log_id), payload }
 }
 
-/// openraft's entry. Fails only when a stored membership cannot be read.
+/// Converts to openraft's entry. Fails only when a stored membership cannot be read.
 pub(crate) fn raft_entry(entry: LogEntry) -> Result<RaftEntry, WireError> {
     let payload = match entry.payload {
         Payload::Blank => openraft::EntryPayload::Blank,

@@ -12,5 +12,5 @@ pub(crate) mod state_machine;
 
 use crate::types::TypeConfig;
 
-/// The running Raft instance. Only features that send commands to Raft receive it.
+/// The running Raft instance. Only the components that send commands to Raft get this handle.
 pub(crate) type RaftHandle<E> = openraft::Raft<TypeConfig, state_machine::StateMachine<E>>;

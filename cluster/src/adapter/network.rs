@@ -1,8 +1,8 @@
 //! openraft's network traits, implemented on the peer connections.
 //!
 //! Invariant: votes, heartbeats and leadership transfers use the control connection, entries the append connection, and
-//! snapshots the bulk connection. Every call uses this crate's deadline. Only the wait for a heartbeat's response ends
-//! at openraft's.
+//! snapshots the bulk connection. Calls use this crate's timeouts, not openraft's. The one exception is how long
+//! openraft waits for the response to a heartbeat.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,7 +41,7 @@ use crate::rpc::{hello, snapshot};
 use crate::runtime;
 use crate::types::{RaftVote, TypeConfig};
 
-/// Timeout of a heartbeat, in session deadlines. The round trip to a peer may exceed the heartbeat interval.
+/// Heartbeat timeout, as a multiple of `Session::deadline`. It is long because a round trip may exceed the interval.
 const HEARTBEAT_DEADLINES: u32 = 3;
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
@@ -124,7 +124,7 @@ impl<E: Engine> Client<E> {
         answer.map_err(|error| rpc_error(&error, action, &self.control))
     }
 
-    /// Brings the peer up to a snapshot: with entries if the log reaches back to its state, or else with the files.
+    /// Brings the peer up to a snapshot. Sends entries if the log reaches back to the peer's state, else the snapshot.
     async fn send_state(
         &self,
         vote: RaftVote,
@@ -158,7 +158,7 @@ impl<E: Engine> Client<E> {
         };
         let sent = snapshot::send(Arc::clone(link), transfer, vote, handle, may_continue).await;
         if matches!(&sent, Err(PeerError::Refused(why)) if why == snapshot::OTHER_SENDER) {
-            // The snapshot from the other sender may be older than this one, so hold the whole remaining log.
+            // The other sender's snapshot may be older than this one, so keep the whole remaining log for the peer.
             progressed(self.log.state().purged.map_or(0, |id| id.index));
         }
         sent.map_err(failed)

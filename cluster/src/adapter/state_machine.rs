@@ -74,9 +74,9 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         let Some(purged) = self.log.state().purged else {
             return machine.current_snapshot().map(built).transpose();
         };
-        // The snapshot that covered the purged log may have been damaged and removed, so build a new one if needed. A
-        // follower cannot continue from an older snapshot. openraft also calls this at startup, and with an older
-        // snapshot it would purge the log at an entry that is already gone.
+        // The snapshot must cover the purged log, or a follower could not continue from it. At startup, openraft would
+        // also try to purge the log at an entry that is already gone. The covering snapshot may have been damaged and
+        // removed, so build a new one if needed.
         let whole = TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await?;
         built(whole.map_err(io::Error::other)?).map(Some)
     }

@@ -17,7 +17,7 @@ use crate::runtime::{self, Instant};
 const SLOTS: usize = 256;
 /// A wait up to this length counts as short.
 const TARGET: Duration = Duration::from_millis(50);
-/// Shedding starts when all waits exceed the target for this long. Longer than the backlog of an election lasts.
+/// Shedding starts when all waits exceed the target for this long. The backlog after an election clears sooner.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// While shedding, proposals that waited longer than this are refused.
 const WAIT_MAX: Duration = Duration::from_millis(100);
@@ -108,7 +108,7 @@ mod tests {
         }
         assert!(delay.note(later(begin, 500), LONG));
         assert!(!delay.note(later(begin, 510), Duration::from_millis(90)), "it waited less");
-        // One short wait within an interval: the queue was empty then.
+        // One short wait shows that the queue was empty, so the next interval sheds nothing.
         assert!(!delay.note(later(begin, 600), Duration::ZERO));
         assert!(!delay.note(later(begin, 1_100), LONG));
         // After an idle period, a burst is tolerated again.

@@ -13,7 +13,7 @@ use super::{AttachmentFailure, Attachments};
 use crate::runtime;
 
 impl<E: Engine> Attachments<E> {
-    /// Returns the records of `ids`, in order.
+    /// Returns the records of `ids`, in order. First fetches locally missing attachments, until the deadline.
     pub(crate) async fn describe(
         self: &Arc<Self>,
         ids: Vec<AttachmentId>,

@@ -28,14 +28,14 @@ const PART_DEADLINE: Duration = Duration::from_secs(5);
 /// Timeout for a whole fetch, including queueing and all peers.
 const FETCH_DEADLINE: Duration = Duration::from_mins(2);
 
-/// Most running and queued fetches. Covers the concurrent requests of a few peers.
+/// Most running and queued fetches. Enough for the concurrent hold requests of a few peers.
 const PENDING_FETCHES_MAX: usize = 8_192;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Priority {
     /// A caller waits for the fetch.
     Foreground,
-    /// No caller waits for the fetch, which is rate limited.
+    /// No caller waits for the fetch. It is rate limited.
     Background,
 }
 

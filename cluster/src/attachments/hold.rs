@@ -18,7 +18,7 @@ use crate::rpc::wire;
 use crate::runtime::{self, Instant};
 use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_RENEW_MS};
 
-/// Timeout of a hold request to a peer, including the peer's fetches.
+/// Timeout of a hold request, which asks a peer to store attachments. It includes the time to fetch them.
 pub(super) const HOLD_DEADLINE: Duration = Duration::from_secs(20);
 
 /// Timeout for this node's own fetches. Shorter than [`HOLD_DEADLINE`], so that the response arrives in time.
@@ -61,8 +61,8 @@ impl Holders {
 }
 
 impl<E: Engine> Attachments<E> {
-    /// Asks the voters to store `ids` and returns the holders. Returns when a majority holds all of them, when all
-    /// voters report that one is missing, or on timeout. Running fetches continue afterwards.
+    /// Asks the voters to store `ids` and returns the holders. Returns when a majority holds every attachment, when all
+    /// voters lack the same attachment, or on timeout. Running fetches continue afterwards.
     pub(crate) async fn hold(self: &Arc<Self>, ids: &[AttachmentId], deadline: Instant) -> Holders {
         let retry_until = runtime::now() + RETRY_MAX.min(runtime::remaining(deadline));
         loop {
@@ -113,7 +113,7 @@ impl<E: Engine> Attachments<E> {
         holding
     }
 
-    /// Asks a voter to store `ids` and returns which it holds. `None` if it does not answer.
+    /// Asks a voter to store `ids`. Returns for each id whether the voter holds it; `None` if it does not answer.
     async fn ask_to_hold(
         self: &Arc<Self>,
         voter: u64,
@@ -138,7 +138,7 @@ impl<E: Engine> Attachments<E> {
         Some(held)
     }
 
-    /// Renews the attachments that are stored locally and fetches the others. Returns which are stored afterwards.
+    /// Renews the timestamps of stored attachments and fetches the others. Returns for each id whether it is stored.
     pub(super) async fn store_locally(
         self: &Arc<Self>,
         ids: Vec<AttachmentId>,

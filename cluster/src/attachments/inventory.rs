@@ -37,7 +37,7 @@ pub(crate) struct MissingAttachments {
     pub(crate) silent: BTreeSet<NodeId>,
 }
 
-/// The lost attachments among one page of the referenced ones.
+/// The result of checking one page of referenced attachments for lost ones.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct LostAttachmentPage {
     /// Attachments that none of the answering members stores.
@@ -75,7 +75,7 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    /// Checks the next page of referenced attachments.
+    /// Finds the attachments that no member stores, in the page of referenced attachments after `after`.
     pub(crate) async fn lost(
         &self,
         after: Option<AttachmentId>,
@@ -97,8 +97,8 @@ impl<E: Engine> Attachments<E> {
         Ok(names.into_iter().zip(present).filter(|(_, present)| !present).map(|(id, _)| id).collect())
     }
 
-    /// For each of `names`, the members that store it, except edges. A member that does not answer is added to
-    /// `silent`. Members in `silent` are skipped, because each would cost a timeout.
+    /// Returns the members that store each of `names`. Edges are not asked. A member that does not answer is added to
+    /// `silent`. Members already in `silent` are skipped, because each would cost a timeout.
     pub(super) async fn locate(
         &self,
         names: &[AttachmentId],

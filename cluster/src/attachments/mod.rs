@@ -112,9 +112,9 @@ pub(crate) struct Attachments<E: Engine> {
     answers: Semaphore,
     pending: Mutex<BTreeMap<AttachmentId, PendingFetch>>,
     missing: Mutex<BTreeSet<AttachmentId>>,
-    /// Set when `missing` may be incomplete, so that all referenced ids must be scanned.
+    /// Requests a sweep, which is a scan of all referenced attachments. Set when `missing` may be incomplete.
     sweep: AtomicBool,
-    /// Attachments that the last sweep found on no peer. `lost` counts those for which every peer answered.
+    /// Attachments that the last sweep found on no peer. They also count as `lost` if every peer answered.
     unavailable: AtomicU64,
     lost: AtomicU64,
     scrubbed: AtomicU64,
@@ -229,7 +229,7 @@ impl<E: Engine> Attachments<E> {
         ledger.log_time.max(self.node.now())
     }
 
-    /// Records a missing attachment. If the set is full, the next sweep finds it again.
+    /// Adds an attachment to the missing set. If the set is full, requests a sweep to find the attachment later.
     fn note_missing(&self, id: AttachmentId) {
         let mut missing = self.missing.lock();
         if missing.len() < ATTACHMENTS_MISSING_MAX {

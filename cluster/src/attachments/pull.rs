@@ -1,7 +1,7 @@
 //! Background replication: every member except edges eventually stores every referenced attachment.
 //!
 //! Invariant: a referenced attachment that is not stored here is in the missing set, or a sweep is pending that will
-//! find it. Attachments that no peer can send stay out of that set, so that they displace no others.
+//! find it. The set is bounded, so attachments that no peer can send are left out of it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,14 +26,14 @@ const TRIED_MAX: usize = 64;
 const IDLE_ROUNDS_MAX: u32 = 20;
 /// Most pages of a sweep per round.
 const SWEEP_PAGES_MAX: usize = 64;
-/// Shortest pause between sweeps while attachments are unavailable. A long sweep is followed by a longer one.
+/// Shortest pause between sweeps while attachments are unavailable. The pause grows with the duration of the sweep.
 const SWEEP_REPEAT_MIN: Duration = Duration::from_secs(5);
 
 /// A pass over all referenced attachments.
 struct Sweep {
     began: Instant,
     after: Option<AttachmentId>,
-    /// Attachments that no peer offered. `lost` counts those for which every peer answered.
+    /// Attachments that were found on no peer. They also count as `lost` if every peer answered.
     unavailable: u64,
     lost: u64,
     /// Members that failed to answer. Each request would cost a timeout, so only the next sweep asks them again.
@@ -58,7 +58,7 @@ impl<E: Engine> Attachments<E> {
         let mut storage = self.node.storage();
         while self.sleep(ROUND).await {
             if std::mem::replace(&mut storage, self.node.storage()) != storage {
-                // The missing and lost counts apply only to the previous storage.
+                // Attachment storage has switched between nodes and bucket, so the missing and lost counts are void.
                 sweeps = Sweeps::default();
                 self.missing.lock().clear();
                 self.unavailable.store(0, Ordering::Relaxed);
@@ -129,7 +129,7 @@ impl<E: Engine> Attachments<E> {
         Ok(())
     }
 
-    /// Adds the `names` that only peers store to the missing set. Returns how many `names` no answering node stores.
+    /// Marks each of `names` as missing if a peer stores it and this node does not. Returns how many are on no node.
     async fn note_absent(
         &self,
         names: Vec<AttachmentId>,

@@ -13,7 +13,7 @@ use tally::station::Submission;
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 
-/// The caller's check of each attachment in the bucket. Items that reference a failed attachment get its error.
+/// Whether each attachment passed the caller's check in the bucket. If not, items that reference it get the error.
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.

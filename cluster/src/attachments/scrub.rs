@@ -18,7 +18,7 @@ use crate::settings::ATTACHMENT_UNNAMED_MS;
 
 /// Ids per directory listing.
 const PAGE: usize = 256;
-/// Fixed cost of checking one attachment, for rate limiting.
+/// Bytes that the rate limit charges for each checked attachment, in addition to its size.
 const CHECK_COST_BYTES: u64 = 4_096;
 /// Directories to count before yielding.
 const COUNTED_AT_ONCE: usize = 16;

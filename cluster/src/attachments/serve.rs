@@ -1,6 +1,6 @@
 //! Handlers for attachment requests from peers.
 //!
-//! Invariant: concurrent disk reads are limited, and a response holds at most one part.
+//! Invariant: concurrent disk reads are limited, and a response holds at most `ATTACHMENT_PART_BYTES` of content.
 
 use std::time::Duration;
 

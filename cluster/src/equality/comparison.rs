@@ -11,11 +11,11 @@ pub(crate) type HashHistory = BTreeMap<u64, u128>;
 /// The result of comparing all reported hashes.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Comparison {
-    /// Newest index at which a majority of the voters have one value.
+    /// Newest index at which a majority of the voters have the same hash.
     pub(crate) agreed: Option<u64>,
-    /// Nodes that differed from the majority at the newest index they could be compared at, and that index.
+    /// The nodes whose latest comparison with the majority failed, each with the index of that comparison.
     pub(crate) differing: BTreeMap<u64, u64>,
-    /// Newest index at which voters differ and no value has a majority, if no later index has one.
+    /// Newest index at which voters differ and no hash has a majority. `None` once a majority agrees at a later index.
     pub(crate) split: Option<u64>,
 }
 
@@ -36,7 +36,7 @@ pub(crate) fn majority(
     if winner.is_none() && counts.len() > 1 { Err(Split) } else { Ok(winner) }
 }
 
-/// Voters differ and no value has a majority.
+/// Voters differ and no hash has a majority.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) struct Split;
 

@@ -1,8 +1,8 @@
 //! Continuously checks that this node's state equals that of the other nodes (see `docs/start/promises.md`).
 //!
 //! Invariant: each node checks itself against hashes that it gets directly from the voters, so a diverged leader
-//! detects its own divergence. A node never leads with, serves or sends a quarantined state until that state is
-//! replaced. It still appends and votes.
+//! detects its own divergence. While its state is quarantined, a node does not lead, serve reads or send snapshots. It
+//! still appends and votes.
 
 mod comparison;
 pub(crate) mod scrubber;
@@ -48,7 +48,7 @@ pub struct EqualityStatus {
 /// Compares state hashes with the peers, and keeps the results of comparisons and scrubbing.
 pub(crate) struct Equality<E: Engine> {
     node: Arc<LocalNode<E>>,
-    /// The latest hash points of each peer.
+    /// The latest hash points of each peer. A hash point is a log index at which every node records its state hash.
     peer_points: Mutex<BTreeMap<NodeId, Points>>,
     comparison: Mutex<Comparison>,
     scrubbed_index: AtomicU64,
@@ -110,7 +110,7 @@ impl<E: Engine> Equality<E> {
         Points { quarantined, points }
     }
 
-    /// The sums of each part of the state at a hash point, if this node still has them.
+    /// The checksums of each part of the state at a hash point, if this node still has them.
     pub(crate) fn own_sums(&self, index: u64) -> Option<StateSums> {
         let points = self.node.machine().hash_points();
         points.iter().find(|point| point.index == index).map(|point| point.sums.clone())
@@ -128,7 +128,7 @@ impl<E: Engine> Equality<E> {
         {
             let mut peer_points = self.peer_points.lock();
             peer_points.retain(|node, _| answers.iter().any(|(member, _)| member == node));
-            // A silent peer's earlier points remain valid for their indexes.
+            // If a peer did not answer, keep its earlier hash points: a hash at a given index never changes.
             peer_points.extend(answers.into_iter().filter_map(|(node, points)| Some((node, points?))));
             // Ignore the hashes of quarantined peers.
             for (node, points) in peer_points.iter().filter(|(_, points)| !points.quarantined) {

@@ -1,7 +1,7 @@
 //! A low-priority thread that re-reads and verifies the state and the log.
 //!
-//! Invariant: the thread never blocks other work and never waits for it. Any damage that it finds quarantines the
-//! state.
+//! Invariant: the scrubber and the node's other work never block each other. If the scrubber finds damage, it
+//! quarantines the state.
 
 use std::io;
 use std::ops::ControlFlow;

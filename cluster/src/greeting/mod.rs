@@ -39,13 +39,13 @@ const PAUSE: Duration = Duration::from_millis(100);
 const RECENT: Duration = Duration::from_millis(200);
 /// Longest wait for a requested round. One unreachable peer stretches a round to a second.
 const POLL_WAIT_MAX: Duration = Duration::from_millis(1_500);
-/// Quick rounds without peers before the normal interval applies. A starting node learns its members a moment later.
+/// While no peers are known, this many rounds run without the usual interval. A starting node learns its peers late.
 const EARLY_ROUNDS: u32 = 20;
 /// Clock readings older than this are ignored.
 const CLOCK_AGE_MAX: Duration = Duration::from_secs(10);
-/// Timeout for a member to report its levels.
+/// Timeout for a member to report its feature levels.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// Delay between two requests for a member's levels. A member that has just started may not be reachable at once.
+/// Delay before the request for a member's feature levels is retried. A member that has just started may not answer.
 const ANSWER_PAUSE: Duration = Duration::from_millis(100);
 
 /// A peer's latest report about itself.
@@ -58,11 +58,11 @@ pub(crate) struct PeerReport {
     pub(crate) obstacles: u8,
     pub(crate) pressure: DiskLevel,
     pub(crate) applied: u64,
-    /// Its clock minus this node's, in milliseconds.
+    /// The peer's clock minus this node's, in milliseconds.
     pub(crate) clock_offset_ms: i64,
     /// The largest error of that offset: half the round trip time.
     clock_error_ms: i64,
-    /// Its clock when the report arrived, in milliseconds since 1970.
+    /// The peer's clock when the report arrived, in milliseconds since 1970.
     clock_ms: u64,
     at: Instant,
 }
@@ -93,7 +93,7 @@ impl PeerReport {
         (since <= CLOCK_AGE_MAX).then(|| self.clock_ms.saturating_add(passed_ms))
     }
 
-    /// The smallest clock offset that fits the measurement. `None` if the report is stale.
+    /// The clock offset, moved towards zero by the measurement error. `None` if the report is stale.
     pub(crate) fn clock_offset_at_least_ms(&self) -> Option<i64> {
         if runtime::since(self.at) > CLOCK_AGE_MAX {
             return None;
@@ -249,7 +249,7 @@ impl<E: Engine> Greetings<E> {
         self.reports.lock().values().any(test)
     }
 
-    /// Asks a member which levels it supports. An earlier report may come from another release.
+    /// Asks a member which feature levels it supports. Its last report is not used: its release may have changed since.
     pub(crate) async fn levels_now(&self, member: &Member) -> Option<Levels> {
         if member.id == self.node.id() {
             return Some(self.node.machine().levels());

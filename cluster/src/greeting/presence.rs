@@ -28,7 +28,7 @@ struct LagSample {
     lag: u64,
 }
 
-/// The state of each peer that has a problem.
+/// Tracks which peers do not answer and how far each peer lags.
 #[derive(Debug, Default)]
 pub(super) struct Presence {
     absences: Mutex<BTreeMap<NodeId, Absence>>,
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_a_growing_lag_of_old_entries_is_reported() {
+    async fn lag_is_reported_only_if_it_grows_and_exceeds_a_minute() {
         let presence = Presence::default();
         let minutes = [(0, 1_000), (900, 1_500), (1_600, 2_500), (1_700, 3_500)];
         let mut reported = Vec::new();

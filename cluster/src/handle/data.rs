@@ -1,4 +1,4 @@
-//! The facade's writes, reads and attachments.
+//! The methods of `Cluster` for writes, reads and attachments.
 
 use std::time::Duration;
 
@@ -76,8 +76,8 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.
-    /// Takes at most five seconds. After a failed item, later chunks are not written, because they may depend on it. An
-    /// item that is too large fails alone.
+    /// Takes at most five seconds. Many items are split into several log entries. If one entry fails, the later ones
+    /// are not written, because they may depend on it. An item that is too large fails alone.
     pub async fn propose(&self, principal: Principal, items: Vec<Item>) -> Vec<Result<Answer, ProposeError>> {
         self.features().proposals.propose(principal, items, &BucketChecks::new()).await
     }

@@ -1,4 +1,4 @@
-//! Wires the features together and starts their background tasks.
+//! Wires together the node's components, called features here, and starts their background tasks.
 //!
 //! Invariant: each feature receives only features that were built before it, so they form no reference cycle.
 
@@ -41,7 +41,7 @@ use crate::timekeeper::Timekeeper;
 use crate::watchdog::Watchdog;
 use crate::{release, sweeper};
 
-/// The records that openraft's network adapter shares with the features. They exist before Raft starts.
+/// The state that openraft's network adapter shares with the features. It is created before Raft starts.
 pub(super) struct Replication {
     pub(super) freshness: Arc<Freshness>,
     pub(super) fence: Arc<Fence>,
@@ -181,7 +181,7 @@ impl<E: Engine> Features<E> {
         SnapshotReceiver::new(raft.clone(), node.clone(), disk.clone(), equality.clone(), transfers)
     }
 
-    /// Starts all background tasks and threads. Their order is part of what a simulation's seed reproduces.
+    /// Starts all background tasks and threads. Reordering them changes the run that a simulation's seed produces.
     pub(super) fn spawn_tasks(&self, configured_election_max_ms: u64) -> io::Result<()> {
         let Self { node, proposals, .. } = self;
         let monitor = || Monitor::new(node.clone(), self.fitness.clone(), self.transfer.clone());

@@ -1,5 +1,5 @@
-//! [`Cluster`], the facade through which other crates use this one. Its methods delegate to the features, and no
-//! feature depends on it.
+//! [`Cluster`], the facade through which other crates use this one. Its methods delegate to the components in
+//! `features`, and no component depends on the facade.
 //!
 //! Invariant: clones refer to the same node. No method blocks the caller's thread on disk I/O.
 
@@ -151,8 +151,8 @@ impl<E: Engine> Cluster<E> {
         }
     }
 
-    /// Waits until Raft has processed the requests of closed peer connections. openraft logs an error for each request
-    /// that it drops.
+    /// Waits until Raft has processed the requests of closed peer connections. Call it before a shutdown, because
+    /// openraft logs an error for each request that it drops.
     pub async fn wait_quiet(&self) {
         let reached = || {
             let metrics = self.features().node.metrics();

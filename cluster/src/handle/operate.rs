@@ -12,7 +12,7 @@ use crate::member::{Change, Member};
 use crate::{bootstrap, level};
 
 impl<E: Engine> Cluster<E> {
-    /// Transfers leadership away and avoids it until [`Cluster::resume`]. Returns the leader.
+    /// Transfers leadership away and keeps this node from leading until [`Cluster::resume`]. Returns the leader.
     pub async fn drain(&self) -> Result<NodeId, OperateError> {
         self.features().drain.drain().await
     }
@@ -27,9 +27,9 @@ impl<E: Engine> Cluster<E> {
         self.features().fitness.has(Obstacle::Draining)
     }
 
-    /// Makes `members` the first voters, names the cluster and applies `items` in the same log entry. They must
-    /// be few commands of level 1. Call it on one node only. The members must have the lowest ids: allocation continues
-    /// above the highest of them.
+    /// Makes `members` the first voters, names the cluster and applies `items` in the same log entry. `items` must be a
+    /// few commands of feature level 1. Call it on one node only. Give the members the lowest ids, because later nodes
+    /// get ids above the highest member's.
     pub async fn initialize(
         &self,
         members: Vec<Member>,

@@ -117,7 +117,7 @@ impl<E: Engine> Cluster<E> {
         await_flush(flushed).await
     }
 
-    /// Shortens the next start. Call it before a shutdown, while the node still serves requests.
+    /// Flushes the state, so that the next start replays less. Call it before a shutdown, while the node still serves.
     pub async fn flush(&self) -> Result<(), OperateError> {
         let machine = self.features().node.machine().clone();
         await_flush(TypeConfig::spawn_blocking(move || machine.flush().map(drop))).await
@@ -134,8 +134,8 @@ impl<E: Engine> Cluster<E> {
     }
 }
 
-/// Injects the leader-restore fault, if the simulated process has it. Raft demotes the vote of a restarted leader. A
-/// request for the stored, committed vote makes it lead again in the same term.
+/// Injects the leader-restore bug, if the simulated process has it. Normally Raft demotes a restarted leader. Sending
+/// Raft the node's stored, committed vote makes the node lead again in the same term, without an election.
 async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64) {
     if !simulation::restores_leaders() {
         return;

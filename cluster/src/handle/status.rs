@@ -85,8 +85,8 @@ impl<E: Engine> Cluster<E> {
         self.features().tracker.changes()
     }
 
-    /// The latest leaderships that this node saw, oldest first. The first one after a start may have begun much
-    /// earlier.
+    /// The latest leaders that this node saw, oldest first. The first one after a restart may have been elected long
+    /// before its recorded time.
     pub fn leaderships(&self) -> Vec<Leadership> {
         self.features().tracker.history()
     }

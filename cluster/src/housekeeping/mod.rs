@@ -40,7 +40,7 @@ pub(crate) struct Housekeeping<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,
     transfers: Arc<Transfers>,
-    /// Bytes of applied entries, including an estimate for earlier runs.
+    /// Bytes of applied entries, including an estimate for the entries from before this start.
     applied_bytes: Arc<AtomicU64>,
     /// The value of `applied_bytes` at the last snapshot.
     snapshot_bytes: AtomicU64,
@@ -75,7 +75,7 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Adds an estimate of the log from earlier runs to the applied bytes.
+    /// Estimates the size of the log written before this start, and adds it to `applied_bytes`. Returns the samples.
     async fn earlier_marks(&self) -> Marks {
         let (log, applied) = (self.node.log().clone(), self.node.applied_index());
         let earlier = TypeConfig::spawn_blocking(move || retention::estimate(&log, applied)).await;
@@ -92,7 +92,7 @@ impl<E: Engine> Housekeeping<E> {
         marks
     }
 
-    /// Sleeps for one round. Samples the applied index and bytes several times, so that a burst yields several marks.
+    /// Sleeps for one round. Samples the applied index and bytes several times, for accuracy during a burst of writes.
     async fn sample_for_one_round(&self, marks: &mut Marks) {
         let (end, mut applied) = (runtime::now() + ROUND, self.node.applied());
         while runtime::now() < end && self.node.pause(ROUND / NOTES_PER_ROUND).await {
@@ -102,8 +102,8 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Stops a node that is a clone, whose epoch was abandoned, or whose data is damaged. A fault that hit one block
-    /// may also have hit others that still read without error.
+    /// Stops a node that is a clone, whose epoch was abandoned, or whose data is damaged. One damaged block is reason
+    /// enough, because the same fault may have hit other blocks that still read without error.
     async fn stop_after_failure(&self) {
         tracing::error!(why = self.node.failure(), "this node stops");
         if let Err(error) = self.raft.shutdown().await {
@@ -138,7 +138,7 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Runs until the node stops. It is a task of its own, because a snapshot can take minutes.
+    /// Flushes the state whenever that is due. A separate task, because `run` can wait minutes for a snapshot.
     pub(crate) async fn flush_regularly(&self) {
         let mut flushed_at = runtime::now();
         while self.node.pause(ROUND).await && !self.node.should_stop() {
@@ -200,8 +200,8 @@ impl<E: Engine> Housekeeping<E> {
         Ok(metrics.snapshot.map_or(0, |id| id.index))
     }
 
-    /// Purges the log behind the snapshot, keeping what `retention` asks for. The entries up to index `surplus` exceed
-    /// the retention's byte limit.
+    /// Purges the log behind the snapshot, keeping what `retention` asks for. `surplus` is the last index that must be
+    /// purged to meet the retention's byte limit.
     async fn purge(&self, retention: LogRetention, surplus: u64) {
         let Some(snapshot) = self.snapshot_index() else { return };
         let persisted = self.node.machine().persisted_applied().map_or(0, |id| id.index);

@@ -1,7 +1,7 @@
 //! Log retention behind a snapshot, so that a follower can catch up without a snapshot after a short absence.
 //!
 //! Invariant: the log keeps at most `entries_kept` entries and about `bytes_kept` bytes. The size of entries from
-//! earlier runs is estimated, so that restarts do not let the log grow.
+//! before the last restart is estimated and counted too, so that restarts do not let the log grow.
 
 use std::collections::VecDeque;
 
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn retention_counts_entries_from_earlier_runs() {
+    fn retention_counts_entries_from_before_restart() {
         assert_eq!(sampled(7, 7, |_| 1), [(7, 0)]);
         let earlier = sampled(1_000, 11_000, |_| 100);
         assert_eq!((earlier.len(), earlier.last()), (128, Some(&(11_000, 1_000_000))));
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_beyond_byte_limit_are_surplus() {
+    fn oldest_entries_beyond_byte_limit_are_due_for_purge() {
         let mut marks = Marks::new(6_400);
         for entry in 0..1_000_u64 {
             marks.note(100 + entry, entry * 10);

@@ -26,7 +26,7 @@ const LEADERLESS_ELECTIONS: u64 = 10;
 /// Consecutive checks that must find no leader.
 const LEADERLESS_ROUNDS: u32 = 10;
 
-/// The time of the last message from a leader, accepted or not.
+/// The time of the last message from a leader, whether or not Raft accepted the message.
 #[derive(Debug)]
 pub(crate) struct LeaderContact(Mutex<Instant>);
 
@@ -65,7 +65,7 @@ impl<E: Engine> Drain<E> {
         Self { node, fitness, transfer, contact, leaderless_rounds: AtomicU32::new(0) }
     }
 
-    /// Transfers leadership away and avoids it until `Cluster::resume`.
+    /// Transfers leadership away and keeps this node from leading until `Cluster::resume`.
     pub(crate) async fn drain(&self) -> Result<NodeId, OperateError> {
         self.fitness.set(Obstacle::Draining, true);
         if self.node.is_leader() {

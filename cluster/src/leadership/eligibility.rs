@@ -13,7 +13,7 @@ use crate::local::LocalNode;
 use crate::skew::ClockSkew;
 use crate::space::DiskLevel;
 
-/// Combines all known reasons against a successor.
+/// Collects every known reason why a peer must not become the leader.
 pub(crate) struct Eligibility<E: Engine> {
     node: Arc<LocalNode<E>>,
     greetings: Arc<Greetings<E>>,

@@ -29,10 +29,10 @@ use crate::{quorum, runtime};
 
 /// Longest time that proposals are held while the successor catches up.
 const HOLD: Duration = Duration::from_millis(50);
-/// Largest lag of a requested successor, in entries.
+/// Leadership is not transferred to a requested node that lags by more entries than this.
 pub const LAG_ENTRIES_MAX: u64 = 1_000;
 
-/// Holds proposals until it is dropped.
+/// A guard that delays new proposals until the guard is dropped.
 struct ProposalHold<'a>(&'a Admission);
 
 impl<'a> ProposalHold<'a> {
@@ -127,8 +127,8 @@ impl<E: Engine> LeaderTransfer<E> {
             if metrics.state != ServerState::Leader {
                 return Ok(None);
             }
-            // Use one sample for both checks. A voter that answers between two samples would be refused as silent,
-            // without a retry.
+            // Use one sample for both checks. With two, a voter that answers in between would be refused as silent by
+            // the first check, and the second check would see no reason to retry.
             let answering = self.answering(&metrics);
             let chosen = self.choose(&metrics, &answering, to);
             if chosen.is_ok() || !self.has_silent_candidate(&metrics, &answering, to) {
@@ -205,7 +205,7 @@ impl<E: Engine> LeaderTransfer<E> {
         Ok(to)
     }
 
-    /// Waits until another node leads and has committed an entry of its term. From then on it can serve all requests.
+    /// Waits until another node leads and has committed an entry of its term. Only then can that leader serve requests.
     async fn wait_other_leader(&self, timeout: Duration) -> Option<NodeId> {
         let myself = self.node.id();
         let mut metrics = self.node.watch_metrics();
@@ -222,9 +222,9 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 }
 
-/// Ends a leadership transfer that the successor has not completed within an election timeout. openraft ends it only by
-/// standing for election, which a leader that is unfit to lead must not do. That leader would stay in office and refuse
-/// proposals. This node therefore votes for the successor in the next term, which makes it a follower.
+/// Ends a leadership transfer that the successor has not completed within an election timeout. In openraft, the old
+/// leader ends a transfer only by standing for election. An unfit node must not stand, so it would remain leader and
+/// refuse all proposals. This node therefore votes for the successor in the next term, and so becomes a follower.
 async fn step_down_after_transfer<E: Engine>(
     transfer: Weak<LeaderTransfer<E>>,
     led: store::Vote,

@@ -61,7 +61,7 @@ impl Leaderships {
     }
 }
 
-/// Keeps the history of leaders, and feeds the leader's quorum time into [`Freshness`].
+/// Keeps the history of leaders. On the leader, reports to [`Freshness`] when a majority last acknowledged this node.
 pub(crate) struct LeaderTracker<E: Engine> {
     node: Arc<LocalNode<E>>,
     followers: Arc<Followers>,
@@ -74,9 +74,9 @@ impl<E: Engine> LeaderTracker<E> {
         Self { node, followers, freshness, leaderships: Leaderships::default() }
     }
 
-    /// Records the current leader and, on the leader, when a majority last acknowledged it. The latter counts only once
-    /// an entry of the leader's own term is applied: until then, writes acknowledged by an earlier leader may be
-    /// missing.
+    /// Records the current leader. If this node leads, also records when a majority last acknowledged it, but only once
+    /// it has applied an entry of its own term. Until then, its state may lack writes that an earlier leader
+    /// acknowledged.
     pub(crate) fn note_own_quorum(&self) {
         let metrics = self.node.metrics();
         let (myself, term) = (self.node.id().0, metrics.current_term);

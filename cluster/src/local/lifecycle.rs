@@ -93,7 +93,7 @@ impl<E: Engine> LocalNode<E> {
         runtime::timeout(duration, self.stopped()).await.is_err() && !self.should_stop()
     }
 
-    /// Watches for the end of Raft on behalf of all waiters.
+    /// Waits until Raft stops or this node fails, then wakes all callers of `stopped`.
     pub(crate) async fn watch_for_stop(&self) {
         // The server metrics change rarely, and their channel closes when Raft stops.
         let mut metrics = self.raft.server_metrics();
@@ -122,7 +122,7 @@ impl<E: Engine> LocalNode<E> {
         self.lifecycle.stopping.store(true, Ordering::Relaxed);
     }
 
-    /// Marks this node as failed because its disk failed a flush. The first reason stays.
+    /// Marks this node as failed because its disk failed a flush. Only the first reason is kept.
     pub(crate) fn set_failed_flush(&self, reason: String) {
         self.lifecycle.failed_flush.get_or_init(|| reason);
     }

@@ -1,6 +1,6 @@
-//! The base that every feature builds on: this node's settings, storage, peer links and view of Raft.
+//! The base that every component builds on: this node's settings, storage, peer links and view of Raft.
 //!
-//! Invariant: this type only observes Raft. A feature that sends commands to Raft receives its own `RaftHandle`.
+//! Invariant: `LocalNode` only observes Raft. A component that sends commands to Raft receives its own `RaftHandle`.
 
 mod lifecycle;
 
@@ -25,7 +25,7 @@ use crate::runtime;
 use crate::settings::Settings;
 use crate::types::{RaftMetrics, TypeConfig, named_members};
 
-/// The parts of this node that all features share.
+/// The parts of this node that all components share.
 pub(crate) struct LocalNode<E: Engine> {
     settings: Settings,
     raft: RaftHandle<E>,
@@ -86,8 +86,8 @@ impl<E: Engine> LocalNode<E> {
         self.machine.view()
     }
 
-    /// Where attachments are stored. If the state is unreadable, assumes storage on the nodes, which has stricter
-    /// checks.
+    /// Whether attachments are stored on the nodes or in a bucket. If the state is unreadable, assumes the nodes,
+    /// because the checks are stricter in that case.
     pub(crate) fn storage(&self) -> tally::storage::Storage {
         tally::query::StateQueries::storage(&self.view()).unwrap_or_default().storage
     }
@@ -97,7 +97,7 @@ impl<E: Engine> LocalNode<E> {
         &self.machine
     }
 
-    /// The Raft log, for metrics.
+    /// The Raft log.
     pub(crate) const fn log(&self) -> &Log<E> {
         &self.log
     }

@@ -23,7 +23,7 @@ use crate::types::{
 /// Pause between two checks of whether the membership is committed.
 const COMMIT_PAUSE: Duration = Duration::from_millis(5);
 
-/// A committed membership.
+/// The committed membership on which a change is planned.
 #[derive(Clone, Debug)]
 pub(crate) struct Basis {
     stored: Arc<RaftStoredMembership>,
@@ -99,9 +99,9 @@ impl<E: Engine> Membership<E> {
 /// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations. Also
 /// `None` if `target` names an unknown node: openraft then refuses the change, and reports the cause.
 ///
-/// Without this step, openraft would add or remove one voter in a single entry. A survivor could miss that entry, and
-/// half of the voters that it knows could then acknowledge writes. `recovery` would wrongly report that no write is
-/// lost.
+/// Without this step, openraft would add or remove one voter in a single entry. A node that misses that entry keeps the
+/// old voter list, of which half could then be enough to acknowledge writes. After a disaster, `recovery` would use
+/// that node's list and wrongly report that no write is lost.
 fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool) -> Option<RaftMembership> {
     if membership.get_joint_config().contains(target) {
         return None;

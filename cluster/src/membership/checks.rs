@@ -14,8 +14,8 @@ use crate::error::OperateError;
 use crate::types::{RaftMetrics, matched};
 use crate::{quorum, runtime};
 
-/// Longest wait for a new voter to fetch the log and attachments. Shorter than the whole change, so that the caller
-/// gets the specific error.
+/// Longest wait for a new voter to fetch the log and attachments. Shorter than the timeout of the whole change, so that
+/// the caller gets a specific error instead of a timeout.
 const CATCH_UP_MAX: Duration = Duration::from_secs(20);
 /// Entries that a learner may be behind when it is promoted.
 const PROMOTE_LAG_ENTRIES_MAX: u64 = 1_000;
@@ -23,7 +23,7 @@ const PROMOTE_LAG_ENTRIES_MAX: u64 = 1_000;
 const ATTACHMENTS_PAUSE: Duration = Duration::from_millis(500);
 
 impl<E: Engine> Membership<E> {
-    /// Refuses a member whose release does not support the active level. It could never apply the log.
+    /// Refuses a member whose release does not support the active feature level. That member could not apply the log.
     pub(super) async fn refuse_incompatible_release(&self, id: NodeId) -> Result<(), OperateError> {
         let reported = match self.node.member(id) {
             Some(member) => self.greetings.levels_now(&member).await,
@@ -85,7 +85,8 @@ impl<E: Engine> Membership<E> {
         }
     }
 
-    /// Refuses to remove a running voter during a move to the bucket. No other node fetches its attachments then.
+    /// Refuses to remove a running voter while attachments are being moved to the bucket. Nodes do not replicate
+    /// attachments during the move, so the voter's copies could be lost.
     pub(super) fn refuse_during_move(&self, id: NodeId) -> Result<(), OperateError> {
         if self.node.storage() == Storage::MovingToBucket && self.node.alive().contains(&id.0) {
             return Err(OperateError::Precondition(texts::attachments_still_moving(id.0)));
@@ -93,8 +94,8 @@ impl<E: Engine> Membership<E> {
         Ok(())
     }
 
-    /// Refuses to remove a voter while an attachment that can still be fetched is not on a majority of `target`. With
-    /// `forced`, one copy in `target` is enough.
+    /// Refuses to remove a voter unless every attachment is on a majority of `target`, the remaining voters. With
+    /// `forced`, one copy in `target` is enough. Attachments that no member stores are ignored.
     pub(super) async fn refuse_losing_copies(
         &self,
         target: &BTreeSet<u64>,

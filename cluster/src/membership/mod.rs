@@ -183,7 +183,7 @@ impl<E: Engine> Membership<E> {
         if !voters(membership).contains(&id.0) {
             return self.remove_learner(&basis, id).await;
         }
-        // A voter whose removal was interrupted is not in this set, but it votes until the removal is repeated.
+        // After an interrupted removal, `next_voters` already lacks the voter. It still votes until a retry succeeds.
         let mut target = next_voters(membership);
         target.remove(&id.0);
         if target.is_empty() {
@@ -209,8 +209,8 @@ impl<E: Engine> Membership<E> {
         self.change_members(basis, ChangeMembers::RemoveNodes(BTreeSet::from([id.0])), false).await
     }
 
-    /// Gives an edge the voter role in the membership if it runs with a voter's certificate. Returns the resulting
-    /// basis.
+    /// Prepares an edge for promotion: if the edge runs with a voter's certificate, changes its role in the membership.
+    /// Returns the resulting basis.
     async fn make_eligible(&self, basis: Basis, id: NodeId) -> Result<Basis, OperateError> {
         let member = basis.membership().get_node(&id.0).cloned().ok_or_else(|| not_a_member(id))?;
         if member.role == MemberRole::Voter {

@@ -59,7 +59,7 @@ impl<E: Engine> WriteChecks<E> {
         self.refuse_above_level(proposal, deadline).await
     }
 
-    /// Ends the attempt if the proposal needs a higher level than the active one. Returns `None` otherwise.
+    /// Ends the attempt if the proposal needs a higher feature level than the active one. Returns `None` otherwise.
     async fn refuse_above_level(&self, proposal: &Proposal, deadline: Instant) -> Option<Attempt> {
         // Fast path: every release can read commands of the oldest level.
         refused_for_level(self.node.machine().levels().oldest, proposal)?;
@@ -74,13 +74,13 @@ impl<E: Engine> WriteChecks<E> {
         let answer = refused_for_level(ledger.level, proposal)?;
         Some(match proposal.items.as_slice() {
             [_] => Attempt::Answered(vec![answer]),
-            // Split the chunk like an oversized one until the item is alone, so that the other items are written.
+            // `TooLarge` makes the caller halve the chunk until the refused item is alone. The others are then written.
             _ => Attempt::Refused(ProposeError::TooLarge),
         })
     }
 }
 
-/// Returns the rules' refusal of the first item that needs a higher level.
+/// The refusal for the first item that needs a feature level above `level`, if there is such an item.
 fn refused_for_level(level: u32, proposal: &Proposal) -> Option<Answer> {
     proposal.items.iter().find_map(|item| refusal_at_level(level, &proposal.header, &item.command))
 }

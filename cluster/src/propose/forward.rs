@@ -24,8 +24,8 @@ use crate::runtime::{self, Instant};
 use crate::settings::FORWARD_STREAM_LEVEL;
 
 impl<E: Engine> Proposals<E> {
-    /// Sends a proposal to the leader. Gives up as soon as another leader is known, because this one may be
-    /// partitioned.
+    /// Sends a proposal to the leader. Gives up as soon as another leader is known, because the old leader may be
+    /// partitioned and never answer.
     pub(super) async fn forward(
         &self,
         leader: NodeId,

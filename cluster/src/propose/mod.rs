@@ -1,7 +1,7 @@
 //! The write path: proposes items locally on the leader, or forwards them to the leader in one hop.
 //!
-//! Invariant: chunk n+1 is proposed only after chunk n is answered. A chunk with an unknown outcome is retried only if
-//! every item carries a request key, so nothing is applied twice.
+//! Invariant: items are split into chunks of one log entry each. A chunk is proposed only after the previous one is
+//! answered. A chunk with an unknown outcome is retried only if every item has a request key, so none is applied twice.
 
 mod attachments;
 mod attempt;
@@ -47,7 +47,7 @@ type Results = Vec<Result<Answer, ProposeError>>;
 pub(crate) struct Proposals<E: Engine> {
     gatherer: Gatherer,
     forwarding: Forwarding,
-    /// Set once the feature level allows `forwarding`.
+    /// Set once the feature level allows forwarding writes over one stream.
     streams: AtomicBool,
     node: Arc<LocalNode<E>>,
     admission: Arc<Admission>,
@@ -197,7 +197,7 @@ impl<E: Engine> Proposals<E> {
         }
     }
 
-    /// Stamps the proposal and writes it to the local Raft, which is assumed to lead.
+    /// On the leader: stamps the proposal with this node's id and time, and writes it to Raft.
     async fn write_here(&self, proposal: &mut Proposal, deadline: Instant) -> Attempt {
         // Queue first, so that the checks below are current when the entry enters Raft. System and operator entries
         // skip the queue: they are few, and queued writes may depend on them.

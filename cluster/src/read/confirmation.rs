@@ -1,9 +1,9 @@
 //! Confirms for a linearizable read that a majority still follows this leader.
 //!
 //! Invariant: only responses to requests sent after the read arrived count. openraft's own confirmation also counts
-//! responses to appends. It matches those by index and assumes one for each request, but `rpc::pacing` and `rpc::batch`
-//! drop and split requests. A leader that is paused with responses in flight and then deposed must not wake up, read
-//! them and consider itself confirmed.
+//! responses to appends. It matches them by index and assumes one response per request, but `rpc::pacing` drops
+//! requests and `rpc::batch` splits them. So openraft could mistake an old response for a new one: a leader that was
+//! deposed during a pause could resume, read the responses from before the pause, and consider itself confirmed.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ use crate::types::raft_vote;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Answer {
     Follows,
-    /// It has voted for, or follows, a later leader.
+    /// The voter has voted for, or follows, a later leader.
     HigherVote,
     Silent,
 }

@@ -1,4 +1,4 @@
-//! Reads with three levels of freshness.
+//! Local, bounded-staleness and linearizable reads. Linearizable reads share rounds: one read index request each.
 //!
 //! Invariant: a linearizable read joins only a round that has not started, because a started round may have asked the
 //! leader before the read arrived. If no leader confirms in time, the read fails. It never falls back to local data.

@@ -41,7 +41,7 @@ pub(crate) struct Session {
     pub(crate) fence: Arc<Fence>,
     pub(crate) batch: Arc<BatchLimit>,
     pub(crate) node: u64,
-    /// Response timeout, before the allowance for the bytes in flight.
+    /// Base timeout for a response. The transfer time of the bytes in flight is added to it.
     pub(crate) deadline: Duration,
 }
 
@@ -61,7 +61,7 @@ impl Session {
         }
     }
 
-    /// Checks a response before openraft sees it. Fences a peer that denies an entry it had acknowledged.
+    /// Checks a response before openraft sees it. Fences a peer that reports a conflict at an entry it acknowledged.
     pub(crate) fn check_response(
         &self,
         sent: AppendInfo,

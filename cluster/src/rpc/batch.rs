@@ -19,13 +19,13 @@ const BYTES_MIN: usize = 32 * 1024;
 /// Overhead of an entry in addition to its payload.
 const ENTRY_BYTES: usize = 64;
 
-/// A slower response means that the appends in flight saturate the link.
+/// A response that takes longer than this means that the appends in flight saturate the link.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(600);
-/// Slowest rate that counts as progress on a link that has not failed: 40 Mbit/s.
+/// Rate that timeouts assume while the append size limit is at its maximum: 40 Mbit/s.
 const FAST_BYTES_PER_MS: usize = 5_000;
-/// Slowest rate that counts as progress after a failure: 400 kbit/s.
+/// Rate that timeouts assume after a failure or a slow response has lowered the append size limit: 400 kbit/s.
 const SLOW_BYTES_PER_MS: usize = 50;
-/// The keep-alive ends a silent connection after this time.
+/// Longest transfer time that is allowed at the slow rate. The keep-alive ends a silent connection by then anyway.
 const SLOW_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// The append size limit of one peer, in bytes. It drops to the minimum after a failure, and fast responses double it.

@@ -3,7 +3,8 @@
 //! Each process draws a random number, its run, and sends it with greetings and their answers. The process at the
 //! member's address is the original.
 //!
-//! Invariant: a restart is never mistaken for a clone. The original must answer between two greetings of the clone.
+//! Invariant: a restart is never mistaken for a clone. A process counts as a clone only if the original answers between
+//! two of that process's greetings, which proves that both are running.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -20,7 +21,7 @@ const NAME_HEADER: &str = "rakit-name";
 /// The response header that marks a refusal as caused by a clone.
 pub(crate) const CLONE_HEADER: &str = "rakit-clone";
 const NAME_BYTES_MAX: usize = 64;
-/// Minimum time that both processes must run concurrently. The last greeting of a dead process may arrive late.
+/// Minimum overlap of two processes before one counts as a clone. A dead process's last greeting may arrive late.
 const OVERLAP_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -79,7 +80,7 @@ impl Runs {
         asked_at >= first_at + OVERLAP_MIN
     }
 
-    /// Records a voter's refusal.
+    /// Records a voter's refusal if its headers say that this process is a clone.
     pub(crate) fn refused(&self, peer: NodeId, headers: &HeaderMap) {
         if headers.contains_key(CLONE_HEADER) {
             self.refused_by.get_or_init(|| peer);

@@ -72,7 +72,7 @@ struct State {
     connecting: Option<Connecting>,
     /// Consecutive failed attempts, counted only as far as they lengthen the backoff.
     failures: u32,
-    /// Until then, calls fail with the error of the last attempt.
+    /// The end of the backoff, and the error of the last attempt. Calls fail with that error until the backoff ends.
     retry_at: Option<(Instant, PeerError)>,
     unanswered: u32,
 }

@@ -1,8 +1,8 @@
 //! Fences peers that lost acknowledged entries.
 //!
 //! Invariant: a follower must keep every entry that it acknowledged to this leader in this term, and every committed
-//! entry that it acknowledged in any term. If the same incarnation denies such an entry, it is fenced and receives
-//! nothing more. openraft never sees the conflict, because it would overwrite the log or panic.
+//! entry that it acknowledged in any term. If the same incarnation later lacks such an entry, the follower is fenced
+//! and receives nothing more. The conflict is hidden from openraft, which would otherwise overwrite the log or panic.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,7 @@ impl Acknowledgements {
 pub(crate) struct Fence(Mutex<BTreeMap<(NodeId, [u8; 16]), Acknowledgements>>);
 
 impl Fence {
-    /// A peer acknowledged everything up to `index` in `term`, when everything up to `committed` was committed.
+    /// Records that a peer acknowledged all entries up to `index` in `term`, while the commit index was `committed`.
     pub(crate) fn acknowledged(&self, peer: &Member, term: u64, index: u64, committed: u64) {
         let mut marks = self.0.lock();
         let mark = marks.entry((peer.id, peer.incarnation)).or_default();

@@ -1,4 +1,4 @@
-//! Carries forwarded writes to the leader over one stream, with one frame for all that are waiting.
+//! Carries forwarded writes to the leader over one stream. Waiting writes are sent together, as a group in one frame.
 //!
 //! Invariant: responses arrive in request order. When the stream fails, an unsent write fails as not sent, and all
 //! others have an unknown outcome.
@@ -131,7 +131,7 @@ impl Stream {
         self.send(unsent)
     }
 
-    /// Sends the first calls as one group. Leaves out those whose callers have given up.
+    /// Sends the oldest unsent calls as one group. Skips calls whose callers have given up.
     fn send(&mut self, unsent: &mut VecDeque<Call>) -> Result<(), PeerError> {
         let slot = self.sender.try_reserve().map_err(PeerError::broken)?;
         let (mut frames, mut replies, mut bytes) = (Vec::new(), Vec::new(), 0_usize);

@@ -23,7 +23,7 @@ impl Heartbeats {
     }
 }
 
-/// A heartbeat in flight. The call ends when the next one is due.
+/// A heartbeat in flight. The guard is dropped, at the latest, when the next heartbeat is due.
 #[derive(Debug)]
 pub(crate) struct HeartbeatGuard {
     heartbeats: Arc<Heartbeats>,

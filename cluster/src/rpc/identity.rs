@@ -81,8 +81,8 @@ impl LocalIdentity {
         }
     }
 
-    /// Checks a request against this node, the certificate, and the sender's incarnation in the membership
-    /// where it is known.
+    /// Checks a request's envelope against this node's identity and the sender's certificate. If the sender is a known
+    /// member, also checks its incarnation.
     pub(crate) fn check(
         &self,
         envelope: &Envelope,

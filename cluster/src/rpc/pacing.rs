@@ -1,10 +1,10 @@
 //! Decides when a follower learns the commit index.
 //!
-//! openraft sends each new commit index at once, in an append of its own, and the follower applies a few entries for each.
-//! Under a steady stream of writes the index instead travels with later entries, once in [`INTERVAL`]. A linearizable read
-//! does not wait for that: its heartbeats carry the index.
+//! openraft sends each new commit index at once, in a separate append, so the follower applies many tiny batches. Under
+//! a steady stream of writes, this module instead piggybacks the commit index on later entries, once per [`INTERVAL`].
+//! Linearizable reads are not delayed, because their heartbeats carry the commit index.
 //!
-//! Invariant: entries are never delayed. A commit index is delayed only while writes stream, by at most two intervals.
+//! Invariant: entries are never delayed. A commit index is delayed only under steady writes, by at most two intervals.
 
 use std::pin::Pin;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::types::{RaftLogId, TypeConfig};
 type Request = AppendEntriesRequest<TypeConfig>;
 pub(super) type Requests = Pin<Box<dyn Stream<Item = Request> + Send>>;
 
-/// Time between two commit indexes while writes stream.
+/// Time between two updates of the commit index under a steady stream of writes.
 const INTERVAL: Duration = Duration::from_millis(4);
 /// Consecutive appends after which writes count as a steady stream.
 const STREAK_MIN: u32 = 16;

@@ -41,7 +41,7 @@ impl Peers {
         &self.newest_epoch
     }
 
-    /// The link to a member; a new one when its incarnation changed.
+    /// Returns the link to a member. Creates a new link on first use, and when the member's incarnation has changed.
     pub(crate) fn link(&self, peer: &Member, purpose: Purpose) -> Arc<Link> {
         let mut links = self.links.lock();
         if let Some(link) = links.get(&(peer.id, purpose)).filter(|link| link.is_to(peer)) {
@@ -54,7 +54,7 @@ impl Peers {
         link
     }
 
-    /// Points a member's existing links at its current address. Code that holds such a link keeps using it.
+    /// Points a member's existing links at its current address, so that code holding a link needs no new one.
     pub(crate) fn update_address(&self, peer: &Member) {
         let links = self.links.lock();
         let range = (peer.id, Purpose::Control)..=(peer.id, Purpose::Bulk);

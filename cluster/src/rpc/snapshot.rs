@@ -1,7 +1,7 @@
 //! Sends a snapshot in three steps: offer the manifest, send the missing chunks, finish.
 //!
-//! Invariant: the receiver reports what it already has, so a broken transfer resumes. A transfer outlives the
-//! sender's leadership, because the next leader's snapshot has other files and would start from nothing.
+//! Invariant: the receiver reports what it already has, so a broken transfer resumes. The sender continues after it
+//! loses leadership, because the next leader's snapshot has other files, so its transfer would start from zero.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -75,13 +75,14 @@ pub(crate) async fn send<E: Engine>(
     receiver.await.unwrap_or_else(|_| Err(PeerError::Unreachable("this node is stopping".into())))
 }
 
-/// Whether the receiver has caught up without this snapshot, from the next leader's log.
+/// Whether the receiver has already reached this snapshot's index, for example through the next leader's log.
 async fn has_state_of<E: Engine>(link: &Link, handle: &SnapshotHandle<E>) -> bool {
     let index = handle.manifest().meta.applied.map_or(0, |id| id.index);
     hello::request(link).await.is_ok_and(|hello| hello.applied >= index)
 }
 
-/// openraft retries only while this node leads, and the outage that ends a leadership often breaks the connection too.
+/// Retries a broken transfer. openraft retries only while this node leads, but the outage that breaks the connection
+/// often ends the leadership too.
 async fn send_with_retries<E: Engine>(
     link: &Link,
     mut transfer: Transfer,

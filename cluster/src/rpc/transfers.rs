@@ -1,9 +1,9 @@
-//! Outgoing snapshot transfers: one at a time and rate limited. Each holds back the log entries that its receiver will
-//! need.
+//! Outgoing snapshot transfers: one at a time and rate limited. Each transfer places a hold on the log, which keeps the
+//! entries that the receiver will need from being purged.
 //!
-//! Invariant: the log is kept for the receiver of a snapshot until it has caught up with the current one. The hold ends
-//! with an error line after half an hour without progress, or when the receiver is four million entries behind (about
-//! a gigabyte of single forms).
+//! Invariant: a hold lasts until the receiver has caught up with the sender's current snapshot. It ends early, with a
+//! logged error, after half an hour without progress, or when the receiver is four million entries behind (about a
+//! gigabyte, at one form per entry).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
 const HOLD_MAX: Duration = Duration::from_mins(30);
 /// Most log entries that are kept for one receiver.
 const HOLD_ENTRIES_MAX: u64 = 4_000_000;
-/// A transfer that runs for this long is reported with the time that is left.
+/// After this time, a running transfer logs its rate and its estimated remaining time.
 const SLOW_AFTER: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Copy, Debug)]
@@ -160,8 +160,8 @@ impl Transfers {
         self.holds.lock().get(&peer).is_some_and(|hold| !hold.installed)
     }
 
-    /// Advances each hold to the last index that its receiver has. A hold ends when its receiver is not in `matched`,
-    /// or has passed `snapshot`, because the log is never purged beyond the snapshot.
+    /// Advances each hold to the last index that its receiver has. A hold ends if its receiver is not in `matched`. It
+    /// also ends once the receiver has passed `snapshot`, because the log is never purged beyond the snapshot anyway.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };
@@ -219,7 +219,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn paced_transfer_holds_log_until_catch_up_or_timeout() {
+    async fn snapshot_transfer_is_rate_limited_and_holds_log_until_catch_up_or_timeout() {
         let transfers = Arc::new(Transfers::default());
         assert_eq!(transfers.held(1_000), None);
         let began = runtime::now();
@@ -232,7 +232,7 @@ mod tests {
         assert_eq!(transfers.held(1_000), Some(700));
         let transfer = transfers.begin(NodeId(4), 700).await.unwrap();
         transfer.finish();
-        // A newer snapshot must not take away the entries that the receiver still fetches.
+        // After a newer snapshot, the log must still keep the entries that the receiver has yet to fetch.
         transfers.follow(&BTreeMap::from([(4, 750)]), 900);
         assert_eq!(transfers.held(1_000), Some(750));
         transfers.follow(&BTreeMap::from([(4, 901)]), 900);
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn log_hold_follows_new_snapshots_unless_receiver_makes_progress() {
+    async fn log_hold_moves_to_newer_snapshot_unless_receiver_makes_progress() {
         let transfers = Arc::new(Transfers::default());
         let held_after_offer = async |index| {
             drop(transfers.begin(NodeId(4), index).await);
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn second_transfer_waits_for_the_first() {
+    async fn second_snapshot_transfer_waits_for_the_first() {
         let transfers = Arc::new(Transfers::default());
         let first = transfers.begin(NodeId(4), 1).await.unwrap();
         let second = transfers.begin(NodeId(5), 1);

@@ -59,8 +59,8 @@ impl<E: Engine> RaftHandlers<E> {
                 let frame = frames.next().await.ok().flatten()?;
                 match wire::append::decode_request(frame) {
                     Ok(append) if !reader.disk.accepts(&append.request.entries) => {
-                        // Delay the close, because the leader retries at once. A longer delay would look like a dead
-                        // link. The lack of space is already logged.
+                        // The disk is full, which is already logged. Close the stream after a pause, because the leader
+                        // retries at once. A longer pause would look like a dead link.
                         let pause_ms = reader.node.settings().timers.election_min_ms / 2;
                         runtime::sleep(Duration::from_millis(pause_ms)).await;
                         None
@@ -132,8 +132,8 @@ impl<E: Engine> RaftHandlers<E> {
         Ok(wire::vote::TRANSFER_RESPONSE.encode(&response))
     }
 
-    /// Handles a leader's report that this node lost an acknowledged entry. If the log confirms it, this node cannot be
-    /// trusted and stops. Returns the last local index.
+    /// Handles a leader's report that this node lost an acknowledged entry. If the local log really lacks the entry,
+    /// this node cannot be trusted and stops. Returns the last local index.
     pub(super) async fn fenced_by_leader(&self, index: u64) -> u64 {
         let last = self.node.log().state().last.map_or(0, |id| id.index);
         if last < index {
@@ -151,7 +151,7 @@ impl<E: Engine> RaftHandlers<E> {
         last
     }
 
-    /// Counts the sender's pulse, unless Raft rejected the sender as a stale leader.
+    /// Updates this node's freshness from the sender's pulse, unless Raft rejected the sender as a stale leader.
     fn note_leader(&self, result: &AppendResult<TypeConfig>, pulse: Pulse) {
         if !matches!(result, Err(AppendError::HigherVote(_))) {
             self.freshness.count(pulse);
@@ -159,9 +159,9 @@ impl<E: Engine> RaftHandlers<E> {
     }
 }
 
-/// Removes a commit index that a later leader granted. A deposed leader that runs Rakit 0.2.0 or older can send its old
-/// entries with the index of its successor. A follower that does not know the successor yet would then commit entries
-/// that the successor has replaced.
+/// Drops the request's commit index if it is from a later term than the sender's. A deposed leader that runs Rakit
+/// 0.2.0 or older can send its old entries with its successor's commit index. A follower that does not know the
+/// successor yet would then commit entries that the successor has replaced.
 fn without_later_commit(mut request: AppendEntriesRequest<TypeConfig>) -> AppendEntriesRequest<TypeConfig> {
     let term = store_vote(&request.vote).term;
     request.leader_commit = request.leader_commit.filter(|id| id.leader_id.term <= term);

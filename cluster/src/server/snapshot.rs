@@ -1,4 +1,4 @@
-//! Receives a snapshot from the leader, or from an earlier leader that began to send it.
+//! Receives a snapshot from the leader, or from a former leader that began the transfer while it led.
 //!
 //! Invariant: a snapshot is installed only after it is complete and verified on the blocking pool. A failed flush
 //! stops the node.
@@ -191,7 +191,8 @@ impl<E: Engine> SnapshotReceiver<E> {
         }
     }
 
-    /// Takes the snapshot, so that only one request works on it. Two senders may use one id for different files.
+    /// Takes the incoming snapshot, so that only one request works on it. The sender must match as well as the id,
+    /// because two senders may use one id for different files.
     fn take(&self, sender: NodeId, id: &str) -> Result<(IncomingSnapshot<E>, Arc<()>), String> {
         let mut incoming = self.incoming.lock();
         let found = incoming.as_mut().filter(|incoming| incoming.sender == sender).and_then(|incoming| {
@@ -202,8 +203,8 @@ impl<E: Engine> SnapshotReceiver<E> {
     }
 }
 
-/// The text for the sender. Stops the node after a failed flush. Call it on the blocking thread, because the sender may
-/// cancel its request.
+/// Converts a store error into the refusal text for the sender, and stops this node if a flush failed. Call it on the
+/// blocking thread: the async handler does not continue if the sender cancels its request.
 fn refusal<E: Engine>(node: &LocalNode<E>, error: &StoreError) -> String {
     if matches!(error, StoreError::FlushFailed { .. }) {
         node.set_failed_flush(error.to_string());

@@ -145,7 +145,7 @@ async fn attachment_reaches_majority_before_form_references_it() {
     }
     let missing = leader.features().attachments.missing_for(&[1, 2, 3].into()).await.unwrap();
     assert_eq!((missing.named, missing.lacking.len(), missing.without_majority), (1, 0, 0));
-    // An absent node lacks every attachment.
+    // Node 7 is not a member, so it counts as lacking every attachment.
     let missing =
         leader.features().attachments.missing_for(&[leader.settings().node.0, 7].into()).await.unwrap();
     assert_eq!((missing.lacking[&NodeId(7)], missing.without_majority), (1, 1));
@@ -157,7 +157,7 @@ async fn attachment_reaches_majority_before_form_references_it() {
     let free = |percent: u64| {
         world.disk(edge_id).set_space(Space { free_bytes: percent << 30, total_bytes: 100 << 30 });
     };
-    // An edge that is low on disk space fetches no attachments for readers.
+    // An edge that is low on disk space fetches no attachments for its clients.
     free(7);
     until("it has little room", || edge.disk_pressure() == DiskLevel::NoUploads).await;
     assert!(matches!(read(&edge, id).await, Err(AttachmentFailure::Unavailable(_))));

@@ -17,9 +17,9 @@ use crate::{Cluster, OperateError, Role, runtime};
 type Disk = StepDisk<MemoryDisk>;
 type Node = Cluster<StepEngine<MemoryDisk>>;
 
-/// Fewest steps of a change before which the power is cut.
+/// The test cuts the power at least at this many durable steps of a change, one step per round.
 const STEPS_MIN: u64 = 5;
-/// Most steps before which the power is cut. Later steps are unrelated to the change.
+/// The test cuts the power at no more steps than this. Later steps are unrelated to the change.
 const STEPS_MAX: u64 = 16;
 /// Delay before a refused operation is retried.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -46,7 +46,7 @@ enum Operation {
     Level(u32),
 }
 
-/// Settings with fast elections, because these tests hold many.
+/// Settings with short election timeouts, because these tests cause many elections.
 fn quick(id: u64) -> Settings {
     let timers = Timers { heartbeat_ms: 50, election_min_ms: 250, election_max_ms: 400 };
     Settings { timers, ..settings(id) }
@@ -62,13 +62,13 @@ async fn execute(node: &Node, operation: Operation, id: u64) -> Result<(), Opera
         Operation::Remove => node.remove(NodeId(id), false).await,
         Operation::Level(level) => {
             let raised = node.raise_level(level).await.map(drop);
-            // A retry reports success.
+            // Ignore an error if an earlier attempt has already raised the level.
             if level_of(node) == level { Ok(()) } else { raised }
         }
     }
 }
 
-/// Finds the leader, even if some nodes know none: a removed node may keep running without knowing it.
+/// Finds the leader without waiting for all nodes to agree: a removed node may keep running and never learn of it.
 async fn find_leader(world: &World<Disk>, what: &str) -> Node {
     let mut leader = None;
     until(what, || {
@@ -130,8 +130,8 @@ async fn run_until_power_loss(
     }
 }
 
-/// Starts an operation, cuts the victim's power after `step` more steps, restores it and retries. Returns when the
-/// power failed.
+/// Starts an operation, cuts the victim's power after `step` durable steps, restores the power and retries. The result
+/// says whether the power failed before the response, after it, or never.
 async fn interrupt(
     world: &World<Disk>,
     operation: Operation,
@@ -179,7 +179,7 @@ async fn interrupt(
     loss
 }
 
-/// Retries `ask` on the leader until it is available. Restarted nodes may still trigger an election.
+/// Retries `ask` on the leader while it fails as unavailable, because restarted nodes may still trigger an election.
 async fn unless_unavailable<T>(world: &World<Disk>, ask: impl AsyncFn(Node) -> Result<T, OperateError>) -> T {
     let deadline = runtime::now() + TIMEOUT;
     loop {
@@ -217,7 +217,7 @@ async fn at_every_step(victim: Victim) {
             break;
         }
     }
-    // A leader flushes before it responds. A new node's first step has no fixed time.
+    // A leader flushes before it responds. A new node may flush before or after the response, so both cases count.
     let enough = match victim {
         Victim::Leader => losses,
         Victim::Newcomer => losses + losses_after,
@@ -226,11 +226,11 @@ async fn at_every_step(victim: Victim) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn change_survives_leader_power_loss_at_every_step() {
+async fn membership_change_survives_leader_power_loss_at_every_step() {
     at_every_step(Victim::Leader).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn change_survives_new_member_power_loss_at_every_step() {
+async fn membership_change_survives_new_member_power_loss_at_every_step() {
     at_every_step(Victim::Newcomer).await;
 }

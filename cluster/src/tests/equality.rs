@@ -48,7 +48,7 @@ async fn tampered(settings: impl Fn(u64) -> Settings) -> (World<MemoryDisk>, u64
     (world, wrong)
 }
 
-/// Writes an item and a hash point after it.
+/// Writes an item, then a time mark, at which all nodes record their state hash.
 async fn point(world: &World<MemoryDisk>) {
     let leader = world.node(world.leader().await);
     write(&leader, world.item()).await;

@@ -65,7 +65,7 @@ async fn log_time_ignores_leader_clock_jump() {
     let world = World::of(3).await;
     let (_, node, clock) = leader_with_skewed_clock(&world).await;
     until("clocks are known", || node.features().skew.knows_majority_time()).await;
-    // With only two clocks, neither can be called wrong.
+    // Kill a follower: with only two clocks left, the leader cannot detect that its own is the wrong one.
     world.kill(world.follower().await).await;
     clock.0.store(HOURS_7_MS, Ordering::Relaxed);
     for _ in 0..20 {
@@ -113,7 +113,7 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn unsupported_level_is_refused_in_raise_and_snapshot() {
+async fn unsupported_feature_level_is_refused_in_raise_request_and_snapshot_offer() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
     assert_refused(node.raise_level(LEVEL_NEWEST + 1).await, "upgrade");
@@ -131,7 +131,7 @@ async fn unsupported_level_is_refused_in_raise_and_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn release_below_active_level_is_never_promoted() {
+async fn learner_without_support_for_active_feature_level_is_never_promoted() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;
@@ -144,7 +144,7 @@ async fn release_below_active_level_is_never_promoted() {
     world.add_disk(id.0, MemoryDisk::new());
     let joined = world.start_release(settings(id.0), before).await;
     leader.add_member(member(id.0)).await.unwrap();
-    // The new node is never promoted, whether it reports its levels or stops first.
+    // The new node is never promoted, whether it reports its feature levels or stops before it can.
     let follower = NodeId(world.follower().await);
     for refused in [leader.promote(id).await, leader.replace(follower, id).await] {
         let refused = refused.unwrap_err();

@@ -1,4 +1,4 @@
-//! Nodes, pipes between them, and ways to stop and start them.
+//! The test harness: starts and stops nodes, and connects them through in-memory pipes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -30,7 +30,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_mins(1);
 /// The running nodes and the network between them.
 pub(super) struct Hub<E: Engine> {
     running: Mutex<BTreeMap<NodeId, Cluster<E>>>,
-    /// Whether entries are dropped. Votes and heartbeats are delivered.
+    /// Whether new connections for log entries are refused. Votes and heartbeats are still delivered.
     pub(super) no_appends: AtomicBool,
     /// One-way network delay.
     pub(super) delay: Mutex<Duration>,
@@ -255,7 +255,7 @@ impl<D: Disk> World<D> {
         cluster
     }
 
-    /// The outbound connections of a node that does not run, with the given header and certificate.
+    /// Outbound connections for a fake peer, which sends `myself` as its identity header and presents `certificate`.
     pub(super) fn peers_of(&self, myself: LocalIdentity, certificate: PeerIdentity) -> Peers {
         Peers::new(myself, Arc::new(Pipes { hub: Arc::clone(&self.hub), from: certificate }), Runs::default())
     }
@@ -310,7 +310,7 @@ impl<D: Disk> World<D> {
         self.all().iter().map(|node| node.settings().node.0).find(|id| *id != leader).unwrap()
     }
 
-    /// An item with a unique key, whose outcome shows how many items preceded it.
+    /// An item with a unique key. It allocates a node id, so its outcome shows how many items preceded it.
     pub(super) fn item(&self) -> Item {
         let number = self.keys.fetch_add(1, Ordering::Relaxed);
         item_with_key(number)

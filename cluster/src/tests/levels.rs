@@ -1,4 +1,4 @@
-//! The feature level: the reports needed to raise it, and the commands kept out of the log until then.
+//! Raising the feature level needs a report from every member. Commands of a higher level stay out of the log.
 
 use store::{MemoryEngine, Payload};
 use tally::command::{Command, Item, Principal};

@@ -18,7 +18,7 @@ use crate::types::{raft_log_id, raft_vote};
 use crate::{Member, MemberRole, OperateError, Role, Settings};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leadership_transfer_fails_no_concurrent_write() {
+async fn concurrent_writes_succeed_during_leadership_transfer() {
     let world = World::of(3).await;
     let mut key = 1_000;
     for _ in 0..3 {
@@ -96,7 +96,7 @@ async fn member_can_be_added_promoted_and_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn change_without_live_majority_is_refused() {
+async fn membership_change_without_live_majority_is_refused() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
@@ -130,7 +130,7 @@ async fn edge_serves_reads_but_cannot_vote_or_write() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn change_with_invalid_node_id_is_refused() {
+async fn membership_change_with_invalid_node_id_is_refused() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let others: Vec<NodeId> = (1..=3).filter(|id| *id != leader).map(NodeId).collect();
@@ -166,7 +166,7 @@ async fn removed_or_replaced_leader_transfers_leadership_first() {
     world.kill(leader).await;
     write(&other, world.item()).await;
 
-    // A replacement of the leader can be sent to the leader too.
+    // The leader can also be replaced. This request goes to a follower, which forwards it.
     let leader = world.leader().await;
     let other = world.node(world.follower().await);
     let id = other.allocate_node().await.unwrap().0;
@@ -235,7 +235,7 @@ async fn membership_change_waits_for_commit_in_current_term() {
     until("the next one leads", || next.is_leader()).await;
     let mut basis = Box::pin(next.features().membership.basis());
     assert!(poll!(&mut basis).is_pending());
-    // Raft responds in order, so it has answered `basis` by then.
+    // Raft responds in order, so once this call returns, Raft has also answered the query from `basis`.
     next.features().raft.with_raft_state(|_| ()).await.unwrap();
     assert!(poll!(&mut basis).is_pending(), "members could change before the leader committed an entry");
     // A change that was planned in the previous term is refused too, although the leader holds its lease.

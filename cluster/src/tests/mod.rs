@@ -1,4 +1,4 @@
-//! Whole clusters in one process: pipes in memory, disks in memory (and once `RocksDB`).
+//! Tests of whole clusters in one process, with in-memory connections and disks. A few use `RocksDB` instead.
 //!
 //! Invariant: a test waits for conditions with a deadline, never for time to pass.
 #![allow(clippy::indexing_slicing, reason = "tests may panic")]

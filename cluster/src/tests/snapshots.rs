@@ -1,4 +1,4 @@
-//! A node that lags behind the purged log.
+//! Snapshot transfers to a node that lags behind the purged log.
 
 use std::time::Duration;
 
@@ -34,8 +34,8 @@ async fn purge(node: &Cluster<MemoryEngine>) {
     until("the log is purged", || node.status().purged + 11 >= index).await;
 }
 
-/// Starts a slow transfer of several chunks. Returns its sender, its receiver, and the third node, whose snapshot is
-/// five entries newer.
+/// Starts a slow snapshot transfer of several chunks. Returns the sender, the receiver, and the third node, whose own
+/// snapshot is five entries newer.
 async fn slow_transfer(world: &World<MemoryDisk>) -> [Cluster<MemoryEngine>; 3] {
     let (settings, _) = leave_behind(world).await;
     let (sender, other) = (world.node(world.leader().await), world.node(world.follower().await));

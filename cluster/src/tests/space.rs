@@ -8,7 +8,7 @@ use tally::ids::{AccountId, SessionId};
 use super::harness::{World, until, write};
 use crate::{DiskLevel, ProposeError};
 
-/// A session that was never opened. Its items are written, then refused when applied.
+/// A client whose session was never opened. Its items enter the log as client entries, and are refused when applied.
 const CLIENT: Principal = Principal::Session { account: AccountId(7), session: SessionId([7; 16]) };
 
 fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
@@ -16,7 +16,7 @@ fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn full_majority_refuses_client_writes_but_not_system_writes() {
+async fn full_disks_on_majority_refuse_client_writes_but_not_system_writes() {
     let world = World::of(3).await;
     let submit = |id: u64| {
         let (node, item) = (world.node(id), world.item());
@@ -50,7 +50,7 @@ async fn full_majority_refuses_client_writes_but_not_system_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn alternating_full_disks_refuse_no_write() {
+async fn writes_succeed_when_one_disk_fills_as_another_recovers() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let [mut full, mut free] = [leader % 3 + 1, (leader + 1) % 3 + 1];
@@ -70,7 +70,7 @@ async fn alternating_full_disks_refuse_no_write() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn full_follower_refuses_client_entries_until_space_is_freed() {
+async fn follower_with_full_disk_refuses_client_entries_until_space_is_freed() {
     let world = World::of(3).await;
     let full = world.follower().await;
     fill(&world, full, 1);

@@ -47,7 +47,7 @@ async fn in_flight_writes_survive_leader_failure() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn streamed_writes_survive_leader_failure() {
+async fn writes_forwarded_over_stream_survive_leader_failure() {
     survive_the_leader(at_newest_level().await).await;
 }
 
@@ -118,7 +118,7 @@ async fn linearizable_read_on_any_node_sees_earlier_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn fresh_reads_and_writes_fail_without_majority() {
+async fn writes_and_reads_that_need_fresh_state_fail_without_majority() {
     let world = World::of(3).await;
     let node = world.node(1);
     until("a heartbeat was answered", || node.leader_age_ms() >= 0).await;

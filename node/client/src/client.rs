@@ -22,7 +22,7 @@ use uuid::Uuid;
 use crate::translations;
 use crate::transport::HttpTransport;
 
-/// Pause before a retry when the request key is in flight or the client is rate-limited.
+/// Pause before a retry when the client is rate-limited.
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Timeout of one attempt. A node answers a write within five seconds.
@@ -37,7 +37,8 @@ const BACKOFF_MS_MAX: u64 = 1_000;
 pub struct Credentials {
     pub username: String,
     pub password: String,
-    /// Whether the password's file starts with a byte order mark. Releases before 0.3.0 stored it in the password.
+    /// Whether the password file starts with a byte order mark. Releases before 0.3.0 made the mark part of the
+    /// password, so a refused sign-in is retried with the mark.
     pub marked: bool,
 }
 
@@ -121,8 +122,8 @@ impl Client {
         Self::with_attempts(endpoints, ca, credentials, patience, ATTEMPT_MAX)
     }
 
-    /// Like [`Self::new`], with longer attempts: a node hashes master data or splits it into many commands before it
-    /// responds.
+    /// Like [`Self::new`], with a longer timeout per attempt: a node hashes master data or splits it into many commands
+    /// before it responds.
     pub fn for_master_data(
         endpoints: Vec<String>,
         ca: Option<&Path>,

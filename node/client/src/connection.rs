@@ -67,7 +67,7 @@ impl Connection {
         Client::for_master_data(endpoints, ca.as_deref(), credentials, patience)
     }
 
-    /// One client per node. Each starts at its node and fails over to the others.
+    /// One client per node. Each client tries its own node first and fails over to the others.
     pub fn officer_at_each(&self, patience: Duration) -> Result<Vec<Client>, Failure> {
         let (endpoints, ca, credentials) = self.officers()?;
         let client = |place: usize| {

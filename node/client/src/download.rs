@@ -43,7 +43,7 @@ pub struct DownloadRequest<'w> {
     pub folder: &'w Path,
     /// Whether to keep the compressed bytes too.
     pub keep_gzip: bool,
-    /// Overall timeout; a node needs long to generate some files. Each node is tried at least once.
+    /// Overall timeout. Some files take a node a long time to generate. Each node is tried at least once regardless.
     pub patience: Duration,
 }
 
@@ -106,8 +106,8 @@ pub struct Downloads {
 }
 
 impl Downloads {
-    /// Downloads from these public listeners (URLs without path). A download fails after `silence_max` without any
-    /// response, even if its own timeout is longer.
+    /// Creates a downloader for these public listeners (URLs without path). A download fails after `silence_max`
+    /// without any response, even if its `patience` is longer.
     pub fn new(transport: HttpTransport, endpoints: Vec<String>, silence_max: Duration) -> Self {
         let endpoints = endpoints.into_iter().map(|base| base.trim_end_matches('/').to_owned()).collect();
         Self { transport, endpoints, preferred: AtomicUsize::new(0), silence_max }

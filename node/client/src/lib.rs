@@ -1,4 +1,4 @@
-//! What the tools share: finding a cluster, signing in and calling it, reading an operator's files, and output.
+//! Shared code of the command-line tools: finding and calling a cluster, reading an operator's files, and output.
 //!
 //! Invariant: a running cluster is reached only through the HTTP contract.
 #![forbid(unsafe_code)]

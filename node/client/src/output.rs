@@ -12,7 +12,7 @@ use node_setup::text;
 use parking_lot::Mutex;
 use serde::Serialize;
 
-/// Limit for the notes kept for the JSON output.
+/// Most notes that are kept for the JSON output.
 const NOTES_MAX: usize = 100;
 /// Interval between progress lines when there is no terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(10);
@@ -134,7 +134,7 @@ fn progress_line(what: &str, done: u64, total: Option<u64>, elapsed: Duration) -
     text!("kemajuan: {amount}, {rate}/dtk{left}", "progress: {amount}, {rate}/s{left}")
 }
 
-/// A progress bar with custom figures next to it, if its total is known.
+/// A progress bar followed by `figures`, an indicatif template. Without a total, it is a spinner with a counter.
 pub fn progress_with_figures(total: Option<u64>, figures: &str) -> ProgressBar {
     let terminal = std::io::stderr().is_terminal();
     let target = if terminal { ProgressDrawTarget::stderr_with_hz(4) } else { ProgressDrawTarget::hidden() };

@@ -39,7 +39,7 @@ pub fn read(file: Option<&Path>, variable: Option<&str>) -> Result<String, Failu
     validate(&line)
 }
 
-/// Whether a file starts with UTF-8's byte order mark. Releases before 0.3.0 stored that as part of the password.
+/// Whether a file starts with UTF-8's byte order mark. Releases before 0.3.0 stored the mark as part of the password.
 pub(crate) fn is_marked(path: &Path) -> bool {
     let mut start = [0; 3];
     // Check only regular files, because a pipe can be read only once.

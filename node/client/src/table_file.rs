@@ -1,4 +1,4 @@
-//! A table that the operator named, and its faults in the operator's language.
+//! Reads a table file that the operator named, and reports its errors in the operator's language.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use node_setup::messages::{Language, language};
 use node_setup::text;
 use table::{Cause, Fault, Input, Row, Shape, Table};
 
-/// Limit for the faults listed in one failure.
+/// Most errors that one failure message lists.
 const FAULTS_MAX: usize = 20;
 
 /// An open table. It can be read more than once.
@@ -17,7 +17,7 @@ pub struct TableFile {
     input: Input,
 }
 
-/// A cause in the language of the environment.
+/// The text of an error's cause, in the language that the environment selects.
 pub fn localised(cause: &Cause) -> &str {
     match language() {
         Language::Indonesian => &cause.indonesian,
@@ -25,12 +25,12 @@ pub fn localised(cause: &Cause) -> &str {
     }
 }
 
-/// A fault with the name of its file.
+/// Converts an error in a table into a usage failure that names the file.
 pub fn failure(name: impl std::fmt::Display, fault: &Fault) -> Failure {
     Failure::usage(format!("{name}: {}", localised(&fault.message())))
 }
 
-/// The whole text of a small file in any encoding.
+/// Reads up to `bytes_max` bytes of text from a file, whatever its encoding.
 pub fn read_text(path: &Path, bytes_max: u64) -> Result<String, Failure> {
     let input = Input::open(path).map_err(|fault| failure(path.display(), &fault))?;
     std::io::read_to_string(std::io::Read::take(input.text(), bytes_max))
@@ -42,7 +42,7 @@ impl TableFile {
         Self::of(path.display().to_string(), Input::open(path))
     }
 
-    /// A table that is part of the program.
+    /// Opens a table that is compiled into the program.
     pub fn embedded(name: &str, bytes: &[u8]) -> Result<Self, Failure> {
         Self::of(name.to_owned(), Input::of_bytes(bytes.to_vec(), u64::MAX))
     }
@@ -85,7 +85,7 @@ impl TableFile {
         notes.into_iter().map(|note| format!("{}: {note}", self.name)).collect()
     }
 
-    /// Visits every row of a table that must be valid as a whole. The failure lists the first faults.
+    /// Calls `visit` for each row. Fails if any row is invalid, and lists the first errors.
     pub fn rows(
         &self,
         shape: &Shape,

@@ -1,6 +1,6 @@
-//! The options that name a cluster. Every verb that talks to one takes all of them, and uses those that it needs.
+//! The options that name a cluster. Every command that calls a cluster accepts all of them, even if it needs only some.
 //!
-//! Invariant: once a URL is given, no context is discovered. So a command never acts on another cluster than the named one.
+//! Invariant: if a URL is given, no context file is searched for. So a command acts only on the cluster that was named.
 
 use std::path::{Path, PathBuf};
 
@@ -37,7 +37,7 @@ pub struct Target {
     /// | URL publik sebuah simpul; boleh berulang
     #[arg(long = "public", value_name = "URL", group = "urls", display_order = 903)]
     public_urls: Vec<String>,
-    // The older spelling: whichever listener the verb uses.
+    // An older, hidden flag. It names the URL of whichever listener the command uses.
     #[arg(long, value_name = "URL", group = "urls", hide = true)]
     endpoint: Vec<String>,
     /// Certificate of the authority to trust (PEM)

@@ -17,7 +17,7 @@ pub fn bucket_address(dir: &Path) -> Option<&str> {
     dir.to_str().filter(|url| url.trim_start().to_ascii_lowercase().starts_with("s3:"))
 }
 
-/// The next part of an upload.
+/// Reads the next part of an upload: up to `PART_BYTES`.
 pub fn read_part(from: &mut impl Read) -> Result<Bytes, Failure> {
     let mut part = Vec::new();
     let read = from.take(PART_BYTES).read_to_end(&mut part);
@@ -32,7 +32,7 @@ pub fn on_disk(error: &io::Error) -> Failure {
     Failure::precondition(format!("{} (TMPDIR): {error}", std::env::temp_dir().display()))
 }
 
-/// Copies the first `size` bytes of a key to the same path below `dir`. Returns their SHA-256.
+/// Downloads the first `size` bytes of the object `key` to the file `dir/key`. Returns their SHA-256.
 pub async fn download(bucket: &Bucket, key: &str, size: u64, dir: &Path) -> Result<[u8; 32], Failure> {
     let (path, mut hash) = (dir.join(key), Sha256::new());
     let file = fs::create_dir_all(path.parent().unwrap_or(dir)).and_then(|()| File::create(&path));

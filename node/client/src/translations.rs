@@ -1,7 +1,7 @@
-//! Messages of a node, in the language of the command.
+//! Translates a node's messages into the user's language.
 //!
-//! A node sends each message as a text and as a code with values. The command shows the text only if it does not know
-//! the code, as with a node of another release.
+//! A node sends each message both as text and as a code with values. The command translates the code. It falls back to
+//! the text if it does not know the code, which can happen when the node runs another release.
 
 use api_contract::client::NO_ANSWER;
 use api_contract::dto::cluster::Cluster;
@@ -20,7 +20,7 @@ pub fn field(error: &FieldError) -> String {
     translated(error.cause.as_ref()).unwrap_or_else(|| error.detail.clone())
 }
 
-/// All field errors, each with its pointer.
+/// All field errors on one line, each with its JSON pointer.
 pub fn fields(errors: Option<&[FieldError]>) -> String {
     let lines = errors.into_iter().flatten().map(|error| format!("{}: {}", error.pointer, field(error)));
     lines.collect::<Vec<_>>().join("; ")
@@ -43,7 +43,7 @@ pub fn unavailable(last: String, problem: Option<&ProblemBody>) -> String {
     }
 }
 
-/// Describes a rule that `form` breaks, with the values of the boxes that the flag points to.
+/// Describes a rule that `form` breaks, with the values of the form fields that the flag points to.
 pub fn flag(flag: &Flag, form: &Value) -> String {
     let english = match flag.rule.as_str() {
         _ if language() != Language::English => None,

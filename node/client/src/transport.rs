@@ -1,6 +1,6 @@
 //! Real sockets, clock and randomness for the typed client of `api`.
 //!
-//! Invariant: a response never exceeds the memory limit. TLS accepts only servers signed by the given authority.
+//! Invariant: a buffered response body has a size limit. TLS accepts only servers signed by the given authority.
 //! Proxies from the environment are ignored, because they do not know a cluster's addresses.
 
 use std::io::ErrorKind;
@@ -18,11 +18,11 @@ use tally::units;
 use tokio::time::Instant;
 
 /// Connect timeout, after which the next node is tried. A lost SYN is retransmitted after one second (RFC 6298, section
-/// 2.1), and with socket activation a planned restart can delay a connection as long.
+/// 2.1). With socket activation, a planned restart can delay a connection by about the same time.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
 const IDLE_CONNECTIONS_MAX: usize = 16;
 
-/// Default limit for a response body, in bytes: several times the largest one, an attachment.
+/// Default limit for a response body, in bytes. It is several times the largest response, which is an attachment.
 const BODY_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// HTTP over TCP, with TLS where the URL says so.

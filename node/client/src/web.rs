@@ -11,7 +11,7 @@ use tally::units;
 
 use crate::transport::HttpTransport;
 
-/// Limit for a response body. It fits a log bundle of 256 items of maximum length.
+/// Limit for a response body. It fits a bundle of the transparency log with 256 entries of maximum length.
 pub const BODY_BYTES_MAX: usize = 17 * 1024 * 1024;
 const ATTEMPT_MS: u64 = 20_000;
 /// Where Linux distributions keep the public certificate authorities.

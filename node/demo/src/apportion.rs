@@ -1,7 +1,7 @@
 //! Integer apportionment (cumulative and largest remainder) and deterministic random draws.
 //!
-//! Invariant: parts add up to the whole, exactly, whatever the weights. All of it is integer arithmetic, so
-//! every machine divides alike.
+//! Invariant: parts add up exactly to the whole, whatever the weights. Only integer arithmetic is used, so every
+//! machine gets the same result.
 
 /// `total * part / whole`, rounded down. For cumulative values of `part`, the differences between consecutive results
 /// add up to `total`, and each is within one of its exact share.
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn consecutive_shares_add_up() {
+    fn differences_of_cumulative_shares_add_up_to_total() {
         let weights = [3_u64, 0, 7, 1, 900, 12];
         let whole: u64 = weights.iter().sum();
         let mut before = 0;
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn largest_remainders_get_the_rest() {
+    fn leftover_units_go_to_largest_remainders() {
         assert_eq!(by_largest_remainder(10, &[1, 1, 1]), [4, 3, 3]);
         assert_eq!(by_largest_remainder(7, &[5, 3, 1]), [4, 2, 1]);
         assert_eq!(by_largest_remainder(0, &[5, 3]), [0, 0]);

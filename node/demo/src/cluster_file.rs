@@ -1,7 +1,7 @@
 //! `cluster.json`: where the nodes of a demo are, for scripts, tests and every command's `--cluster`.
 //!
-//! Invariant: the file appears atomically, once a leader responds and the administrator exists. Its process ids are
-//! those of that moment; the pid files in the node directories stay current.
+//! Invariant: the file appears atomically, once a leader responds and the administrator exists. Its process ids are not
+//! updated afterwards; the pid files in the node directories have the current ones.
 
 use node_client::connection::{AdminEntry, ClusterFile, NodeEntry};
 use node_setup::ca::{AUTHORITY_CERTIFICATE, Authority};

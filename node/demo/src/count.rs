@@ -1,9 +1,9 @@
 //! The synthetic count: a whole form for every station, so that each province ends at its official total.
 //!
-//! Invariant: in each province the votes of each pair add up exactly to its official votes. Every form satisfies the
-//! paper form's arithmetic identities and its station's limits. A form depends only on the seed and the station,
-//! through running sums. Figures that were not published per province (invalid votes, voter lists, turnout by group)
-//! are synthetic and fitted to the votes.
+//! Invariant: in each province, the votes of each candidate pair add up exactly to the official result. Every form
+//! satisfies the paper form's arithmetic identities and its station's limits. The same seed always gives a station the
+//! same form. Figures that were not published per province (invalid votes, voter lists, turnout by group) are synthetic
+//! and fitted to the votes.
 
 use tally::form::{Ballots, Form, People, Turnout};
 
@@ -13,13 +13,13 @@ use super::register::{Province, RegisterStation};
 
 /// The default seed. Another seed gives other forms with the same provincial sums.
 pub(super) const SEED: u64 = 20_240_214;
-/// Limit for a station's voter list, and so for the ballots in its box (rule R17).
+/// Most registered voters at a station, and therefore most ballots cast there (rule R17).
 const REGISTERED_MAX: u64 = 300;
 /// Target maximum of valid votes, which leaves a margin for invalid ones.
 const VALID_MAX: u64 = 285;
 /// How far a station's size may lie from its province's mean, per mille.
 const SIZE_SPREAD_MAX: u64 = 350;
-/// Maximum deviation of a pair's share from its provincial share, per mille: by regency, village and station.
+/// Largest deviation of a candidate pair's share from its provincial share, per mille: by regency, village and station.
 const LEAN_REGENCY: u64 = 150;
 const LEAN_VILLAGE: u64 = 150;
 const LEAN_STATION: u64 = 100;
@@ -56,7 +56,7 @@ pub(super) struct ProvinceCount<'register> {
     province: &'register Province,
     seed: u64,
     totals: Votes,
-    /// The option that gets the votes left by the other two. It is the largest option, so enough votes always remain.
+    /// The option that gets each station's remaining votes. It is the largest option, so the remainder is not negative.
     rest: usize,
     step: u64,
     start: u64,
@@ -137,7 +137,7 @@ impl<'register> ProvinceCount<'register> {
         }
     }
 
-    /// The next station of the walk and its valid votes.
+    /// The next station in the iteration order, and its valid votes.
     fn advance(&mut self) -> Option<(RegisterStation, u64)> {
         let position = self.position;
         if position >= self.province.stations {
@@ -176,7 +176,7 @@ impl<'register> ProvinceCount<'register> {
         votes
     }
 
-    /// Builds a complete form around the votes.
+    /// Builds a complete form whose other fields are consistent with `votes`.
     fn form(&self, place: RegisterStation, votes: &Votes) -> Form {
         let valid = sum(votes);
         let per_mille = self.draw(place, Purpose::Invalid, (5, 35));

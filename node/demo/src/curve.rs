@@ -1,7 +1,7 @@
-//! The curve of election night: how many stations had arrived by when.
+//! The arrival curve of election night: how many stations had reported by each time.
 //!
-//! Invariant: monotonic; from noon of 14 to noon of 15 February 2024, Jakarta time, in steps of ten minutes,
-//! as photos of forms really arrived. A play of any size follows its shape.
+//! Invariant: the curve never falls. It shows the real arrival of form photos from noon of 14 to noon of 15 February
+//! 2024, Jakarta time, in steps of ten minutes. A demo of any size follows its shape.
 
 use super::apportion::share;
 use super::register::BrokenAsset;
@@ -34,7 +34,7 @@ impl Curve {
         units::to_u64(self.arrived.len()) * STEP_S * 1000
     }
 
-    /// How many of `stations` have arrived at a time of the night, in milliseconds since noon.
+    /// How many of `stations` have reported by `night_ms`, which is in milliseconds since noon.
     pub(super) fn arrived(&self, stations: u64, night_ms: u64) -> u64 {
         let step_ms = STEP_S * 1000;
         let step = usize::try_from(night_ms / step_ms).unwrap_or(usize::MAX);

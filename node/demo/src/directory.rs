@@ -1,15 +1,15 @@
 //! The layout and ownership of a demo's directory.
 //!
 //! ```text
-//! DIR/demo.json          mark of the demo: nodes, ports, password, whether the nodes are made
-//! DIR/demo.lock          held while a demo runs on it
+//! DIR/demo.json          marker file: nodes, ports, password, whether the nodes are created
+//! DIR/demo.lock          locked while a demo runs in this directory
 //! DIR/ca/                the cluster's certificate authority
 //! DIR/node-N/rakit.toml  settings; certificates in tls/, data in data/
-//! DIR/node-N/rakit.pid   process that runs this node now
-//! DIR/node-N/rakit.log   what it writes
-//! DIR/cluster.json       where to find everything; there once a leader answers
-//! DIR/progress.json      how far the play has come
-//! DIR/tps-N.png          a filled form for each open station
+//! DIR/node-N/rakit.pid   id of the node's current process
+//! DIR/node-N/rakit.log   the node's output
+//! DIR/cluster.json       addresses and credentials; written once a leader answers
+//! DIR/progress.json      how much of the count has been loaded and sent
+//! DIR/tps-N.png          picture of a filled form, for each station left for visitors to report
 //! ```
 //!
 //! Invariant: a directory that is not empty and has no marker file is never touched.

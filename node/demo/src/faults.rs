@@ -16,7 +16,7 @@ use super::processes::{running, send, start};
 use super::remote::Remote;
 use super::screen::Screen;
 
-/// Time for the visitor to see each step.
+/// Pause after the failover, so that the user can see it.
 const STEP_PAUSE: Duration = Duration::from_secs(5);
 /// How long a step may take.
 const STEP_MAX: Duration = Duration::from_mins(5);
@@ -66,7 +66,7 @@ fn start_missing(directory: &Directory) -> Result<(), Failure> {
     missing.try_for_each(|node| start(directory, node).map(drop))
 }
 
-/// The rollout's hook stops a node, and the demo starts it again, as a service manager does.
+/// Runs `rakit rollout`. Its restart hook only stops a node. The demo restarts the node, as a service manager would.
 async fn run_rollout(directory: &Directory, screen: &Screen) -> Result<(), Failure> {
     let stops = (1..)
         .zip(0..directory.mark.nodes)

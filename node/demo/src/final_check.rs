@@ -17,7 +17,7 @@ const AGREE_MAX: Duration = Duration::from_secs(30);
 /// How long to wait for a node that does not respond.
 const ALL_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Limit for the hashes kept per node.
+/// Most hashes that are kept per node.
 const HASHES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -1,4 +1,4 @@
-//! The forms of the demo that are misread or do not add up, and their pictures.
+//! Incidents: the demo's forms that are deliberately misread or do not add up, and the pictures of those forms.
 //!
 //! Invariant: no incident changes the final sums. A misread form is held until it is corrected.
 

@@ -1,4 +1,4 @@
-//! Follows the leader, and announces each new one with the length of the pause.
+//! Tracks the Raft leader, and announces each new leader with the length of the pause in service.
 //!
 //! The pause is the time between two linearizable reads that succeeded. Like a write, such a read needs a leader with
 //! a majority.

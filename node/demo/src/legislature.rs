@@ -44,12 +44,12 @@ const PARTY_VOTES: [(u64, u64); 18] = [
 ];
 /// Thousands of votes assumed for a local party of Aceh, which has no national figure.
 const LOCAL_PARTY_VOTES: u64 = 5_000;
-/// Parties with fewer votes (in thousands) are equally popular everywhere, so that chance lifts none of them over the
+/// Parties below this national vote (in thousands) get no local variation, so that chance lifts none of them over the
 /// electoral threshold.
 const VARYING_VOTES_MIN: u64 = 10_000;
 const GIVEN_NAMES: &str = "Adi Ani Arif Ayu Bayu Budi Citra Dedi Dewi Dian Eka Fajar Fitri Gita Hadi Indah Joko Kartika \
     Lina Made Maya Nur Putri Rahmat Ratna Rudi Sari Siti Tono Umar Wati Yusuf";
-/// Names of trees, so that no reader mistakes a candidate for a real person.
+/// Names of trees, so that no visitor mistakes a candidate for a real person.
 const FAMILY_NAMES: &str = "Akasia Angsana Bakau Bambu Cemara Cendana Damar Eboni Gaharu Jati Kamboja Kapuk Kelapa Kemiri \
     Kenari Ketapang Lontar Mahoni Meranti Merbau Nipah Pala Pinang Pinus Randu Rasamala Rotan Sagu Sengon Trembesi Ulin Waru";
 
@@ -59,7 +59,7 @@ pub(super) struct Legislature {
     pub(super) contests: Vec<Contest>,
     /// For each contest, the running sum of its options' popularity.
     weights: Vec<Vec<u64>>,
-    /// Positions of the contests that name a region.
+    /// For each region, the positions in `contests` of the contests whose constituency lists that region.
     by_region: BTreeMap<RegionCode, Vec<usize>>,
 }
 

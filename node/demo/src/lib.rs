@@ -1,5 +1,5 @@
-//! `rakit demo`: a real cluster of real processes on this machine, and the presidential count of 2024
-//! played into it.
+//! `rakit demo`: starts a real cluster of processes on this machine, and replays the presidential count of 2024 into
+//! that cluster.
 //!
 //! Invariant: the demo takes no shortcuts. Nodes are processes of this executable, started with the command an operator
 //! would use, and all data passes through their listeners.

@@ -1,4 +1,4 @@
-//! Loads master data: the regions, the stations that play, the contest.
+//! Loads the demo's master data: the regions, the stations whose forms will be sent, and the contests.
 //!
 //! Invariant: parents are stored before children. Resending is safe, because an equal definition changes nothing.
 
@@ -112,7 +112,7 @@ pub(super) async fn regions(
     remote.define(0, "contests", contest).await
 }
 
-/// The source writes provinces, regencies and places abroad in capitals, and the other regions in mixed case.
+/// Converts a name in capitals to mixed case. The source data has provinces, regencies and places abroad in capitals.
 fn mixed_case(name: &str) -> String {
     const ACRONYMS: [&str; 7] = ["DKI", "KBRI", "KDEI", "KJRI", "KRI", "KSK", "TPSLN"];
     let word = |word: &str| match word.split_at_checked(1) {
@@ -155,7 +155,7 @@ pub(super) fn entry(station: &StationForm) -> StationEntry {
     }
 }
 
-/// Loads the stations `from..until` of the play.
+/// Loads the stations at positions `from..until` in the order of `play`.
 pub(super) async fn stations(
     remote: &Arc<Remote>,
     screen: &Screen,

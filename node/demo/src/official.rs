@@ -1,7 +1,7 @@
 //! The official result of 2024 (decree KPU 360/2024) per province, at which the demo's count ends.
 //!
-//! Invariant: the provinces add up to the nation. Provinces that share a row of the source share its votes by
-//! their stations, largest remainders first.
+//! Invariant: the provinces add up to the nation. If the source gives one result for several provinces, its votes are
+//! divided in proportion to their station counts, by the largest remainder method.
 
 use super::apportion::by_largest_remainder;
 use super::register::{BrokenAsset, Register};
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn provinces_that_share_a_row_divide_it() {
+    fn combined_result_of_several_provinces_is_divided_without_losing_votes() {
         let register = Register::shipped().unwrap();
         let provinces = per_province(&register).unwrap();
         let shared: Vec<&Votes> = register

@@ -1,8 +1,8 @@
-//! Which stations play, and in which order their forms arrive.
+//! A play is the sequence of forms that the demo sends. This module picks its stations and their order of arrival.
 //!
 //! Invariant: all stations have one fixed order, and a sample is a prefix of it. So samples nest, and any prefix is
 //! representative. The order interleaves the provinces by the Sainte-Lague rule: the j-th form of a province with n
-//! stations is due at (2j - 1) / 2n of the whole. A sample then arrives staggered: each province in a period of its own.
+//! stations is due at (2j - 1) / 2n of the whole. `staggered` reorders a sample, giving each province its own period.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -14,8 +14,8 @@ use super::register::{BrokenAsset, Register};
 
 /// Fixed-point scale for due times: the whole play lasts 2^32 units.
 const UNIT: u64 = 1 << 32;
-/// Aceh, West Sumatra and Jakarta report first. Another pair leads there than nationally, so the lead changes during
-/// the play.
+/// Aceh, West Sumatra and Jakarta report first. Taken together they favour another candidate pair than the nation does,
+/// so the pair in first place changes during the play.
 const FIRST_PROVINCES: [u64; 3] = [11, 13, 31];
 const FIRST_PERIOD: (u64, u64) = (0, 30);
 /// The ranges from which the other provinces' start and end times are drawn, in percent of the play.
@@ -53,7 +53,7 @@ impl Lane<'_> {
 }
 
 impl<'register> Play<'register> {
-    /// Makes two passes over all stations. Cloning a play is much cheaper than building another.
+    /// Builds a play of all stations. This takes two passes over them, so clone a play rather than build another.
     pub(super) fn new(register: &'register Register, seed: u64) -> Result<Self, BrokenAsset> {
         let official = official::per_province(register)?;
         let lanes = register.provinces.iter().zip(official).map(|(province, totals)| Lane {
@@ -71,7 +71,7 @@ impl<'register> Play<'register> {
         Self { due: due.collect(), provinces }
     }
 
-    /// Limits an unstarted play to its first `stations`, and gives each province its own arrival period.
+    /// Keeps only the first `stations`, and gives each province its own arrival period. Call it before iterating.
     pub(super) fn staggered(mut self, stations: u64, seed: u64) -> Self {
         for _ in 0..stations {
             self.advance();
@@ -87,7 +87,7 @@ impl<'register> Play<'register> {
         Self::of(self.provinces)
     }
 
-    /// The province whose form is due next.
+    /// Returns the province whose form is due next, and counts that form as played.
     fn advance(&mut self) -> Option<&mut Lane<'register>> {
         let Reverse((_, lane)) = self.due.pop()?;
         let province = self.provinces.get_mut(lane)?;

@@ -1,4 +1,4 @@
-//! The whole count, form by form.
+//! Checks every form of the synthetic count, the sums, and the order of arrival.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ fn whole(people: People) -> bool {
     people.male + people.female == people.total
 }
 
-/// The identities and limits, written out from the paper and not from the rules' code.
+/// Checks a form's sums and limits. The checks follow the paper form, independently of the code in `rules`.
 fn check(station: &StationForm) {
     let StationForm { place, form } = station;
     let Form { registered, turnout, ballots, disabled, votes, valid, invalid, total } = form;
@@ -89,7 +89,7 @@ fn every_province_ends_at_its_official_votes() {
 }
 
 #[test]
-fn other_seeds_end_at_the_official_votes() {
+fn provinces_end_at_official_votes_with_any_seed() {
     let register = Register::shipped().unwrap();
     let official = official::per_province(&register).unwrap();
     for seed in [0, 1, 77, u64::MAX] {
@@ -109,7 +109,7 @@ fn other_seeds_end_at_the_official_votes() {
 }
 
 #[test]
-fn sample_covers_all_provinces_and_nests_in_larger_ones() {
+fn sample_covers_all_provinces_and_is_subset_of_larger_sample() {
     let register = Register::shipped().unwrap();
     let small = sample(&register, 2_000);
     assert_eq!(small.len(), 2_000);
@@ -130,7 +130,7 @@ fn early_forms_come_from_provinces_proportionally() {
 }
 
 #[test]
-fn staggered_sample_keeps_its_forms_but_changes_the_lead() {
+fn staggered_sample_has_same_forms_but_another_candidate_ahead_at_first() {
     let register = Register::shipped().unwrap();
     let arriving: Vec<StationForm> = Play::new(&register, SEED).unwrap().staggered(2_000, SEED).collect();
     let leader = |forms: &[StationForm]| {

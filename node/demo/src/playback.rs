@@ -1,6 +1,6 @@
-//! Plays the count into the running cluster: synthetic forms with real sums, or real rows.
+//! Sends the count to the running cluster: synthetic forms that add up to the real result, or real forms from a file.
 //!
-//! Invariant: at the end, every node's result is compared with the submitted forms and those of visitors.
+//! Invariant: at the end, every node's result is compared with the sum of the forms that the demo and visitors sent.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +32,7 @@ use super::screen::{Screen, figure};
 use super::tour::Tour;
 use super::{faults, loader, real_rows};
 
-/// Limit for the incidents that get a picture.
+/// Most incidents that get a picture.
 const PICTURES_MAX: usize = 20;
 /// Interval between rounds of corrections. Misread forms stay held until the next round.
 const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);
@@ -51,7 +51,7 @@ pub(super) struct Playback<'a> {
 }
 
 impl Playback<'_> {
-    /// Plays what the arguments ask for, and compares the nodes at the end. It may be dropped at any time.
+    /// Sends the forms that the arguments select, then compares the nodes. The future may be dropped at any time.
     pub(super) async fn play(&self) -> Result<(), Failure> {
         let Self { arguments, directory, screen, remote, .. } = *self;
         let mut progress = Progress::read(&directory.path)?.with_ballots(arguments.ballots)?;
@@ -191,7 +191,7 @@ impl Playback<'_> {
         }
     }
 
-    /// Corrects the misread forms in rounds, and the last ones when the play has ended.
+    /// Corrects the misread forms periodically. Once all forms are sent, corrects the rest without the long pause.
     async fn correct(&self, mut playing: watch::Receiver<u64>) -> Result<(), Failure> {
         let incidents = self.remote.incidents.get().into_iter().flatten();
         let mut left: Vec<_> = incidents.filter(|(_, incident)| incident.misread.is_some()).collect();

@@ -86,8 +86,8 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let leader_commit = Option::<RaftLogId>::read(&mut reader)?;
     let count = reader.length(ENTRY_BYTES_MIN)?;
     let mut entries = Vec::with_capacity(count);
-    // A leader that runs Rakit 0.3.0 or older can purge entries while it reads them. It then sends a gap, also before
-    // the first entry of an empty log. openraft does not check for it.
+    // Refuse index gaps, because openraft does not check for them. A leader that runs Rakit 0.3.0 or older sends a gap
+    // if it purges entries while it reads them. The gap can also come before the first entry of an empty log.
     let mut next = prev_log_id.map_or(0, |id| id.index.saturating_add(1));
     for _ in 0..count {
         let entry = read_entry(&mut reader)?;
@@ -111,7 +111,7 @@ pub(crate) fn encode_response(result: &AppendResult<TypeConfig>, stamp: u64) -> 
                 writer.u8(0);
                 matching.write(writer);
             }
-            // The frame has no field for the hint. The leader then searches for the matching entry.
+            // The frame has no field for openraft's conflict hint, so the leader searches for the matching entry.
             Err(AppendError::Conflict { log_id, hint: _ }) => {
                 writer.u8(1);
                 Some(*log_id).write(writer);

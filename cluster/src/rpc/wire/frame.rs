@@ -23,7 +23,7 @@ pub(crate) enum Kind {
     /// A request for a vote or a pre-vote.
     VoteRequest = 1,
     VoteResponse = 2,
-    /// Entries, or none: a heartbeat.
+    /// Log entries. An append without entries is a heartbeat.
     AppendRequest = 3,
     AppendResponse = 4,
     TransferRequest = 5,
@@ -35,7 +35,7 @@ pub(crate) enum Kind {
     ForwardRequest = 9,
     ForwardResponse = 10,
     SnapshotOffer = 11,
-    /// The bytes of each offered file that the receiver has.
+    /// How many bytes of each offered file the receiver already has.
     SnapshotState = 12,
     SnapshotChunk = 13,
     /// All chunks were sent.
@@ -50,7 +50,7 @@ pub(crate) enum Kind {
     /// A request for the peer's hash points.
     PointsRequest = 20,
     PointsResponse = 21,
-    /// A request for the sums of each part of the state at one hash point.
+    /// A request for the checksums of each part of the state at one hash point.
     SumsRequest = 22,
     SumsResponse = 23,
     /// Several frames of [`Self::ForwardRequest`].
@@ -95,7 +95,7 @@ impl<T: Field> Codec<T> {
     }
 }
 
-/// Writes a frame around what `fill` writes.
+/// Encodes a frame. `fill` writes the body.
 pub(crate) fn encode(kind: Kind, capacity: usize, fill: impl FnOnce(&mut Writer)) -> Bytes {
     let mut writer = Writer::new(BytesMut::with_capacity(capacity + HEADER_BYTES));
     writer.header(kind);

@@ -8,14 +8,14 @@ use super::fields::{Reader, WireError, Writer};
 use super::frame::{Codec, Kind};
 use super::record::{Field, record};
 
-/// Most points in one response. A node keeps the same number.
+/// Most hash points in one response. It equals the number that a node keeps.
 pub(crate) const POINTS_MAX: usize = 64;
 
 pub(crate) const POINTS_REQUEST: Codec<()> = Codec::new(Kind::PointsRequest);
 pub(crate) const POINTS_RESPONSE: Codec<Points> = Codec::new(Kind::PointsResponse);
 /// The index of a hash point.
 pub(crate) const SUMS_REQUEST: Codec<u64> = Codec::new(Kind::SumsRequest);
-/// The sums at the requested index, or `None` if the node does not have them.
+/// The state's checksums at the requested index, or `None` if the node does not have them.
 pub(crate) const SUMS_RESPONSE: Codec<Option<StateSums>> = Codec::new(Kind::SumsResponse);
 
 record! {

@@ -12,10 +12,10 @@ use crate::space::DiskLevel;
 
 pub(crate) const HELLO_REQUEST: Codec<()> = Codec::new(Kind::HelloRequest);
 pub(crate) const HELLO_RESPONSE: Codec<Hello> = Codec::new(Kind::HelloResponse);
-/// An index: the lost one in the request, the peer's last one in the response.
+/// In the request, the index that the peer lost. In the response, the peer's last index.
 pub(crate) const FENCED: Codec<u64> = Codec::new(Kind::Fenced);
 pub(crate) const READ_INDEX_REQUEST: Codec<()> = Codec::new(Kind::ReadIndexRequest);
-/// Whether the peer leads, and the index. Unlike in an `Option`, the index is always sent.
+/// Whether the peer leads, and the read index. Not an `Option`: the index is on the wire even if the flag is false.
 const READ_INDEX_RESPONSE: Codec<(bool, u64)> = Codec::new(Kind::ReadIndexResponse);
 
 record! {
@@ -47,7 +47,7 @@ impl Field for DiskLevel {
     }
 }
 
-/// The index to wait for; `None` when the peer does not lead.
+/// Encodes the index that a linearizable read must wait for, or `None` if the responder does not lead.
 pub(crate) fn encode_read_index_response(index: Option<u64>) -> Bytes {
     READ_INDEX_RESPONSE.encode(&(index.is_some(), index.unwrap_or_default()))
 }

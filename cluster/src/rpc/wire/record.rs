@@ -1,4 +1,4 @@
-//! Values with one encoding, and [`record!`], which derives it from a list of fields.
+//! The `Field` trait, which gives a type its wire encoding, and [`record!`], which implements the trait for a struct.
 //!
 //! Invariant: the order and the types of a record's fields are its wire format, so they never change.
 
@@ -14,8 +14,8 @@ pub(crate) trait Field: Sized {
     fn read(reader: &mut Reader) -> Result<Self, WireError>;
 }
 
-/// Implements [`Field`] for a struct: its fields in order. `struct` also defines the type, and `impl` takes an existing
-/// one. The reader refuses a field that breaks its `where len <= MAX`.
+/// Implements [`Field`] for a struct by encoding its fields in order. The `struct` form also defines the type, and the
+/// `impl` form takes an existing type. Decoding fails if a field is longer than its `where len <= MAX` allows.
 macro_rules! record {
     ($(#[$meta:meta])* struct $name:ident {
         $($(#[$doc:meta])* $field:ident: $kind:ty $(where len <= $max:expr)?,)*

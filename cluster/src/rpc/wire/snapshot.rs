@@ -11,7 +11,7 @@ use crate::types::{RaftVote, TypeConfig};
 
 /// The encoded manifest.
 pub(crate) const OFFER: Codec<Bytes> = Codec::new(Kind::SnapshotOffer);
-/// For each file the bytes that the receiver has.
+/// How many bytes of each file the receiver already has.
 pub(crate) const STATE: Codec<Vec<u64>> = Codec::new(Kind::SnapshotState);
 pub(crate) const CHUNK: Codec<Chunk> = Codec::new(Kind::SnapshotChunk);
 /// The snapshot id and the sender's vote.

@@ -1,6 +1,6 @@
 //! Golden bytes of every frame, and checks that decoding never panics.
 //!
-//! Invariant: golden values never change. A new format gets an additional one.
+//! Invariant: golden values never change. A new format gets an additional golden value.
 
 use bytes::{Bytes, BytesMut};
 use openraft::raft::{
@@ -72,7 +72,7 @@ fn attachment_frames_round_trip() {
     round_trip(&attachments::READ_RESPONSE, &Some(a_part_response()));
     round_trip(&attachments::CHECK_REQUEST, &names);
     round_trip(&attachments::CHECK_RESPONSE, &vec![]);
-    // An engine name that is too long for its field on disk.
+    // Decoding refuses a virus scanner name that is too long for its field on disk.
     let mut long = a_part_response();
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
     let frame = attachments::READ_RESPONSE.encode(&Some(long));
@@ -191,7 +191,7 @@ fn raft_and_membership_frames_round_trip() {
 }
 
 #[test]
-fn forward_frames_clear_stamp_and_keep_result_order() {
+fn forward_frames_clear_node_and_time_and_keep_result_order() {
     let items = vec![Item { request: None, command: Command::AllocateNode }; 2];
     let header = Header { principal: Principal::Operator, node: NodeId(8), proposed_at: LogTime(99) };
     let mut proposal = Proposal { header, items: items.clone() };

@@ -20,8 +20,8 @@ pub(crate) const TRANSFER_RESPONSE: Codec<TransferLeaderResponse<TypeConfig>> =
     Codec::new(Kind::TransferResponse);
 
 record! {
-    /// A request for a vote or pre-vote as it is sent. It marks a leadership transfer, but does not name the leader
-    /// that authorised it.
+    /// The wire form of a request for a vote or pre-vote. A flag marks a leadership transfer, but the frame does not
+    /// name the leader that authorised the transfer.
     #[derive(Clone, Copy, Debug, Eq, PartialEq)]
     struct VoteFrame {
         vote: RaftVote,
@@ -43,9 +43,9 @@ impl VoteFrame {
         VoteRequest::new(self.vote, self.last_log_id)
     }
 
-    /// The request for a receiver whose vote is `own`. It counts as a leadership transfer only if its term directly
-    /// follows that of the receiver's leader. A term has one leader, so a delayed transfer cannot override another
-    /// leader's lease.
+    /// Builds the request for a receiver whose current vote is `own`. The request counts as a leadership transfer only
+    /// if its term directly follows the term of the receiver's leader. A term has one leader, so a delayed transfer
+    /// cannot override another leader's lease.
     pub(crate) fn request_at(self, own: RaftVote) -> VoteRequest<TypeConfig> {
         let follows = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
         let authorised = self.transfer && own.committed && follows;
@@ -102,7 +102,7 @@ mod tests {
     use crate::types::raft_vote;
 
     #[test]
-    fn transfer_flag_overrides_only_the_leader_of_the_previous_term() {
+    fn leadership_transfer_overrides_only_lease_of_previous_term() {
         let vote = |term, node, committed| raft_vote(store::Vote { term, node, committed });
         let leader = vote(7, 1, true);
         let sent = VoteRequest::<TypeConfig> {
