@@ -174,7 +174,7 @@ pub(super) fn box_faults(failure: &Failure, typed: impl Fn(&str) -> String) -> V
         let text = if typed(pointer).is_empty() {
             "Kotak ini belum diisi. Tulis 0 kalau di formulir kosong."
         } else {
-            "Tulis angka saja, paling banyak enam digit."
+            "Tulis angka saja, paling banyak lima digit."
         };
         Some((pointer.to_owned(), text.to_owned()))
     };

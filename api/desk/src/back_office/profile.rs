@@ -63,8 +63,8 @@ pub(super) async fn change(posted: FormPost) -> Result<Response, Failure> {
     let text = |name: &str| posted.text(name).to_owned();
     let (call, message) = match posted.text("langkah") {
         "sandi" => {
-            let current = Some(text("lama")).filter(|current| !current.is_empty());
-            let body = PasswordBody { current, password: text("baru") };
+            let current = Some(posted.typed("lama").to_owned()).filter(|current| !current.is_empty());
+            let body = PasswordBody { current, password: posted.typed("baru").to_owned() };
             (Call::new(Method::POST, "/api/v1/me/password").with_json(&body)?, "sandi-diganti")
         }
         "totp-tawar" => return totp_setup_page(&posted.visitor).await,

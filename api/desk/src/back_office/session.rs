@@ -109,9 +109,14 @@ impl FormPost {
         same(self.text("csrf"), &self.visitor.csrf)
     }
 
-    /// A field; empty when there is none.
+    /// A field without the spaces around it; empty when there is none.
     pub(super) fn text(&self, name: &str) -> &str {
-        self.fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim())
+        self.typed(name).trim()
+    }
+
+    /// A field as it was typed. Spaces around a password belong to it, as in the API and the entry app.
+    pub(super) fn typed(&self, name: &str) -> &str {
+        self.fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value)
     }
 
     pub(super) fn all(&self, name: &str) -> Vec<&str> {

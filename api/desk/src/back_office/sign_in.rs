@@ -64,18 +64,19 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
     let (headers, uri) = (parts.headers.clone(), parts.uri.clone());
     let client = transport::client(&desk.routes, &parts.extensions, None);
     let fields = fields(Request::from_parts(parts, body)).await?;
-    let text = |name: &str| fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim());
+    let typed = |name: &str| fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value);
+    let text = |name: &str| typed(name).trim();
     let known = cookie(&headers, SIGN_IN_COOKIE).is_some_and(|secret| same(text("csrf"), &proof_of(secret)));
     if foreign(&headers, &uri) || !known {
         let notice = Notice::error("Halaman ini sudah lama terbuka. Isi sekali lagi.");
         return Ok(render_sign_in(&desk, Some(notice), &headers, uuid::Uuid::new_v4()));
     }
-    let filled = |name: &str| Some(text(name)).filter(|text| !text.is_empty()).map(str::to_owned);
+    let filled = |text: &str| (!text.trim().is_empty()).then(|| text.to_owned());
     let body = SignInBody {
         username: text("akun").to_owned(),
-        password: filled("sandi"),
-        totp: filled("totp"),
-        code: filled("kode"),
+        password: filled(typed("sandi")),
+        totp: filled(text("totp")),
+        code: filled(text("kode")),
     };
     let key = uuid::Uuid::try_parse(text("kunci")).map_err(|_| Failure::unreadable())?;
     let call =

@@ -76,6 +76,19 @@ async fn sign_in_by_code_can_be_retried_from_same_page_after_lost_response() {
 }
 
 #[tokio::test]
+async fn spaces_around_a_password_belong_to_it() {
+    let world = World::new().await;
+    let (profile, spaced) = ("/meja/profil", " kata sandi dengan spasi ");
+    let mut browser = signed_in(&world, "pembaca").await;
+    browser.fill(profile, (profile, "\"sandi\""), &[("lama", PASSWORD), ("baru", spaced)]).await;
+    assert_eq!(browser.sign_in("pembaca", spaced.trim()).await.status, 401);
+    assert_eq!(browser.sign_in(" pembaca ", spaced).await.status, 303);
+    let changed =
+        browser.fill(profile, (profile, "\"sandi\""), &[("lama", spaced), ("baru", PASSWORD)]).await;
+    assert_eq!(changed.header("location"), "/meja/masuk?pesan=sandi-diganti", "{changed:?}");
+}
+
+#[tokio::test]
 async fn profile_page_changes_password_and_offers_totp() {
     let world = World::new().await;
     let mut browser = signed_in(&world, "pembaca").await;
