@@ -238,7 +238,7 @@ fn rollback(saved: &Rollout, level: u32) -> Result<Rollout, Failure> {
         }),
         Goal::Settings | Goal::Certificates => Err(Failure::precondition(text!(
             "--back hanya untuk rilis; kembalikan berkas lama lalu jalankan pergantian baru dengan --state lain",
-            "--back is for releases; put the old files back and roll out anew with another --state"
+            "--back is for releases; put the old files back and start a new rollout with another --state"
         ))),
     }
 }

@@ -188,7 +188,7 @@ impl HashComparison {
                     let differs = self.differing.contains(&place);
                     let verdict = if differs { text!("BERBEDA", "DIFFERS") } else { String::new() };
                     let quarantined = reports.equality.quarantine.as_ref();
-                    let quarantined = quarantined.map(|why| text!("DIPISAHKAN: {why}", "SET APART: {why}"));
+                    let quarantined = quarantined.map(|why| text!("DIPISAHKAN: {why}", "QUARANTINED: {why}"));
                     format!("{hash} {verdict} {}", quarantined.unwrap_or_default()).trim_end().to_owned()
                 }
             };

@@ -115,7 +115,7 @@ fn verdict(ended: &[(String, Result<Rescanned, Failure>)]) -> Result<(), Failure
     if gaps > 0 {
         return Err(Failure::unavailable(text!(
             "{gaps} simpul tidak memeriksa semuanya; lihat pemindainya, lalu ulangi",
-            "nodes that did not look at everything: {gaps}; see to their scanner, then say it again"
+            "nodes that did not scan everything: {gaps}; check their scanner, then repeat the command"
         )));
     }
     if infected > 0 {
@@ -146,7 +146,7 @@ fn line(url: &str, rescanned: &Result<Rescanned, Failure>) -> String {
     let Rescanned { scanned, bytes, infected, .. } = rescanned;
     let mut line = text!(
         "{url}: {scanned} lampiran diperiksa ({bytes} bita), {infected} berbahaya",
-        "{url}: {scanned} attachments looked at ({bytes} bytes), {infected} infected"
+        "{url}: {scanned} attachments scanned ({bytes} bytes), {infected} infected"
     );
     for part in [&rescanned.engine, &rescanned.failure].into_iter().flatten() {
         line.extend(["; ", part.as_str()]);

@@ -142,7 +142,7 @@ pub(super) fn drain(id: Option<u64>, operator: &Operator, output: &Output) -> Re
     output.answer(&json!({"draining": true, "leader": leader}), || {
         text!(
             "simpul diistirahatkan, pemimpin: simpul {leader}; hentikan bila tidak ada lagi yang memakainya",
-            "the node is draining, node {leader} leads; stop it when nobody uses it any more"
+            "the node is draining, node {leader} leads; stop it once clients have left it"
         )
     });
     Ok(())
