@@ -46,7 +46,7 @@ fn measure(path: &Path, enough: Duration) -> io::Result<Duration> {
         let mut slowest = Duration::ZERO;
         for _ in 0..FLUSHES {
             if began.elapsed() >= TIME_MAX {
-                // An incomplete round may have missed the slow flushes.
+                // Prefer a complete round, because this incomplete one may have missed the slow flushes.
                 return Ok(best.unwrap_or(slowest));
             }
             let flush = Stopwatch::start();

@@ -26,7 +26,7 @@ pub(crate) const SEGMENT_BYTES_DEFAULT: u32 = 4 * 1024 * 1024;
 /// How much of the state is kept in memory, in front of its database.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct StateMemory {
-    /// Bytes of rows that are not flushed yet. Beyond them, applying waits for a flush.
+    /// Limit for unflushed rows, in bytes. Above it, applying waits for a flush.
     pub buffer_bytes_max: usize,
     /// Most account and session rows in the cache of decoded rows.
     pub cached_rows_max: usize,

@@ -134,8 +134,8 @@ impl Ballots {
         summary.or_else(|| self.listed.get(&id).map(AsRef::as_ref)).or_else(|| self.unlisted.get(&id))
     }
 
-    /// The contest that the HTML page of `id` shows for a region. Usually `id` itself, but an election without parties
-    /// shows its constituency if the region has only one.
+    /// The contest that the HTML page of `id` shows for a region: usually `id` itself. If `id` is an election without
+    /// parties and the region has only one constituency, the page shows that constituency.
     pub(crate) fn shown_at(&self, id: ContestId, region: RegionCode) -> ContestId {
         let election = self.catalog.election(&id).filter(|election| election.summary().options.is_empty());
         election.and_then(|election| election.only_contest_in(region)).map_or(id, |contest| contest.id)
@@ -150,7 +150,7 @@ impl Ballots {
         Some(election.map_or((first.id, first.region()), |of| (of.summary().id, RegionCode::NATION)))
     }
 
-    /// Each election, and each contest outside one, with its top region.
+    /// Each election, and each contest that belongs to no election, with its top region.
     pub(crate) fn headlines(&self) -> Vec<(ContestId, RegionCode)> {
         let singles = self.catalog.singles().map(|contest| (contest.id, contest.region()));
         let elections = self.catalog.elections().map(|election| (election.summary().id, RegionCode::NATION));

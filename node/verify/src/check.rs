@@ -1,7 +1,7 @@
-//! Checks one site's pages: fetches them, compares each when the recount reaches its log index, finds missing ones.
+//! Fetches one site's pages, compares each when the recount reaches the page's log index, and finds missing pages.
 //!
-//! Invariant: the log decides what must exist. Each contest with a form is in the list, or the site says that it is
-//! retired. Each region with a form has its pages, down to the deepest level at which the site has any.
+//! Invariant: the log decides what must exist. A contest with a form must be in the site's list of contests, or marked
+//! as retired. A region with a form must have its pages, down to the deepest level at which the site has any.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -48,9 +48,9 @@ pub struct SiteCheck<'c> {
     pub collection: Collection,
     pub compared: Vec<Page>,
     pub findings: Findings,
-    /// Contests with forms that the site calls retired.
+    /// Contests that have forms and are retired, according to the site.
     pub retired: Vec<ContestId>,
-    /// Contests with forms that have an election's kind but are not in that election's sums.
+    /// Contests that have forms but are left out of the sums of the election of the same kind.
     pub excluded: Vec<ContestId>,
     /// The number of Sirekap files that differ from their page, where a newer form may explain the difference.
     pub sirekap_undecided: usize,
@@ -176,7 +176,8 @@ impl<'c> SiteCheck<'c> {
         self.site.is_live() && !findings.is_certain && (findings.has_faults() || findings.unsettled.is_some())
     }
 
-    /// Compares the pages of contests that only the log names. A retired contest keeps its pages, and takes no forms.
+    /// Compares the pages of contests that are in the log but not in the site's list. A retired contest keeps its pages
+    /// and accepts no new forms.
     async fn compare_unlisted(
         &mut self,
         contests: &[ContestId],
@@ -276,7 +277,7 @@ fn logged(replay: &Replay) -> Vec<ContestId> {
     replay.contests().filter(|id| replay.region(*id, RegionCode::NATION).forms > 0).collect()
 }
 
-/// Whether a contest has the log's options, and its regions contain all its forms.
+/// Whether the site's description of a contest matches the log: the same options, and no form outside its regions.
 fn fits_log(contest: &Contest, replay: &Replay) -> bool {
     let forms = |region| replay.region(contest.id, region).forms;
     contest.options.iter().map(|option| &option.id).eq(replay.options(contest.id))

@@ -83,8 +83,8 @@ fn recounted(
     summable(sums)
 }
 
-/// Each option with its votes. Parties are named and ordered by ballot number, because the suffix of a party's identifier
-/// depends on the order in which contests were defined, which is not public.
+/// Each option with its votes. Parties are labelled and ordered by ballot number instead of identifier. The suffix of a
+/// party's identifier depends on the order in which contests were defined, and that order is not public.
 fn label_votes<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
     let name = |id: &'p str| id.split_once('_').filter(|_| by_party).map_or(id, |(number, _)| number);
     let votes = votes.iter().copied().chain(std::iter::repeat(0));
@@ -132,8 +132,8 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
             let field = format!("{prefix}{name}").replace(char::is_control, " ");
             let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
             findings.differ(Difference { contest, region, page, index, field, published, recounted });
-            // A difference in an election's sums or in the counted votes does not prove a fault: both depend on the
-            // list of contests, which may have changed since the page was made.
+            // A difference in an election's sums or in the votes after disqualifications does not prove a fault.
+            // Both depend on the list of contests, which may have changed since the page was made.
             findings.is_certain |= !is_election_id && prefix != COUNTED;
         };
         for (field, numbers) in

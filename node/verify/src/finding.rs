@@ -6,7 +6,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Serialize;
 
-/// Limit for the listed differences, and for the listed faults. Unlisted differences are still counted.
+/// At most this many differences and this many faults are listed. Further differences are still counted.
 const LISTED_MAX: usize = 10_000;
 const NOTICES_MAX: usize = 100;
 const EXCERPT_CHARS_MAX: usize = 80;
@@ -70,7 +70,7 @@ impl Finding {
     }
 }
 
-/// The start of a text from a site, in quotes.
+/// Shortens a text that a site served, and puts it in quotes.
 pub(crate) fn excerpt(text: &str) -> String {
     format!("\"{}\"", text.trim().chars().take(EXCERPT_CHARS_MAX).collect::<String>())
 }

@@ -83,7 +83,7 @@ impl<'h> Tag<'h> {
             }
             rest = after.trim_start_matches(' ');
         }
-        // The style sheet hides this class. The templates give it only to an empty element.
+        // Refuse the class `unseen`, which hides an element. The templates use it only on the empty element `kabar`.
         if attributes.get("class").is_some_and(|class| class.contains("unseen"))
             && attributes.get("id") != Some(&"kabar")
         {
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn parsed_html_block_keeps_its_texts_and_marks_rows_and_cells() {
+    fn html_table_is_parsed_into_rows_and_cells() {
         let html = page("<tbody id=\"baris\"><tr><td> A &#38;#60; </td><td></td></tr></tbody>");
         let text = PageText::parse(&html).unwrap();
         assert_eq!(text.index, 7);

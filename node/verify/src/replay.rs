@@ -234,7 +234,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Counts the bundle's entries that are new and below position `end`.
+    /// Adds the bundle's new entries to the recount, up to position `end` (excluded).
     async fn count(
         &mut self,
         site: &Site,

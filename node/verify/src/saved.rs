@@ -9,7 +9,7 @@ use node_setup::text;
 
 use super::site::read_limited;
 
-/// Largest file. A totals proof of the largest ballot has less than a tenth of it.
+/// Size limit of a saved file: more than ten times the size of a totals proof for the largest ballot.
 const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The em dash of a signature line, after its UTF-8 was read as Windows-1252 and saved again.
 const MISREAD_DASH: &str = "\u{e2}\u{20ac}\u{201d}";
@@ -31,7 +31,7 @@ fn decode(bytes: &[u8]) -> String {
     }
 }
 
-/// The text with line feeds, one of them at its end, and no other white space around lines.
+/// Decodes the text, trims each line, and ends each line with a line feed.
 fn normalise(bytes: &[u8]) -> String {
     let text = decode(bytes).replace(MISREAD_DASH, "\u{2014}").replace("\r\n", "\n").replace('\r', "\n");
     let text = text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\u{feff}' | '\u{1a}'));
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn saved_file_normalises_in_every_encoding() {
+    fn saved_file_gives_same_text_in_every_encoding() {
         let text = "origin\n3\n\n\u{2014} name AAAA\n";
         let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         for bytes in [

@@ -25,7 +25,7 @@ pub const KEYS: &str = "/log/keys";
 pub const WITNESSES: &str = "/log/witnesses";
 /// Pause between two reads of a live site's checkpoints.
 pub const POLL_PAUSE: Duration = Duration::from_millis(500);
-/// Reads of a live site before its files count as inconsistent. A site does not replace all files at the same moment.
+/// How often a live site is read before its files count as inconsistent. A site does not replace all files at once.
 const READS_MAX: u32 = 4;
 /// Limit for polls while a live site serves only one of its two checkpoints, `/log/checkpoint` and `/log/totals`.
 const START_POLLS_MAX: u32 = 20;
@@ -190,8 +190,8 @@ impl LogView {
         &self.checkpoint.statement.origin
     }
 
-    /// Checks that a quorum of `trusted` has signed both checkpoints. A quorum of the served list is enough if a
-    /// checkpoint signed by `trusted` names that list's hash.
+    /// Checks that a quorum of `trusted` has signed both checkpoints. If one checkpoint is signed that way and contains
+    /// the hash of the served key list, a quorum of the served list is enough for the other.
     pub fn verify(&self, trusted: &KeyList, url: &str) -> Result<(), Finding> {
         let both = [&self.totals, &self.checkpoint];
         let hash = self.keys.hash();

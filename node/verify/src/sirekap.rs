@@ -47,7 +47,8 @@ fn insert(values: &mut Values, keys: &[&str], value: &str) {
 
 fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
     if keys.len() > DEPTH_MAX || keys.last().is_some_and(|key| key.len() > KEY_BYTES_MAX) {
-        // Record a placeholder that no valid file has. Copying a long path for each value would exhaust memory.
+        // Copying such a long key path for each value could exhaust memory. Record a placeholder instead, which no
+        // valid file has.
         insert(values, &["?"], "?");
     } else if let Some(object) = value.as_object() {
         for (key, value) in object {

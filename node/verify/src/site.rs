@@ -105,7 +105,7 @@ impl Site {
     pub fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
         let limited = |bytes_max| transport.clone().with_body_max(bytes_max);
         let [files, list] = [BODY_BYTES_MAX, LIST_BYTES_MAX].map(|max| client(limited(max), urls, patience));
-        // Disable retries: the first backoff already exceeds the deadline.
+        // Disable retries by making the first backoff longer than the deadline.
         let once = ClientSettings {
             backoff_first_ms: u64::MAX,
             backoff_ms_max: u64::MAX,
@@ -250,7 +250,7 @@ impl Site {
         }
     }
 
-    /// A large file, unless it still has this `ETag`.
+    /// Fetches a large file, unless its `ETag` still equals `etag`.
     pub(crate) async fn get_list(&self, path: &str, etag: Option<&str>) -> Result<SiteResponse, Failure> {
         match &self.backend {
             Backend::Directory(root) => {

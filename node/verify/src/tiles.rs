@@ -16,7 +16,7 @@ use transparency::forms;
 use super::finding::{AuditError, Finding, FindingKind};
 use super::site::Site;
 
-/// Attempts, and the pause between them, for a tile that a lagging node behind a balancer does not have yet.
+/// Attempts to fetch a missing tile, and the pause between them. A lagging node behind a balancer may not have it yet.
 const MISSING_ATTEMPTS_MAX: u32 = 8;
 const MISSING_PAUSE: Duration = Duration::from_millis(250);
 const HASH_BYTES: usize = size_of::<Hash>();

@@ -1,7 +1,7 @@
 //! Fetches a site's pages of results, level by level.
 //!
-//! Invariant: the walk only descends to a region's own children, so it ends. It records each page that is missing
-//! although the list of contests or its parent page refers to it. The log decides later whether that page must exist.
+//! Invariant: the walk only descends to a region's own children, so it ends. If the list of contests or a parent page
+//! refers to a missing page, the walk records that page. The log decides later whether the page must exist.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, Hash, RandomState};
@@ -56,13 +56,13 @@ impl Selection<'_> {
 /// Why a region is visited, the weakest reason first.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Reason {
-    /// The site does not name the page, but a reader may find it.
+    /// The site does not refer to the region's page, but a visitor may guess its URL.
     Guess,
-    /// A row of the page above names it.
+    /// The region has a row on its parent's page.
     Row,
-    /// The list of contests names it.
+    /// The region appears in the list of contests.
     List,
-    /// It is the top page of an election or single contest.
+    /// The region has the top page of an election or single contest.
     Top,
 }
 

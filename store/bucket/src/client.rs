@@ -25,7 +25,7 @@ use crate::credentials::Credentials;
 use crate::error::{BucketError, cause};
 use crate::url::BucketUrl;
 
-/// Deadline of a request, including its retries. The largest attachment meets it at 2 MB/s.
+/// Deadline of a request, including its retries. Long enough for the largest attachment at 2 MB/s.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 const RETRIES_MAX: usize = 3;
 /// Largest object that is read, in bytes: the largest attachment.
@@ -105,7 +105,7 @@ impl Bucket {
             .with_endpoint(endpoint.trim_end_matches('/').replacen("://", &host, 1))
             .with_virtual_hosted_style_request(virtual_hosted)
             .with_region(region)
-            // Stores differ in the checksum that a bulk delete needs.
+            // Avoid bulk deletes, because object stores disagree on which checksum they require for them.
             .with_disable_bulk_delete(true)
             .with_retry(RetryConfig {
                 max_retries: RETRIES_MAX,
@@ -165,7 +165,7 @@ impl Bucket {
         failure.lock()
     }
 
-    /// Records a request's result. Logs only the start and end of an outage, because it fails thousands of requests.
+    /// Records a request's result. Thousands of requests fail in an outage, so only its start and end are logged.
     fn record(&self, access: Access, failure: Option<String>) {
         let was_failing = self.failure_within(access, FAILURE_ALARM_TIME).is_some();
         match &failure {

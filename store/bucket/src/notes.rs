@@ -44,7 +44,7 @@ pub struct ScrubCounts {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ScrubProgress {
     pub passes: u64,
-    /// The folder of the running pass; `None` between passes.
+    /// The folder that the running pass is checking; `None` between passes.
     pub folder: Option<Folder>,
     /// The last id that the pass has checked in `folder`, hexadecimal.
     pub after: Option<String>,

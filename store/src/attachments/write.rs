@@ -113,7 +113,7 @@ impl<F: Disk> AttachmentWriter<F> {
         let shard = shard_of(id);
         let _held = attachment_files.shard(shard);
         // The rename may replace a file. If another writer of the same bytes finished first, the totals stay the same.
-        // A file of another length is damaged, and the size that the totals have for it is unknown.
+        // If the replaced file has a different length, it is damaged, and the effect on the totals is unknown.
         let replaced =
             if attachment_files.contains(id)? { Some(attachment_files.size(&path)?) } else { None };
         let change = match replaced {

@@ -253,7 +253,7 @@ impl<D: Disk> BackupDirectory<D> {
             if self.is_intact(&id) {
                 return Some(self.manifest(&id));
             }
-            // Only the checksum file may be damaged. If the manifest still decodes, its objects are kept.
+            // The damage may be in the checksum file alone. If the manifest still decodes, keep its objects.
             BackupManifest::decode(&self.disk.read(&manifest_path(&id)).ok()??).ok().map(Ok)
         };
         let mut needed = BTreeSet::new();

@@ -11,7 +11,7 @@ use tally::row::Ledger;
 use super::frame::{CodecError, Decode, Encode, Format, Stored, seal, unseal};
 use super::v1::{ContestStatusV1, ContestV1, DisqualificationV1, LedgerV1, MasterDataV1};
 
-/// Writes a row and its new field.
+/// Encodes a row and its extra field.
 pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Stored<F>>(
     row: S,
     field: &F,

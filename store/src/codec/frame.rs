@@ -142,7 +142,7 @@ fn body_error(error: &DecodeError) -> CodecError {
 
 /// A stored enum: one byte with the variant's number, then the variant's fields.
 pub(super) trait Choice: Sized {
-    /// The numbers of its own variants.
+    /// The numbers of this enum's variants, without those of nested enums.
     const NUMBERS: &[u8];
 
     fn number(&self) -> u8;

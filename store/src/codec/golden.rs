@@ -1,5 +1,5 @@
-//! Golden bytes of the metadata records. A separate program computed them from `docs/developing/data-format.md`, so they test this
-//! code against the format. If they differ, add a new format byte; never change the bytes here.
+//! Golden bytes of the metadata records. A separate program computed them from `docs/developing/data-format.md`, so
+//! they test this code against the format. To change an encoding, add a new format byte; never change the bytes here.
 
 use bytes::Bytes;
 use tally::ids::{AttachmentId, LogTime, hex};
@@ -173,7 +173,7 @@ fn group_matches_golden_bytes() {
 }
 
 #[test]
-fn group_decodes_only_intact_in_its_own_segment() {
+fn group_is_rejected_if_damaged_or_from_another_segment() {
     let whole = group();
     assert_eq!(decode_group(salt(5), &whole), Ok(None));
     let shifted = [&[0], &*whole].concat();

@@ -281,7 +281,7 @@ fn memory_disk_crash_loses_unsynced_writes() {
 
 #[cfg(feature = "rocks")]
 #[test]
-fn ingest_does_not_overwrite_live_table_through_hard_link_left_by_crash() {
+fn ingest_preserves_live_table_despite_leftover_hard_link() {
     let directory = tempfile::tempdir().unwrap();
     let (disk, folder) = (super::rocks::RocksDisk::new(directory.path()), directory.path().join("state"));
     let ingest = |mode, key: &[u8]| {

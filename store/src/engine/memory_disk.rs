@@ -119,8 +119,8 @@ impl MemoryDisk {
         self.copy_with(&mut |_, _| 0)
     }
 
-    /// Like [`Self::copy`], but keeps some unsynced data. `survivors` gets a path and its number of unsynced writes (for a
-    /// database) or bytes (for a file), and returns how many reached the disk. Writes survive in order.
+    /// Like [`Self::copy`], but keeps some unsynced data. `survivors` gets a path and its number of unsynced writes
+    /// (for a database) or bytes (for a file), and returns how many reached the disk. Writes survive in order.
     #[must_use]
     pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
         let contents = self.contents.lock();

@@ -15,7 +15,7 @@ pub enum InjectedFault {
     Drops(Vec<u8>, u64),
     /// Checkpoints omit keys with this prefix.
     Omits(Vec<u8>),
-    /// A crash rolls back the last batch, even after a flush, but only its keys with this prefix.
+    /// In a crash, the last batch loses its changes to keys with this prefix, even if the batch was flushed.
     Tears(Vec<u8>),
 }
 
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn crash_keeps_prefix_of_unsynced_writes() {
+    fn unsynced_writes_survive_a_crash_oldest_first() {
         let (disk, engine) = disk_with(None);
         engine.write(&put(b"a")).unwrap();
         engine.sync().unwrap();

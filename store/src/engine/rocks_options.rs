@@ -119,7 +119,7 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     // A scan seeks in every sorted run, so keep them few. A trigger of 20 would save only a tenth of the compaction
     // time.
     options.set_level_zero_file_num_compaction_trigger(12);
-    // A second compaction starts only when runs pile up behind a long one.
+    // Allow a second compaction thread. It starts only when sorted runs pile up during a long compaction.
     options.set_max_background_jobs(3);
     options.set_level_zero_slowdown_writes_trigger(RUNS_MAX.into());
     options.set_level_zero_stop_writes_trigger(80);

@@ -4,7 +4,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Upper bounds of all buckets but the last, in microseconds: from a disk with a protected cache to a failed one.
+/// Upper bounds of all buckets but the last, in microseconds. The lowest suits a disk with a protected write cache, and
+/// the highest means a failed disk.
 pub const FSYNC_BOUNDS_US: [u64; 14] = [
     250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000,
     10_000_000,
@@ -33,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn duration_counts_in_first_bucket_that_fits() {
+    fn duration_is_counted_in_lowest_matching_bucket() {
         let durations = Durations::default();
         for us in [0, 250, 251, 10_000_000, 10_000_001] {
             durations.record(us);

@@ -51,7 +51,7 @@ fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
     if let Err(error) = &mark
         && bytes.iter().any(|byte| *byte != 0)
     {
-        // A write torn by a power loss looks the same, so one bad slot is not an error.
+        // Only warn: a power loss during a write also leaves one damaged slot.
         let file = disk.root().join(MARK_FILE).display().to_string();
         tracing::warn!(file, slot, %error, "one of the two slots of the sync mark is damaged; using the other");
     }
@@ -103,7 +103,7 @@ mod tests {
     use crate::MemoryDisk;
 
     #[test]
-    fn segment_mark_survives_slot_write_by_older_release() {
+    fn older_release_does_not_overwrite_the_mark_for_segments() {
         let (disk, sequence) = (MemoryDisk::new(), SEQUENCE_BEFORE_FIRST + 1);
         MarkFile::create(&disk, Mark { sequence, ..Mark::default() }).unwrap();
         let slot = disk.read(MARK_FILE).unwrap().unwrap();

@@ -180,7 +180,7 @@ impl<E: Engine> Log<E> {
         })
     }
 
-    /// Remembers the commit position. The next flush saves it, so it cannot survive a crash without its entries.
+    /// Remembers the commit position. The next flush saves it, so it is never durable before the committed entries.
     pub fn save_committed(&self, committed: Option<LogId>) -> Result<(), StoreError> {
         let mut ends = self.shared.ends.lock();
         ends.committed = committed;

@@ -1,4 +1,4 @@
-//! Notices files that were deleted while the log is open. Writes to a deleted file succeed, and are lost at the next start.
+//! Detects files that are deleted while the log is open. Writes to such a file succeed, but are lost at the next start.
 
 use std::io;
 

@@ -73,7 +73,8 @@ impl Worker {
     pub(super) fn enqueue(&self, flushed: FlushCallback) {
         let mut queues = self.queues.lock();
         if queues.callbacks.is_empty() {
-            // Set under the lock: if a flush took the callback first, nothing would clear the timestamp.
+            // Set the timestamp under the lock. Otherwise a flush could take the callback first, and the timestamp
+            // would stay set with no write waiting.
             self.oldest_waiting_us.store(self.now_us(), Ordering::Release);
         }
         queues.callbacks.push(flushed);

@@ -42,7 +42,7 @@ fn decide_all<E: Engine>(
         round.is_form_step = matches!(item.command, Command::OnForm { .. });
         let answer = decide(round, &mut place, &proposal.header, item)
             .map_err(|source| round.failure.take().unwrap_or(StoreError::Rules { index, source }))?;
-        // Stop before an unknown level takes effect: this build would then decide differently from its peers.
+        // Stop before an unknown feature level takes effect. Otherwise this node would diverge from its peers.
         if let Outcome::LevelRaised(found) = answer.outcome {
             check_level(levels, found, || format!("entry {index}"))?;
         }

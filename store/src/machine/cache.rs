@@ -76,7 +76,7 @@ impl RowCache {
         }
     }
 
-    /// Records that a log index changes a row. Call it before anything reads that index.
+    /// Records that a row has changed at a log index. Call it before anything reads the state at that index.
     pub(super) fn change(&self, key: &RowKey, slot: &Slot, index: u64) {
         if let Some(cell) = self.cell(key) {
             cell.changed_index.store(index, Ordering::Release);
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn change_invalidates_locked_cache_cell() {
+    fn changed_row_is_invalidated_even_while_its_cell_is_locked() {
         let (cache, key) = (RowCache::new(1), RowKey::Ledger);
         cache.offer(&key, &slot(10), 1);
         let reader = cache.cells[0].content.lock();

@@ -46,8 +46,8 @@ impl DirtyRegions {
         }
         match key {
             RowKey::Aggregate(contest, region) => regions.push((*contest, *region)),
-            // The publisher checks a station's page when its village is dirty. It sees from the village's version
-            // whether the village's own page changed too.
+            // Mark the village, because the publisher checks a station's page when its village is dirty. The
+            // village's version shows the publisher whether the village's own page changed too.
             RowKey::Complaints(station, contest) => regions.push((*contest, station.village())),
             RowKey::Region(_)
             | RowKey::Station(_)

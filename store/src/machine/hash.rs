@@ -16,7 +16,7 @@ use crate::records::{BUCKETS, INDEX_LEAP, StateSums};
 use crate::{codec, keys};
 
 pub(super) const POINTS_MAX: usize = 64;
-/// Buckets of rows that belong to no regency: small tables, change feed, requests, nation and provinces.
+/// Buckets for rows outside any regency, one each: small tables; change feed; requests; nation and provinces.
 const BUCKETS_BEFORE_REGENCIES: u64 = 4;
 /// Number of buckets for the regencies. A regency's code modulo this number selects its bucket.
 const REGENCY_BUCKETS: u64 = 60;
@@ -189,8 +189,8 @@ pub struct Sums {
 }
 
 /// Whether a row is the audit record of a node's start after a restore or recovery. The content hash omits these,
-/// because a restore renumbers all nodes and so adds such records. It includes the starts of the first epoch, so that a
-/// backup keeps the hash that earlier releases printed.
+/// because a restore renumbers all nodes and so adds such records. The hash does include the first epoch's records, so
+/// that a backup keeps the hash that earlier releases printed.
 fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
     let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
     let row = codec::decode_row(&key, value);

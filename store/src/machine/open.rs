@@ -31,7 +31,8 @@ use crate::options::{Options, StateMemory};
 use crate::records::StateSums;
 use crate::snapshot::SnapshotDirectory;
 
-/// A table of the write buffer gets one key per this many bytes of buffer: enough for the keys between regular flushes.
+/// The write buffer's size limit divided by this is the capacity of one of its tables, in keys. That is enough for the
+/// keys written between two regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
 
 /// Makes the state of a new node: no rows.

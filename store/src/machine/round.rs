@@ -75,8 +75,8 @@ pub(super) struct Round<'a, E> {
     /// The old values of those changed rows that the contests or the catalog may depend on.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
-    /// Whether the current item is a step on a form. Such an item writes events, change feed rows and request queue
-    /// rows only under unused keys, unless it has read them first. These writes therefore need no lookup.
+    /// Whether the current item is a step on a form. Such an item never overwrites an event, change feed row or request
+    /// queue row without reading it first. So writing an unread row of these kinds needs no lookup of an old value.
     pub(super) is_form_step: bool,
     /// Why a row could not be read.
     pub(super) failure: Option<StoreError>,
@@ -166,7 +166,7 @@ impl<E: Engine> State for Round<'_, E> {
 
     fn contests(&self) -> Contests {
         let mut contests = Arc::clone(self.base.contests);
-        // No command deletes a contest.
+        // Inserting is enough, because no command deletes a contest.
         for (key, _) in self.watched.iter().filter(|(key, _)| matches!(key, RowKey::Contest(_))) {
             if let Some(Row::Contest(contest)) = self.held(key) {
                 Arc::make_mut(&mut contests).insert(contest.id, Arc::clone(contest));

@@ -51,7 +51,7 @@ pub struct SurvivorReport {
     pub membership: Bytes,
     /// The faults found. A survivor with faults cannot be used for recovery, unless `state_only` is set.
     pub faults: Vec<String>,
-    /// Whether only the log has faults. The other fields then describe the state, which is committed.
+    /// Whether only the log has faults. The other fields then describe the state alone, whose data is all committed.
     pub state_only: bool,
 }
 

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use crate::form::Form;
 use crate::ids::LogTime;
 
-/// The sums of one form, or of all forms of a region. No field is derived from `votes`.
+/// The sums of one form, or of all forms of a region. Every field is taken from the forms, never computed from `votes`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Totals {
     /// Votes by option, in the order of the contest's options.

@@ -90,7 +90,8 @@ pub enum Obstacle {
     RegionHasForms(RegionCode),
     /// The contest has forms, so it can neither gain nor lose an option.
     OptionsHaveForms,
-    /// The target of the amendment is its subject itself, or has a different region level or kind.
+    /// The successor or new code is not suitable. A region's successor must be another region of the same level. A
+    /// station can merge only into another active station, and cannot move between Indonesia and abroad.
     TargetUnfit,
     /// The new code or identifier is in use.
     CodeTaken,
@@ -147,7 +148,7 @@ pub struct MasterData {
     pub rehearsal: Option<Rehearsal>,
     /// Remembered requests with a lower sequence number are invalid: they refer to the removed events of a rehearsal.
     pub first_valid_request: u64,
-    /// When the last rehearsal ended. A form read before then belongs to the rehearsal, whatever its count kind.
+    /// When the last rehearsal ended. A form with an earlier `observed_at` is a rehearsal form, even if not marked so.
     pub rehearsal_ended_at: Option<LogTime>,
 }
 
@@ -155,7 +156,7 @@ pub struct MasterData {
 pub struct Rehearsal {
     /// Log index at which it began.
     pub index: u64,
-    /// Set when the rehearsal stops: the change feed is cleared below this log index.
+    /// The log index up to which the change feed has been cleared of rehearsal forms; `None` while the rehearsal runs.
     pub cleared_index: Option<u64>,
 }
 
@@ -178,7 +179,7 @@ pub enum Subject {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AmendmentRecord {
     pub at: LogTime,
-    /// The reason; `None` for a reloaded file.
+    /// The reason; `None` if the change came from loading a file of master data again.
     pub reason: Option<String>,
     /// The values that changed.
     pub changes: Vec<ValueChange>,

@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn text_rejects_excess_bytes_and_control_characters() {
+    fn text_is_refused_if_too_long_or_with_control_characters() {
         assert!(text_allowed("", 0) && text_allowed("41 terbaca 91 \u{2013} lihat foto", 40));
         assert!(!text_allowed("\u{e9}\u{e9}", 3), "four bytes are no three");
         for steering in ["a\nb", "\u{1b}[2J", "\0", "\u{7f}", "\u{85}", "\u{202e}14", "\u{2066}", "\u{2028}"]
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn version_grows_with_each_complaint_or_answer() {
+    fn version_number_grows_with_each_complaint_or_answer() {
         let version = |all, open| Complaints { all, open }.version();
         assert_eq!([version(0, 0), version(1, 1), version(1, 0), version(2, 1)], [0, 1, 2, 3]);
     }

@@ -20,7 +20,7 @@ use node_setup::failure::{Exit, Failure};
 use node_setup::messages::print_error;
 use node_setup::{shutdown, text};
 
-/// With `--interval`: how long a round may delay its pages to fetch photos and downloads.
+/// With `--interval`: how long a round may spend fetching photos and export files before it publishes its pages.
 const FILES_MAX: Duration = Duration::from_mins(1);
 /// Limit for concurrent page requests. More would use up capacity that nodes reserve for the public.
 const IN_FLIGHT_MAX: u16 = 64;
@@ -188,7 +188,7 @@ async fn publish_repeatedly(publisher: &mut Publisher, interval: Duration, outpu
     }
 }
 
-/// Reports the number of missing files, unless it is zero or unchanged since the last report.
+/// Prints the number of missing files, unless it is zero or equals the number `reported` before.
 fn report_missing(report: &Report, reported: usize) {
     let Report { missing, why_missing, .. } = report;
     if *missing == 0 || *missing == reported {

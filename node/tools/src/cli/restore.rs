@@ -132,7 +132,8 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
     Ok(())
 }
 
-/// Parses an old node's settings file. Ignores this machine's environment and directories: the new nodes have others.
+/// Parses an old node's settings file. Ignores this machine's environment variables and directories, because the new
+/// nodes have their own.
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
     let content = node_client::table_file::read_text(file, FILE_BYTES_MAX)?;

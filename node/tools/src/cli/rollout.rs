@@ -20,7 +20,8 @@ use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, 
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// An older unfinished rollout of settings or certificates may be for another change, so it needs `--resume`.
+/// After this time, an unfinished rollout of settings or certificates continues only with `--resume`, because the
+/// operator may have a newer change in mind.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 
 #[derive(Debug, Args)]
@@ -160,8 +161,8 @@ fn choose(
     }
 }
 
-/// Resumes or restarts an unfinished rollout, and reports the nodes that it skips. The command can verify a node's
-/// release, but only the operator knows whether a skipped node has the intended settings or certificates.
+/// Resumes or restarts an unfinished rollout. Prints the nodes that it skips as done, because only the operator knows
+/// whether they have the intended settings or certificates. The command can verify only their release.
 fn resume_or_restart(
     mut saved: Rollout,
     arguments: &Arguments,
@@ -223,7 +224,7 @@ fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(),
 
 fn rollback(saved: &Rollout, level: u32) -> Result<Rollout, Failure> {
     match saved.goal {
-        // The file now records the rollback. Going forward again is a new rollout.
+        // The state file describes a rollback, so going forward again needs a new rollout.
         Goal::Back => saved.back(level).map_err(|(level, release)| {
             Failure::precondition(text!(
                 "tidak ada jalan kembali lagi: tingkat {level} berlaku dan rilis {release} tidak mengenalnya; maju dengan --apply dan --state lain",

@@ -85,9 +85,9 @@ struct HashComparison {
     index: Option<u64>,
     /// The most frequent hash among the nodes; `None` on a tie.
     hash: Option<String>,
-    /// Positions of the nodes with a different hash.
+    /// The nodes whose hash differs from `hash`, as positions in the list of responses.
     differing: Vec<usize>,
-    /// Positions of the quarantined nodes.
+    /// The quarantined nodes, as positions in the list of responses.
     quarantined: Vec<usize>,
     silent: Vec<usize>,
 }
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn comparison_fails_without_common_index_or_majority() {
+    fn comparison_fails_if_no_index_is_shared_or_hashes_tie() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(11, "a")], None)];
         assert_eq!(
             verdict(&reports).outcome(&reports).unwrap_err().exit,

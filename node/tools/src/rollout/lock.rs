@@ -62,7 +62,7 @@ impl Lock {
         }
     }
 
-    /// The empty lock file as a hook's standard input. The lock stays held while the hook has it open.
+    /// The empty lock file, for use as a hook's standard input. The lock stays held while the hook has the file open.
     pub(super) fn shared(&self) -> std::io::Result<Stdio> {
         self.0.try_clone().map(Stdio::from)
     }

@@ -129,7 +129,7 @@ impl NodePoller {
         Client::new(Arc::clone(&self.transport), settings(vec![url], CHANGE_MAX))
     }
 
-    /// A client for changing the node that reports this id. Without an id, exactly one node must be named.
+    /// A client for requests that change node `id`. Without an id, the operator must have given exactly one address.
     pub async fn pick(&mut self, id: Option<u64>) -> Result<OperatorClient, Failure> {
         if let Some(id) = id {
             let answers = self.poll().await;
@@ -163,8 +163,8 @@ impl Answers {
         )
     }
 
-    /// Members that were not queried because no address of theirs was given. Empty while an address with an unknown id
-    /// is silent, because it may belong to any member.
+    /// Members that were not queried because the operator gave no address for them. Empty if an address with an unknown
+    /// node id did not answer, because that address may belong to any member.
     pub fn unasked(&self) -> Vec<NodeId> {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
             return Vec::new();
@@ -212,7 +212,7 @@ impl Answers {
         self.nodes.values().max_by_key(|reported| reported.index)
     }
 
-    /// Advice for each member that neither this command nor the other nodes reach, and for each node that is no member.
+    /// Advice for the operator about members that neither this command nor their peers reach, and about non-members.
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };
         let silent = self.members().into_iter().filter(|(_, own)| own.is_none());

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn state_file_round_trips_until_finished() {
+    fn saved_rollout_is_loaded_only_while_unfinished() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = StateFile(folder.path().join("rollout.json"));
         assert_eq!(file.load().expect("nothing"), None);

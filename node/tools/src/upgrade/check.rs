@@ -17,7 +17,7 @@ pub enum Concern {
     Silent { node: NodeId, why: String, votes: bool },
     /// No leader is recognized by a majority of the voters.
     NoLeader,
-    /// Too few healthy voters would remain.
+    /// The remaining healthy voters would not be a majority.
     NoMajority {
         /// Healthy voters, without the stopping node.
         sound: usize,

@@ -1,7 +1,7 @@
 //! Executes a rollout.
 //!
-//! Invariant: each step is saved before it runs. After an abort, or a failure before the node's restart, the driver
-//! ends that node's drain. After a failure that follows the restart, it touches no other node.
+//! Invariant: each step is saved before it runs. If the run is aborted or fails before the current node restarts, the
+//! driver ends that node's drain. If the run fails after the restart, the driver touches no other node.
 
 use std::time::Duration;
 
@@ -93,7 +93,7 @@ pub enum RolloutError {
     Release(NodeId, String),
     /// The node did not reach the goal in time. Holds its last observed state.
     NotRecovered(NodeId, String),
-    /// The node was drained and may still be drained.
+    /// Ending the node's drain failed, so the node may still be drained.
     StillDrained(NodeId, String),
     Save(String),
     /// The operator aborted the rollout. No node is left drained.
@@ -221,7 +221,7 @@ impl<F: Fleet> Turn<'_, F> {
             return Ok(false);
         }
         self.wait_until_safe().await?;
-        // Survey again: the node may have restarted during the wait, or may have missed only the earlier survey.
+        // Survey again: the node may have restarted during the wait, or its earlier answer may have been lost.
         let survey = poll(self.fleet, self.node).await;
         let report = survey.report_of(self.node);
         self.rollout.begin(self.node, report);

@@ -64,8 +64,8 @@ pub struct Survey {
 
 impl Survey {
     /// Builds a survey from the answers of all addresses. The node with the highest applied index defines the
-    /// membership. `silent` holds the error for each unreachable node whose id is known; `unknown_address_error` is the error for
-    /// the other missing members.
+    /// membership. `silent` holds the error for each unreachable node whose id is known. The other missing members get
+    /// `unknown_address_error`.
     pub fn new(
         answers: Vec<NodeReport>,
         silent: &BTreeMap<NodeId, String>,
@@ -107,7 +107,8 @@ impl Survey {
         self.node(node)?.as_ref().ok()
     }
 
-    /// Whether neither this command nor any responding member reaches a node. So a broken SSH tunnel does not count.
+    /// Whether a node is unreachable for this command and for every responding member. So a node does not count as down
+    /// when only the operator's SSH tunnel is broken.
     pub fn is_down(&self, node: NodeId) -> bool {
         let mut listed = self.reports().flat_map(|report| &report.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)

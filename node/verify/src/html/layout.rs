@@ -11,7 +11,7 @@ use crate::finding::{FindingKind, Mismatch, excerpt};
 use crate::markup::{CELL, PageText, ROW};
 use crate::pages::Numbers;
 
-/// Limit for the options that get a table column each.
+/// With up to this many options, each option gets its own table column.
 pub(super) const COLUMNS_MAX: usize = 6;
 /// The region code for abroad, which is not a province.
 pub(super) const ABROAD: u64 = 99;
@@ -108,7 +108,7 @@ impl List<'_> {
     }
 }
 
-/// The disqualification note for a ballot line whose counted votes are fewer than its votes on forms; otherwise empty.
+/// The disqualification note of a ballot line. Empty if all of the line's votes on the forms are counted.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> String {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     if counted < on_forms {

@@ -28,7 +28,8 @@ use super::pages::{Numbers, check_rows};
 /// Most options in a link preview.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 
-/// Compares the page of a region above the villages. `election` is set if `contest` is its summary.
+/// Compares the page of a region above the villages. On an election's page, `election` is set and `contest` is that
+/// election's summary.
 pub(crate) fn compare(
     page: &PageText,
     contest: &Contest,

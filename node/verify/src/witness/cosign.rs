@@ -14,7 +14,8 @@ use crate::signed::SignedCheckpoint;
 const COSIGNATURES: &str = "/log/cosignatures";
 const ATTEMPT_MS: u64 = 10_000;
 
-/// Cosigns the checkpoint at the officer listener `url`. A refusal is a failed precondition.
+/// Cosigns the checkpoint and sends it to the officer listener at `url`. If the cluster does not know the checkpoint,
+/// the error is a split view. Other refusals are failed preconditions, except for a rate limit.
 pub(super) async fn send(
     url: &str,
     client: &Client<HttpTransport>,

@@ -43,8 +43,8 @@ fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
     state.keys().filter(|keys| !is_of_former_log(keys)).unwrap_or(&view.keys)
 }
 
-/// Reads one URL. `None` if it serves a log that the witness has left, or a checkpoint from before a key change that
-/// the pinned keys cannot verify.
+/// Reads the checkpoints of one URL. `None` if the URL serves a log that the witness has stopped following. Also `None`
+/// if the pinned keys cannot verify the checkpoints because these are older than a key change.
 async fn read<'s>(
     position: usize,
     site: &'s Site,

@@ -44,7 +44,7 @@ pub struct RoundReport {
     /// Witnessed entries that a new log lacks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) missing: Option<u64>,
-    /// Why the round was unreachable or refused.
+    /// The cause, if the outcome is `Unreachable` or `Refused`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) error: Option<String>,
 }

@@ -27,12 +27,12 @@ use crate::signed::{POLL_PAUSE, SignedCheckpoint};
 use crate::site::Site;
 use crate::walk::Selection;
 
-/// Limit for the differences, and for the faults, of one URL in one report.
+/// A report lists at most this many differences and this many faults for each URL.
 const DIFFERENCES_MAX: usize = 100;
 /// How long pages that are newer than the signed totals are kept for later rounds. The wait is limited, because a page
 /// may name an index that the log never reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
-/// Minimum interval between restarts of the recount that are caused by outdated pages of the sample.
+/// An outdated page of the random sample restarts the recount at most once in this interval.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
 pub struct WitnessSettings {

@@ -36,8 +36,8 @@ struct Document {
     /// The Ed25519 seed, hexadecimal.
     secret: String,
     keys: Option<String>,
-    /// The hash of the last key list given with `--keys`. With it, a restart with the same `--keys` does not replace a
-    /// newer list that the witness has adopted since.
+    /// The hash of the last key list given with `--keys`. The witness may have adopted a newer list since, and must
+    /// keep that list when it restarts with the same `--keys`.
     given_keys: Option<String>,
     checkpoint: Option<String>,
     former_origins: Vec<String>,

@@ -1,7 +1,7 @@
 //! The files of the segments: writing, prefilling and recycling.
 //!
-//! Overwriting allocated blocks changes no metadata that a flush must wait for. On a file system with a journal, a flush
-//! after growing a file takes several times as long.
+//! Segments are prefilled, because overwriting allocated blocks changes no metadata that a flush must wait for. On a
+//! file system with a journal, a flush takes several times as long if the file has grown.
 //!
 //! Invariant: old data in a spare file is never valid in the segment that reuses it. Segments are removed oldest first.
 
@@ -16,7 +16,8 @@ use crate::engine::disk::DataFile;
 const SPARE_PREFIX: &str = "spare-";
 /// Maximum number of spare files. Further purged segments are deleted instead of recycled.
 const SPARES_MAX: usize = 16;
-/// Bytes in one write while prefilling. Larger writes make the page cache track, and flush, larger units.
+/// Bytes in one write while prefilling. After larger writes, the page cache would use larger units, and each flush of
+/// the log would write more.
 const FILL_BYTES: usize = 4_096;
 /// Bytes between two flushes while prefilling, so that a flush of the log never waits behind a large write.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;

@@ -27,7 +27,8 @@ impl Place {
         Self { offset: self.offset + units::to_u64(bytes), ..self }
     }
 
-    /// The start of the next segment if this one is full. The last group of a segment may make its file grow.
+    /// This position, or the start of the next segment if this segment is full. So a segment's last group may extend
+    /// beyond `segment_bytes`.
     pub(super) const fn or_next_segment(self, segment_bytes: u64) -> Self {
         if self.offset < segment_bytes {
             self

@@ -1,7 +1,7 @@
 //! Reads all segments when the log opens, and distinguishes a torn last write from lost data.
 //!
 //! Invariant: only the last group can be torn, because each was flushed before the next was written. So an unreadable
-//! group that is followed by another is a loss, and so is a missing segment. `SYNCED` shows the loss of the last groups.
+//! group before another group means lost data, as does a missing segment. `SYNCED` reveals groups lost at the end.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::io;

@@ -1,4 +1,4 @@
-//! The write buffer: the rows that changed since the last flush. Unlike a memtable, it sorts no key when a row is added.
+//! The write buffer: the rows that changed since the last flush. Unlike a memtable, it does not sort on insertion.
 //!
 //! Invariant: a clone never changes, whatever is added to the original. A reader never waits and never delays applying.
 

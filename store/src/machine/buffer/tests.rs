@@ -72,7 +72,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn buffer_clone_matches_map_at_time_of_cloning(
+    fn cloned_buffer_keeps_the_rows_it_had_when_cloned(
         steps in proptest::collection::vec(step(), 0..50),
         table_keys in proptest::sample::select(&[0, 20, 400]),
     ) {

@@ -1,8 +1,8 @@
 //! Receiving a snapshot, chunk by chunk, and verifying it.
 //!
 //! Invariant: a received snapshot is trusted only after every file digest and the hash of the rows match the manifest.
-//! Until it is installed, only the staging directory and the list of snapshots change. No other snapshot is received during
-//! verification and installation, because it would delete the staged files.
+//! Until it is installed, only the staging directory and the list of snapshots change. No other transfer may start
+//! during verification and installation, because a new transfer deletes the staged files.
 
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -125,7 +125,7 @@ impl<E: Engine> IncomingSnapshot<E> {
         let disk = self.machine.disk();
         match disk.sync_file(path) {
             Ok(()) => Ok(()),
-            // The offer of another snapshot has removed the file. The disk is not at fault.
+            // The file was removed when the transfer of another snapshot began. The disk is not at fault.
             Err(error) if error.kind() == ErrorKind::NotFound => refused(format!("{path} was removed")),
             Err(error) => {
                 let cause = match disk.remove_tree(path) {

@@ -91,7 +91,7 @@ pub(super) fn accept(
 pub(super) struct Acceptance<'a> {
     pub(super) before: &'a Tally,
     pub(super) second: &'a Reading,
-    /// Boxes in which it differs from the form.
+    /// Boxes in which the second reading differs from the stored form.
     pub(super) differences: Vec<Field>,
 }
 
@@ -176,7 +176,7 @@ fn store(
     Ok(write(case, draft, target, step)?)
 }
 
-/// Whether a correction without a photo replaces a form that is held for using another station's photo.
+/// Whether a correction inherits the hold for using another station's photo (R26). It does if it has no photo itself.
 fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
     let held = |flag: &Flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold;
     level >= ATTACHMENT_HOLD_LEVEL

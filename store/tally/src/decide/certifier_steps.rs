@@ -16,7 +16,7 @@ type Transition = fn(before: &Tally, by: &Account) -> Result<(EventKind, Tally),
 
 /// Takes a counted form out of the sums until it is released.
 pub(super) fn hold(before: &Tally, _: &Account) -> Result<(EventKind, Tally), Stop> {
-    // A form held by a rule cannot also be held by hand. It must be released first, so the history shows both.
+    // A form held by a rule must be released before it can be held by hand. The history then shows both holds.
     if !before.state.counted() {
         return Err(invalid_state(before));
     }

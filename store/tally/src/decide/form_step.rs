@@ -44,7 +44,7 @@ fn rehearsal_allows(draft: &Draft, step: &FormStep) -> Result<(), Obstacle> {
     if is_rehearsal(step) && (master_data.rehearsal.is_none() || master_data.clearing()) {
         return Err(Obstacle::RehearsalOver);
     }
-    // An offline phone or a typed SMS may not mark its form as a rehearsal, so also check when the form was read.
+    // A form from an offline phone or a typed SMS can lack the rehearsal mark, so also check its `observed_at` time.
     let observed_at = step.submission().and_then(|submission| submission.observed_at);
     if observed_at.zip(master_data.rehearsal_ended_at).is_some_and(|(observed, ended)| observed < ended) {
         return Err(Obstacle::RehearsalOver);

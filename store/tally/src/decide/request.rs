@@ -23,8 +23,7 @@ pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
 /// The sequence numbers of the oldest requests that `REQUESTS_KEPT_MIN` allows to expire. The caller checks their age.
 fn expirable(ledger: &Ledger) -> Range<u64> {
-    // The newest request has sequence `requests_next - 1`. `REQUESTS_KEPT_MIN` requests must be newer than an expirable
-    // one.
+    // Keep the newest `REQUESTS_KEPT_MIN` requests. The last of them has sequence `requests_next - 1`.
     let end = ledger.requests_next.saturating_sub(REQUESTS_KEPT_MIN);
     let first = ledger.requests_first;
     first..end.min(first + REQUESTS_EXPIRED_MAX).max(first)

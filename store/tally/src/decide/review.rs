@@ -77,7 +77,8 @@ pub(super) fn decide(
     }
     let agrees = digest == before.digest;
     let differences = if agrees { Vec::new() } else { differences(&before.form, form) };
-    // Keep the first differing reading. It stays the second reading until a later one equals it or the stored form.
+    // If the form is already disputed, keep the reading that began the dispute. The dispute ends only when a later
+    // reading equals that one or the stored form.
     let reading = Reading { account: by.id, form: form.clone(), digest };
     let readings = match (agrees, &before.readings) {
         (true, _) => Readings::Agreed,

@@ -1,8 +1,8 @@
 //! `rakit recover apply`: creates a single-node cluster from the best survivor's data.
 //!
 //! The certificates in the settings determine the node's identity. Under the old certificate authority the node keeps
-//! its id: a voter reuses its certificate, and an edge must be issued a voter's. If the authority's key is lost or
-//! compromised, use a new authority. The cluster then takes its identifier from the new one.
+//! its id: a voter reuses its certificate, and an edge needs a new certificate as a voter. If the authority's key is
+//! lost or compromised, use a new authority. The cluster then takes its identifier from the new authority.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -165,7 +165,7 @@ fn check_confirmation(
     Ok(())
 }
 
-/// Checks that the certificates match the data.
+/// Checks that the certificate is a voter's. Under the old authority it must also have the survivor's node id.
 fn check_certificate(name: &NodeName, report: &SurvivorReport) -> Result<(), Failure> {
     let node = report.identity.node;
     if name.edge {

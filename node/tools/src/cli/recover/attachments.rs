@@ -1,4 +1,4 @@
-//! Carries attachments over from the surviving nodes. Attachments are stored outside the state, and no other node has them.
+//! Carries attachments over from the surviving nodes. They are stored outside the state, and no other node has them.
 //!
 //! Invariant: the old directories keep every attachment, and the new one gets the same bytes under the same name. Hard
 //! links are safe, because an attachment's file never changes except for its virus scan verdict.

@@ -46,7 +46,7 @@ pub(in crate::cli) struct Arguments {
     strict: bool,
 }
 
-/// A proof whose hashes lead to its checkpoint.
+/// A proof whose hashes match its checkpoint.
 struct CheckedProof {
     note: Note,
     statement: Statement,
@@ -139,7 +139,7 @@ fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
         regions.iter().map(|(code, sums)| sums_line(&text!("wilayah {code}", "region {code}"), sums)),
     );
     lines.push(sums_line(&text!("TPS {station}", "station {station}"), &row.sums));
-    // A proof lists votes without naming the options. Their order may differ from the ballot after an amendment.
+    // A proof lists votes without option names. After an amendment, the votes may not be in ballot order.
     lines.push(text!(
         "urutan suara mengikuti daftar pilihan di /log/contests/{contest}, yang bisa berbeda dari nomor urut",
         "votes are in the order of the options in /log/contests/{contest}, which can differ from their ballot numbers"
@@ -223,7 +223,8 @@ fn witness_key(text: &str) -> Result<VerifierKey, Failure> {
     })
 }
 
-/// The names of the witnesses, if each has cosigned the note. Otherwise a message about the first that has not.
+/// Checks that every witness has cosigned the note, and returns their names. The error names the first witness whose
+/// cosignature is missing or invalid.
 fn cosigners(keys: &[VerifierKey], note: &Note) -> Result<BTreeSet<String>, String> {
     let check = |key: &VerifierKey| {
         let name = key.name();

@@ -80,7 +80,7 @@ async fn recount(
     report: &mut Report,
 ) -> Result<bool, AuditError> {
     *report = Report { trusted_keys: keys.is_some(), not_compared: &NOT_COMPARED, ..Report::default() };
-    // Fails before the long walk if the site has no log.
+    // Fail early if the site has no log, because fetching all pages is slow. The result is not needed yet.
     verified_view(site, keys).await?;
     let (mut ballots, mut replay) = (Ballots::default(), Replay::default());
     replay.deadline = site.deadline();
@@ -115,7 +115,7 @@ async fn recount(
     Ok(needs_recheck)
 }
 
-/// Adds a notice if pages show an old log index and so omit entries, and one if the site has no pages at `--depth`.
+/// Adds a notice if any page lacks log entries that it should include. Adds another if no page is as deep as `--depth`.
 fn add_notices(check: &mut SiteCheck<'_>, replay: &Replay, depth: Option<Level>) {
     let is_stale = |page: &&Page| {
         let logs = region_logs(replay, &check.ballots.catalog, (page.contest, page.region));

@@ -7,7 +7,7 @@ use node_setup::text;
 use node_verify::finding::{Difference, Finding, FindingKind};
 use serde::Serialize;
 
-/// Limit for differences, and separately for faults, in the text output.
+/// The text output lists at most this many differences and this many faults.
 const LINES_MAX: usize = 200;
 
 #[derive(Default, Serialize)]

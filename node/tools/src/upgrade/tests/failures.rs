@@ -7,7 +7,7 @@ use super::super::*;
 use super::fleet::{NEW, OLD, SimulatedFleet, Start, attempt, levels, to_new};
 
 #[tokio::test(start_paused = true)]
-async fn down_voter_halts_rollout_before_any_restart() {
+async fn rollout_restarts_no_node_while_a_voter_is_down() {
     let mut fleet = SimulatedFleet::new(3, 1);
     fleet.nodes.get_mut(&3).unwrap().up = false;
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
@@ -20,7 +20,7 @@ async fn down_voter_halts_rollout_before_any_restart() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn drained_node_is_resumed_when_another_dies() {
+async fn rollout_ends_drain_when_another_node_crashes() {
     let mut fleet = SimulatedFleet::new(3, 0);
     fleet.dies = Some(3);
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
@@ -66,7 +66,7 @@ async fn aborted_rollout_leaves_no_node_drained() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn failed_save_halts_rollout_before_the_step() {
+async fn rollout_halts_if_its_progress_cannot_be_saved() {
     for saves in 0..=8 {
         let mut fleet = SimulatedFleet::new(3, 0);
         fleet.saves_left = saves;
@@ -97,7 +97,7 @@ async fn node_with_full_disk_is_not_restarted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn release_below_active_level_halts_at_first_node() {
+async fn rollout_of_incompatible_release_halts_at_first_node() {
     let mut fleet = SimulatedFleet::new(3, 0);
     fleet.level = 2;
     for node in fleet.nodes.values_mut() {
@@ -146,7 +146,7 @@ async fn rollback_works_after_any_failed_start() {
 }
 
 #[test]
-fn rollback_is_refused_after_level_raise() {
+fn rollback_is_refused_after_feature_level_is_raised() {
     let fleet = SimulatedFleet::new(3, 0);
     let mut rollout = to_new();
     rollout.begin(NodeId(1), Some(&fleet.node_report(1, fleet.nodes.get(&1).unwrap())));

@@ -26,7 +26,7 @@ async fn rollout_upgrades_edges_first_and_leader_last() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rollout_pauses_after_limit_and_resumes() {
+async fn paused_rollout_resumes_with_remaining_nodes() {
     let mut fleet = SimulatedFleet::new(3, 0);
     let pace = RolloutTiming { pause_after: Some(1), ..PACE };
     let mut rollout = to_new();
@@ -37,7 +37,7 @@ async fn rollout_pauses_after_limit_and_resumes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn settings_rollout_restarts_each_node_but_certificate_rollout_drains_none() {
+async fn rollout_restarts_nodes_for_settings_but_not_for_certificates() {
     let mut fleet = SimulatedFleet::new(3, 0);
     fleet.saved = Some(Rollout::new("c".into(), Goal::Settings));
     assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));

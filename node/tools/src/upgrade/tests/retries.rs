@@ -31,7 +31,7 @@ fn is_started(fleet: &SimulatedFleet) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn failed_retry_resumes_node_drained_by_killed_run() {
+async fn leftover_drain_is_ended_even_if_retry_fails() {
     let mut fleet = killed(&to_new(), is_drained).await;
     fleet.dies = Some(3);
     fleet.change(3, |node| node.up = false);

@@ -62,7 +62,8 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
 }
 
 /// Puts the new options at the positions of the old ones. This matters even before the first form, because a form in
-/// flight lists its votes by position. If the number of options changes, such a form is refused anyway.
+/// flight lists its votes by position. If the number of options changes, such a form is refused, so the new order is
+/// used.
 fn keep_positions(before: &Contest, after: &Contest) -> Options {
     if before.options.len() != after.options.len() {
         return after.options.clone();

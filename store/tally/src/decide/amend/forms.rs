@@ -1,6 +1,6 @@
 //! Applies a change of master data to stored forms.
 //!
-//! Invariant: each step is an event in the form's history and in the change feed, so the feed still adds up to the sums.
+//! Invariant: each step is an event in the form's history and in the change feed, so the feed adds up to the sums.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -173,7 +173,7 @@ pub(super) fn relocate(
     for sequence in 1..=tally.events {
         let event =
             draft.rows(edit.case).event(contest.id, from, sequence)?.ok_or(Contradiction::LastEvent)?.clone();
-        // Otherwise R26 would mistake the station's own photo for another station's.
+        // Assign the photos to the new code, or R26 would mistake the station's own photo for another station's.
         for id in &event.attachments {
             let first = draft.rows(edit.case).attachment(*id)?.copied();
             if let Some(first) = first.filter(|first| (first.contest, first.station) == (contest.id, from)) {
