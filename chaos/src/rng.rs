@@ -85,7 +85,7 @@ mod tests {
     use super::Rng;
 
     #[test]
-    fn seed_draws_splitmix64_reference_values() {
+    fn generator_matches_splitmix64_reference_values() {
         let mut rng = Rng::new(1_234_567);
         assert_eq!(rng.next(), 6_457_827_717_110_365_317);
         assert_eq!(rng.next(), 3_203_168_211_198_807_973);

@@ -23,7 +23,7 @@ pub(crate) struct FormSnapshot {
     pub(crate) state: String,
     pub(crate) revision: u32,
     pub(crate) value: u64,
-    /// The value that a reviewer read, as long as it differs from the stored form.
+    /// A reviewer's reading of the form. Kept only while it differs from the stored value.
     read: Option<u64>,
     pub(crate) author: u64,
     /// Whether the form was corrected, so that a large change may be waiting for approval.
@@ -92,7 +92,7 @@ mod tests {
     use crate::checkers::readings::life::Role;
 
     #[test]
-    fn form_snapshot_follows_newest_response() {
+    fn view_of_form_reflects_newest_response() {
         let asked = |by, action| FormStepRequest { by, role: Role::Chief, seen: 0, action };
         let mut snapshot = FormSnapshot::default();
         snapshot.learn(&asked(7, FormAction::Write { value: 5, reason: false }), "reported", 1);
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn next_draws_every_form_action() {
+    fn random_steps_cover_every_kind_of_action() {
         let mut rng = Rng::new(1);
         let mut drawn = std::collections::BTreeSet::new();
         for state in ["reported", "reviewed", "disputed", "held", "certified"] {

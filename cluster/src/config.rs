@@ -42,7 +42,7 @@ mod tests {
     use tally::ids::NodeId;
 
     #[test]
-    fn every_timer_profile_builds_config_without_leader_restore() {
+    fn config_disables_leader_restore_for_every_timer_profile() {
         for timers in [Timers::FAST, Timers::LAN, Timers::WAN] {
             let settings = Settings { timers, ..Settings::new(NodeId(1), [1; 16], [2; 16]) };
             let config = config(&settings, true).unwrap();

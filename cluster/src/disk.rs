@@ -92,8 +92,8 @@ impl<E: Engine> DiskMonitor<E> {
         short > voters.len() / 2
     }
 
-    /// Whether disk space allows a write by `principal`. Before it refuses, it measures all disks again: old reports
-    /// can show a full majority when one disk has recovered while another filled up.
+    /// Whether disk space allows a write by `principal`. Refreshes old disk reports before refusing. If one disk was
+    /// freed while another filled up, old reports could show both as full.
     pub(crate) async fn allows_write_by(&self, principal: Principal, deadline: Instant) -> bool {
         if !is_client(principal) || !self.majority_is(DiskLevel::Scarce) {
             return true;

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn quorum_time_needs_same_term_majority_of_each_configuration() {
+    async fn quorum_needs_majority_of_each_configuration_in_one_term() {
         let (followers, began) = (Followers::default(), runtime::now());
         let at = |ms| began + Duration::from_millis(ms);
         let three = [BTreeSet::from([1, 2, 3])];

@@ -1,8 +1,8 @@
 //! An upper bound on the age of this node's state: the time since it last provably held every acknowledged write.
 //!
-//! Invariant: the age is never underestimated, whatever the network delay or this node's lag. A follower does not
-//! measure from the arrival of a leader's message, but from the time of its own earlier response, which the message
-//! echoes. The message counts only once the follower has applied up to the leader's applied index in that message.
+//! Invariant: the age is never underestimated, whatever the network delay or this node's lag. Each message from the
+//! leader echoes the time of the follower's last response. The follower measures from that time, not from the message's
+//! arrival. The message also carries the leader's applied index, and counts only once the follower has reached it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::runtime::{self, Instant};
 
 /// Assumed bound on clock drift between two machines: one part in this many.
 const DRIFT_PARTS: u64 = 1_000;
-/// Number of low bits in a stamp, which count milliseconds of uptime. The high bits are random and change at a restart.
+/// Number of a stamp's low bits that hold the uptime in milliseconds. The high bits are random and change at a restart.
 const STAMP_BITS: u32 = 40;
 const STAMP_MASK: u64 = (1 << STAMP_BITS) - 1;
 
@@ -28,8 +28,8 @@ pub(crate) struct Freshness {
     applied: watch::Receiver<u64>,
     /// A confirmation that takes effect once an index is applied: that index, and the new `confirmed_us`.
     pending: Mutex<Option<(u64, u64)>>,
-    /// The latest time such that every write acknowledged before it is known to be applied here. In microseconds since
-    /// this node started, plus one. Zero means never.
+    /// Every write acknowledged before this time is known to be applied here. In microseconds since this node started,
+    /// plus one. Zero means that no such time is known.
     confirmed_us: AtomicU64,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct Pulse {
     pub(crate) stamp: u64,
     /// Milliseconds since the leader received that response.
     pub(crate) held_ms: u32,
-    /// The leader's applied index. It covers every write acknowledged before the majority's last acknowledgement.
+    /// The leader's applied index. It covers every write that a client saw succeed at least `age_ms` ago.
     pub(crate) applied: u64,
 }
 
@@ -128,8 +128,8 @@ impl Freshness {
         if let Some((_, then_us)) = pending.take_if(|(index, _)| *index <= applied) {
             self.raise(then_us);
         }
-        // Keep the older pending confirmation. Under constant writes, a newer one would always replace it before its
-        // index is applied, so none would take effect.
+        // Do not replace a pending confirmation. Otherwise, under constant writes, each would be replaced before its
+        // index is applied, and none would take effect.
         pending.get_or_insert((pulse.applied, at_us));
     }
 
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn unapplied_entries_do_not_reset_age() {
+    async fn follower_age_grows_until_it_applies_the_leaders_entries() {
         let ((writer, leader), (learner, follower), echo) = (node(), node(), Echo::default());
         let beat = || {
             leader.acknowledged(runtime::now());
@@ -242,7 +242,7 @@ mod tests {
         assert_eq!(follower.age_ms(), 1);
     }
 
-    /// A node that starts after the leader has lost its majority must not count from its own start.
+    /// A node starts after the leader has lost its majority. It must not report its own uptime as the age.
     #[tokio::test(start_paused = true)]
     async fn confirmation_before_node_start_leaves_age_unknown() {
         let ((_one, leader), echo) = (node(), Echo::default());

@@ -23,7 +23,7 @@ use crate::space::DiskLevel;
 
 /// Interval between checks of the free disk space.
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
-/// A leader transfers leadership after this many checks of the disk with a full write buffer and nothing applied.
+/// A leader transfers leadership when this many consecutive checks find the write buffer full and no entry applied.
 const STALLED_CHECKS_MAX: u32 = 3;
 /// Interval between state comparisons. Hash points come every ten seconds, so each is compared several times.
 const STATE_INTERVAL: Duration = Duration::from_secs(2);
@@ -44,7 +44,8 @@ impl<E: Engine> Monitor<E> {
         Self { node, fitness, transfer }
     }
 
-    /// Updates the leader's age, which heartbeats carry. Transfers leadership when the watchdog requests it.
+    /// Tracks when a majority last acknowledged this leader; heartbeats carry that age. Transfers leadership when the
+    /// watchdog requests it.
     pub(crate) async fn watch_quorum(self, tracker: Arc<LeaderTracker<E>>, drain: Arc<Drain<E>>) {
         let interval = Duration::from_millis(self.node.settings().timers.heartbeat_ms);
         while !self.node.should_stop() {
@@ -86,7 +87,7 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Sets or clears the clock obstacle, and transfers leadership away from a wrong clock.
+    /// Sets or clears the clock obstacle, and transfers leadership away if this node's clock is wrong.
     async fn check_clock(&self, skew: &ClockSkew<E>) {
         let (wrong, deviation_ms) = skew.check();
         if self.fitness.set(Obstacle::Clock, wrong) {
@@ -107,7 +108,7 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Transfers leadership away from a nearly full disk, and from one that stalls the state's flushes.
+    /// Transfers leadership away if this node's disk is nearly full, or if flushes of the state stall.
     pub(crate) async fn watch_disk(self, disk: Arc<DiskMonitor<E>>) {
         let (mut applied, mut stalled_checks) = (0, 0_u32);
         while !self.node.should_stop() {

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn faulty_survivor_is_neither_chosen_nor_counted() {
+    fn recovery_plan_does_not_rely_on_faulty_survivor() {
         let mut longest = survivor(1, 3, (9, 900));
         longest.faults.push("broken".to_owned());
         let plan = plan(&[longest, survivor(3, 3, (3, 91))]).unwrap();
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn recovery_from_state_without_log_reports_possible_loss() {
+    fn plan_warns_of_loss_when_best_survivor_has_no_log() {
         let without_log = |node, last| SurvivorReport {
             faults: vec!["no log".to_owned()],
             state_only: true,

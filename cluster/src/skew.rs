@@ -22,9 +22,9 @@ pub(crate) const DEVIATION_MS_MAX: u64 = 1_000;
 /// Consecutive checks that must find a clock wrong. A single one may be caused by a stall.
 const ROUNDS_MIN: u32 = 2;
 
-/// This node's clock minus the median, given the other voters' offsets from it. `None` unless a majority of the
-/// `voters` clocks is known. For an even count, the median is the value between the middle two that is closest to this
-/// node's clock.
+/// This node's clock minus the median of the voters' clocks. `offsets_ms` has the other voters' offsets from this
+/// node's clock, and `voters` is the number of voters. `None` unless a majority of the clocks is known. With an even
+/// number of clocks, the median lies between the middle two, as close to this node's clock as possible.
 fn deviation_ms(offsets_ms: &[i64], voters: usize) -> Option<i64> {
     let mut clocks = offsets_ms.to_vec();
     clocks.push(0);
@@ -46,8 +46,8 @@ struct MajorityTime {
     at: Instant,
 }
 
-/// The latest time that enough of the other voters' clocks have reached to form a majority together with this node.
-/// `None` if too few clocks are known.
+/// The latest time that `voters / 2` of the other voters' clocks have reached. Together with this node, those voters
+/// are a majority. `None` if fewer clocks are known.
 fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
     let mut clocks = others_ms.to_vec();
     clocks.sort_unstable_by(|one, other| other.cmp(one));
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn majority_time_is_latest_that_a_majority_of_clocks_reached() {
+    fn time_counts_as_reached_once_most_clocks_reach_it() {
         let cases: [(&[u64], usize, Option<u64>); 6] = [
             (&[], 1, None),
             (&[], 3, None),

@@ -61,8 +61,8 @@ impl Timers {
         slowest <= self.answer_max()
     }
 
-    /// Returns these timers if they tolerate `slowest`. Otherwise takes the election timeouts of the next slower
-    /// profile that does, or of the slowest profile.
+    /// Returns these timers if they tolerate `slowest`. Otherwise takes the election timeouts from the first slower
+    /// profile that tolerates it. If none does, takes them from the slowest profile.
     #[must_use]
     pub fn fitting(self, slowest: Duration) -> Self {
         if self.tolerates(slowest) {

@@ -16,8 +16,8 @@ use crate::local::LocalNode;
 use crate::{runtime, simulation};
 
 const ROUND: Duration = Duration::from_millis(50);
-/// Check interval while all writes are synced. It can be long, because the watchdog first reacts to a stall after twice
-/// the election timeout, which is at least 300 ms.
+/// Check interval while all writes are synced. It can be long, because the watchdog reacts only to stalls of at least
+/// 300 ms (twice the election timeout).
 const IDLE_ROUND: Duration = Duration::from_millis(200);
 /// A check that is this late means that the process was paused. Load alone does not explain such a delay.
 const PAUSE_MIN: Duration = Duration::from_millis(500);

@@ -50,7 +50,7 @@ impl<'w> PendingWrites<'w> {
         Self { later, waiting: BTreeSet::new(), ends: BTreeSet::new() }
     }
 
-    /// The earliest start among the writes that began before `until` and were still pending after `before`.
+    /// The start time of the oldest write that was pending at some time in the interval `before..until`.
     fn first(&mut self, before: u64, until: u64) -> Option<u64> {
         while let Some(write) = self.later.pop_if(|write| write.called_us < until) {
             self.waiting.insert((write.called_us, write.ended_us));
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn unanswered_write_is_gap_until_run_ends() {
+    fn gap_of_unanswered_write_lasts_until_end_of_run() {
         let availability = Availability::of(&[write(0, 5_000_000, OperationOutcome::Unknown)], 1_000_000);
         assert_eq!(availability.percent(), "0.000");
     }

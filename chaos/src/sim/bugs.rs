@@ -18,7 +18,7 @@ pub enum InjectedBug {
     SkippedDeduplication,
     /// Rows survive a crash but the applied position does not, so entries are applied twice.
     DoubleApply,
-    /// Raft votes and their sync marks are not written.
+    /// Raft votes are not written, and the log's flushed position is not persisted.
     ForgottenVote,
     /// Snapshots lack the deduplication records.
     SnapshotLacksRequests,
@@ -39,7 +39,7 @@ pub enum InjectedBug {
 }
 
 impl InjectedBug {
-    /// The storage faults that cause this bug on `node`, each with the name prefix of the databases that get the fault.
+    /// The storage faults that cause this bug on `node`. Each comes with the name prefix of the affected databases.
     pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
         const VOTE: [u8; 2] = [0, 3];
         const LEDGER: u8 = 0x10;

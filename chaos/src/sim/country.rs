@@ -109,13 +109,13 @@ fn form(number: u64) -> Form {
     }
 }
 
-/// A form number whose votes break no rule, so that the form is not held. Unique for each `serial` below 80,000.
+/// The number of a form that breaks no rule, and so is not held. Unique for each `serial` below 80,000.
 pub(super) fn unflagged_number(serial: u64) -> u64 {
     let votes = [60 + serial % 50, 40 + serial / 50 % 40, 10 + serial / 2_000 % 40];
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
-/// The form for a result of `unflagged_number`: its voters match the register, and turnout is below 100 %.
+/// The form for a number from `unflagged_number`. Its registered voters match the register; turnout is below 100 %.
 pub(super) fn unflagged_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);

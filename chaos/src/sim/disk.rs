@@ -119,7 +119,7 @@ impl DiskState {
         self.content.lock().inject_lying_sync(MARKS);
     }
 
-    /// Store options for this disk: [`DiskState::drive`] flushes, and a failed flush calls `fatal`.
+    /// The store's options for this disk. Flushes are performed by [`DiskState::drive`]. A failed flush calls `fatal`.
     pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
         // Each start draws random cache and buffer sizes, to check that the state does not depend on them.

@@ -46,7 +46,7 @@ pub(super) async fn inject_all(world: Arc<World>, plan: Plan) -> FaultCounts {
     }
     until_ms(plan.end_ms).await;
     for fault in faults {
-        // Only operator actions can still be running, and they have their own timeouts.
+        // Ignore the result: only operator actions can still be running, and they have their own timeouts.
         drop(tokio::time::timeout(Duration::from_millis(OPERATOR_MS * 2), fault).await);
     }
     fault_counts
@@ -225,7 +225,7 @@ fn ring(world: &World, mut rng: Rng) -> Ways {
         }
     }
     if ways.is_empty() {
-        // Three nodes already form a ring, so cut one of its links.
+        // With three nodes, all are ring neighbours and nothing would be cut. Cut one link instead.
         let mut pair = ids.iter().copied();
         ways.extend(pair.next().zip(pair.next()));
     }

@@ -28,7 +28,7 @@ fn progress(world: &World) -> Option<(bool, bool)> {
     Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
 }
 
-/// Adds the events from before the transparency log was enabled to that log, as the signer on a real leader does.
+/// Backfills the transparency log with the events from before it was enabled. On a real leader, the signer does this.
 pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
     loop {

@@ -176,7 +176,8 @@ fn power_dip(seed: u64, end_ms: u64) -> Step {
     Step { at_ms, fault: Fault::PowerDip(rng.between(30, 150), rng.between(5, 80)) }
 }
 
-/// Adds a rollout to most plans, and downgrades before and after it. Returns the nodes that start with the old release.
+/// Adds a rollout and up to two downgrades at random times. Some plans get neither. Returns the nodes that start with
+/// the old release.
 fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeSet<u64> {
     let mut rng = Rng::of(seed, 78);
     // Every third run has no old nodes, and raises the feature level before its first fault.

@@ -86,7 +86,7 @@ async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> S
     let healed_ms = heal(&world).await;
     world.finish();
     for client in clients {
-        // Every client has a shorter deadline of its own.
+        // Ignore the result: every client ends within a shorter deadline of its own.
         drop(tokio::time::timeout(Duration::from_secs(30), client).await);
     }
     // A final power loss drops all state that is only in memory.
@@ -176,7 +176,7 @@ async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
     None
 }
 
-/// All writes that a node holds with their values, ordered by station and revision.
+/// The writes stored on a node, each with its value, ordered by station and revision.
 fn held(node: &Node) -> Result<Vec<(WriteId, WriteRecord)>, String> {
     let view = node.cluster.view();
     let contest = country::contest().ok_or("no contest")?;

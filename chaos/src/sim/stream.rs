@@ -141,7 +141,7 @@ impl Connection {
         pipe.reader.take().into_iter().for_each(Waker::wake);
     }
 
-    /// Starts the sender's timeout if data or acknowledgements cannot get through.
+    /// Marks this side as stalled if the link is cut in either direction. Returns the time if the stall is new.
     fn stalls(&mut self, side: usize, links: &Links) -> Option<u64> {
         let (from, to) = (self.end(side), self.end(other(side)));
         if !links.is_cut(from, to) && !links.is_cut(to, from) {

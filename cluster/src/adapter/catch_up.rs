@@ -16,8 +16,8 @@ use super::log_store::LogStore;
 use crate::rpc::append::{self, Session};
 use crate::types::{RaftVote, TypeConfig, raft_log_id};
 
-/// Sends the entries after the peer's `applied` index through `last`. Returns `None` if the peer needs the snapshot,
-/// because the log does not reach back to its state.
+/// Sends the entries that follow the peer's `applied` index, up to and including `last`. Returns `None` if this log
+/// does not reach back that far. The peer then needs the snapshot.
 pub(super) async fn send<E: Engine>(
     session: &Session,
     log: &Log<E>,
@@ -61,7 +61,8 @@ pub(super) async fn send<E: Engine>(
     }
 }
 
-/// The id of the entry at `index`, if the log has it or begins right after it. `None` for 0: that peer has no state.
+/// The id of the entry at `index`, if that entry is in the log or was the last one purged. `None` for index 0, because
+/// a peer at that index has no state.
 fn id_at<E: Engine>(log: &Log<E>, index: u64) -> Option<LogId> {
     match log.state().purged {
         _ if index == 0 => None,

@@ -124,7 +124,8 @@ impl<E: Engine> Client<E> {
         answer.map_err(|error| rpc_error(&error, action, &self.control))
     }
 
-    /// Brings the peer up to a snapshot. Sends entries if the log reaches back to the peer's state, else the snapshot.
+    /// Brings the peer up to the snapshot's index. Sends log entries if the log has all that the peer lacks, and the
+    /// snapshot otherwise.
     async fn send_state(
         &self,
         vote: RaftVote,
@@ -158,7 +159,8 @@ impl<E: Engine> Client<E> {
         };
         let sent = snapshot::send(Arc::clone(link), transfer, vote, handle, may_continue).await;
         if matches!(&sent, Err(PeerError::Refused(why)) if why == snapshot::OTHER_SENDER) {
-            // The other sender's snapshot may be older than this one, so keep the whole remaining log for the peer.
+            // Another node is sending the peer a snapshot, which may be older than this one. So keep the whole
+            // remaining log for the peer.
             progressed(self.log.state().purged.map_or(0, |id| id.index));
         }
         sent.map_err(failed)

@@ -60,7 +60,7 @@ pub(crate) async fn copy<E: Engine>(
                 let bytes = handle.read(&file.name, offset, SNAPSHOT_CHUNK_BYTES)?;
                 receiving.write(&file.name, offset, &bytes)?;
                 if bytes.is_empty() {
-                    // The final verification detects a truncated file.
+                    // The file ended early. No error is needed here, because the final verification detects that.
                     break;
                 }
                 offset += units::to_u64(bytes.len());

@@ -74,9 +74,9 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         let Some(purged) = self.log.state().purged else {
             return machine.current_snapshot().map(built).transpose();
         };
-        // The snapshot must cover the purged log, or a follower could not continue from it. At startup, openraft would
-        // also try to purge the log at an entry that is already gone. The covering snapshot may have been damaged and
-        // removed, so build a new one if needed.
+        // The snapshot must cover all purged entries. With an older one, a follower could not continue from the log,
+        // and openraft would try at startup to purge an entry that is already gone. The covering snapshot may have been
+        // damaged and removed, so build a new one if needed.
         let whole = TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await?;
         built(whole.map_err(io::Error::other)?).map(Some)
     }

@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_are_refused_during_oversized_request_or_while_closed() {
+    fn admission_refuses_requests_while_over_limit_or_closed() {
         let admission = Arc::new(Admission::default());
         let alone = admission.enter(2 * ITEMS_IN_FLIGHT_MAX, 1).unwrap();
         assert!(admission.enter(1, 1).is_none());

@@ -27,7 +27,7 @@ impl<E: Engine> Attachments<E> {
         }
         let deadline = runtime::now() + deadline;
         let fetches = missing.into_iter().map(|id| self.fetch(id, None, deadline));
-        // An attachment that could not be fetched yields `None`.
+        // Ignore fetch errors: `records_here` returns `None` for an attachment that is still missing.
         drop(futures_util::future::join_all(fetches).await);
         self.records_here(ids).await
     }

@@ -223,7 +223,8 @@ impl<E: Engine> Attachments<E> {
         blocking(move || work(machine.attachment_files())).await
     }
 
-    /// The timestamp for a new attachment: log time, or the clock if this node lags behind the log.
+    /// The timestamp for a new attachment: the later of log time and this node's clock. Log time is stale on a node
+    /// that lags.
     fn storing_time(&self) -> LogTime {
         let ledger = self.node.machine().view().ledger().unwrap_or_default();
         ledger.log_time.max(self.node.now())

@@ -58,7 +58,7 @@ impl<E: Engine> Attachments<E> {
         let mut storage = self.node.storage();
         while self.sleep(ROUND).await {
             if std::mem::replace(&mut storage, self.node.storage()) != storage {
-                // Attachment storage has switched between nodes and bucket, so the missing and lost counts are void.
+                // Storage has switched from the nodes to a bucket or back. Reset the missing and lost counts.
                 sweeps = Sweeps::default();
                 self.missing.lock().clear();
                 self.unavailable.store(0, Ordering::Relaxed);
@@ -147,7 +147,8 @@ impl<E: Engine> Attachments<E> {
         Ok(unavailable)
     }
 
-    /// Leaves an attachment to the next sweep if no peer has it, or if the missing set is more than half full.
+    /// Handles a failed fetch. If no peer has the attachment, or the missing set is more than half full, removes the
+    /// attachment from the set and leaves it to the next sweep.
     fn note_failed(&self, id: AttachmentId, error: &AttachmentFailure) {
         let mut missing = self.missing.lock();
         if *error == AttachmentFailure::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {

@@ -13,7 +13,8 @@ use tally::station::Submission;
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 
-/// Whether each attachment passed the caller's check in the bucket. If not, items that reference it get the error.
+/// The result of the caller's check of each attachment in the bucket. After a failed check, items that reference the
+/// attachment get its error.
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.

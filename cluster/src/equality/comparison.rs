@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn only_node_with_minority_hash_differs() {
+    fn comparison_blames_only_the_node_with_the_minority_hash() {
         let voters = BTreeSet::from([1, 2, 3]);
         let comparison = compare(&voters, &tables(&[(1, &[(10, 5)]), (2, &[(10, 5)]), (3, &[(10, 6)])]));
         assert_eq!((comparison.agreed, comparison.split), (Some(10), None));
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn two_differing_hashes_are_split_until_majority_agrees() {
+    fn comparison_is_undecided_until_a_majority_agrees() {
         let voters = BTreeSet::from([1, 2, 3]);
         let reported = [(1, &[(10, 5), (20, 7)][..]), (2, &[(10, 6), (20, 7)][..])];
         let comparison = compare(&voters, &tables(&reported[..]));
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn non_voter_hash_is_checked_but_not_counted() {
+    fn non_voters_do_not_count_towards_the_majority_hash() {
         let voters = BTreeSet::from([1, 2, 3]);
         let reported = [(1, &[(10, 5)][..]), (7, &[(10, 6)][..]), (8, &[(10, 6)][..])];
         assert_eq!(compare(&voters, &tables(&reported)), Comparison::default());

@@ -73,7 +73,7 @@ impl Presence {
         true
     }
 
-    /// On the leader: warns when a peer lacks entries that are a minute old, and its lag has grown since.
+    /// On the leader: warns when a peer is more than a minute behind, and its lag has grown during that minute.
     pub(super) fn compare_lag(&self, peer: NodeId, matched: u64, last_index: u64) -> bool {
         let now = LagSample { at: runtime::now(), last_index, lag: last_index.saturating_sub(matched) };
         let mut lags = self.lags.lock();
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn lag_is_reported_only_if_it_grows_and_exceeds_a_minute() {
+    async fn growing_lag_is_logged_once_it_exceeds_a_minute() {
         let presence = Presence::default();
         let minutes = [(0, 1_000), (900, 1_500), (1_600, 2_500), (1_700, 3_500)];
         let mut reported = Vec::new();

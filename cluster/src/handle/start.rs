@@ -93,7 +93,7 @@ impl<E: Engine> Cluster<E> {
         if self.is_leader()
             && let Err(error) = self.features().transfer.transfer_here(None).await
         {
-            // The others still elect a leader. It only takes longer.
+            // Continue the shutdown. The other nodes still elect a leader, only later than with a transfer.
             tracing::warn!(%error, "leadership transfer before shutdown failed");
         }
         self.features().node.set_stopping();
@@ -134,8 +134,8 @@ impl<E: Engine> Cluster<E> {
     }
 }
 
-/// Injects the leader-restore bug, if the simulated process has it. Normally Raft demotes a restarted leader. Sending
-/// Raft the node's stored, committed vote makes the node lead again in the same term, without an election.
+/// Injects the leader-restore bug, if the simulated process has it. Normally Raft demotes a restarted leader. This
+/// function resends the stored, committed vote to Raft, so the node leads again in the same term without an election.
 async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64) {
     if !simulation::restores_leaders() {
         return;

@@ -47,8 +47,8 @@ impl<E: Engine> Cluster<E> {
         self.features().node.machine().quarantine()
     }
 
-    /// False until this node's log has the entry that adds it, and after its removal. A network partition does not
-    /// affect the result.
+    /// Whether this node is a member. True from when its log has the entry that adds the node, until its removal. A
+    /// network partition does not affect the result.
     pub fn is_member(&self) -> bool {
         // A removed node seldom receives the entry that removes it, so a leader's refusal counts as a removal. A
         // deposed leader may wrongly refuse a new member, so a later confirmation by a leader overrides the refusal.

@@ -191,7 +191,7 @@ impl<E: Engine> Housekeeping<E> {
             let metrics = self.raft.wait(Some(SNAPSHOT_DEADLINE)).metrics(ended, "snapshot built").await;
             let metrics = metrics
                 .map_err(|_| OperateError::failed("the snapshot was not built; see the node's log"))?;
-            // Raft builds one snapshot at a time, and a build that was already running covers an older state.
+            // Repeat if the snapshot is too old. Raft builds one at a time, and an earlier build may have been running.
             if reached(metrics.snapshot) {
                 break metrics;
             }

@@ -127,8 +127,8 @@ impl<E: Engine> LeaderTransfer<E> {
             if metrics.state != ServerState::Leader {
                 return Ok(None);
             }
-            // Use one sample for both checks. With two, a voter that answers in between would be refused as silent by
-            // the first check, and the second check would see no reason to retry.
+            // Compute `answering` once for both calls below. Otherwise a voter could answer between them: `choose`
+            // would reject it as silent, and `has_silent_candidate` would see no reason to retry.
             let answering = self.answering(&metrics);
             let chosen = self.choose(&metrics, &answering, to);
             if chosen.is_ok() || !self.has_silent_candidate(&metrics, &answering, to) {

@@ -87,7 +87,7 @@ impl<E: Engine> LocalNode<E> {
     }
 
     /// Whether attachments are stored on the nodes or in a bucket. If the state is unreadable, assumes the nodes,
-    /// because the checks are stricter in that case.
+    /// because storage on the nodes has the stricter checks.
     pub(crate) fn storage(&self) -> tally::storage::Storage {
         tally::query::StateQueries::storage(&self.view()).unwrap_or_default().storage
     }

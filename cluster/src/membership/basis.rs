@@ -99,9 +99,9 @@ impl<E: Engine> Membership<E> {
 /// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations. Also
 /// `None` if `target` names an unknown node: openraft then refuses the change, and reports the cause.
 ///
-/// Without this step, openraft would add or remove one voter in a single entry. A node that misses that entry keeps the
-/// old voter list, of which half could then be enough to acknowledge writes. After a disaster, `recovery` would use
-/// that node's list and wrongly report that no write is lost.
+/// Without this step, openraft would add or remove one voter in a single entry. Half of the old voters could then be
+/// enough to acknowledge writes. A node that missed the entry would still have the old voter list. After a disaster,
+/// `recovery` would use that list and wrongly report that no write is lost.
 fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool) -> Option<RaftMembership> {
     if membership.get_joint_config().contains(target) {
         return None;

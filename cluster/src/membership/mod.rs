@@ -145,7 +145,7 @@ impl<E: Engine> Membership<E> {
             // A retry of a completed replacement. An intervening change may have left the old voter as a learner.
             return self.remove_learner(&basis, old).await;
         }
-        // A voter whose removal was interrupted still votes.
+        // Check all configurations: a voter whose removal was interrupted still votes, and may be replaced.
         if adds_new && !voters(membership).contains(&old.0) {
             return Err(OperateError::Precondition(texts::replaced_not_a_voter(old.0)));
         }

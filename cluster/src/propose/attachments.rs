@@ -30,8 +30,8 @@ impl<E: Engine> Proposals<E> {
         };
         let configurations = self.node.configurations();
         let mut refusals = Vec::with_capacity(items.len());
-        // Forms with a refused item. Later items for such a form are refused here too, with a retryable error. They
-        // depend on the refused item, so the rules would otherwise refuse them permanently.
+        // The forms for which an item was refused. Later items for these forms depend on the refused one, so the rules
+        // would refuse them permanently. Refuse them here instead, with a retryable error.
         let mut waiting = BTreeSet::new();
         for item in &mut items {
             let form = rule::form(item);

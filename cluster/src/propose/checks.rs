@@ -65,7 +65,7 @@ impl<E: Engine> WriteChecks<E> {
         refused_for_level(self.node.machine().levels().oldest, proposal)?;
         // The level never goes down. If the locally applied level suffices, no linearizable read is needed.
         refused_for_level(self.node.view().ledger().map_or(0, |ledger| ledger.level), proposal)?;
-        // A raise may be committed but not applied here yet.
+        // Read the level linearizably: a higher level may be committed but not applied here yet.
         let view = self.reads.read(ReadMode::Linearizable, None);
         let view = runtime::timeout(runtime::remaining(deadline), view).await;
         let Some(ledger) = view.ok().and_then(Result::ok).and_then(|view| view.ledger().ok()) else {

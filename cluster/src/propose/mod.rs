@@ -176,7 +176,7 @@ impl<E: Engine> Proposals<E> {
             };
             match attempt {
                 Attempt::Answered(answers) if answers.len() == proposal.items.len() => return Ok(answers),
-                // Every item gets an answer. Any other count cannot be trusted.
+                // The number of answers differs from the number of items, so the answers cannot be trusted.
                 Attempt::Answered(_) => return Err(ProposeError::Unknown),
                 Attempt::Refused(_) if maybe_written => return Err(ProposeError::Unknown),
                 Attempt::Refused(error) => return Err(error),

@@ -143,7 +143,7 @@ pub(crate) async fn pipelined(
     session: Session,
     mut input: Requests,
 ) -> Result<BoxStream<'static, Output>, RPCError<TypeConfig>> {
-    // Take the first request before connecting: a session can end without one, or wait while the leader has no quorum.
+    // Connect only once there is a request. `input` can end without one, or stay empty while the leader has no quorum.
     let Some(first) = input.next().await else {
         return Ok(Box::pin(futures_util::stream::empty()));
     };

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn batch_limit_grows_only_after_fast_full_appends() {
+    fn append_size_limit_grows_when_full_appends_are_answered_quickly() {
         let limit = BatchLimit::default();
         limit.failed(300);
         assert_eq!(limit.bytes(), APPEND_BYTES_MAX);

@@ -1,6 +1,6 @@
 //! Detects a clone: a second process that runs with the data and certificate of a member.
 //!
-//! Each process draws a random number, its run, and sends it with greetings and their answers. The process at the
+//! Each process draws a random id, called its "run", and sends it with greetings and their answers. The process at the
 //! member's address is the original.
 //!
 //! Invariant: a restart is never mistaken for a clone. A process counts as a clone only if the original answers between
@@ -27,13 +27,13 @@ const OVERLAP_MIN: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 struct PeerRuns {
     name: Option<String>,
-    /// The run that answered at the member's address, and when it was asked.
+    /// The run id of the process that answered at the member's address, and when it was asked.
     original: Option<(u64, Instant)>,
-    /// Another run that sends greetings with this node id, and the time of its first greeting.
+    /// The run id of another process that sends greetings as this member, and the time of its first greeting.
     other: Option<(u64, Instant)>,
 }
 
-/// The runs of this node and of its peers.
+/// The run ids of this node and of its peers.
 #[derive(Debug, Default)]
 pub(crate) struct Runs {
     own: HeaderMap,
@@ -54,7 +54,7 @@ impl Runs {
         Self { own, ..Self::default() }
     }
 
-    /// Adds this node's run and name to a greeting or its answer.
+    /// Adds this node's run id and name to a greeting or its answer.
     pub(crate) fn introduce(&self, headers: &mut HeaderMap) {
         headers.extend(self.own.clone());
     }
@@ -115,12 +115,12 @@ mod tests {
     }
 
     #[test]
-    fn run_headers_match_golden_bytes() {
+    fn run_id_headers_match_golden_bytes() {
         assert_eq!(format!("{:?}", headers(7)), r#"{"rakit-run": "7", "rakit-name": "node-2"}"#);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn clone_is_detected_but_restart_is_not() {
+    async fn clone_is_distinguished_from_restarted_peer() {
         let runs = Runs::default();
         runs.answered(PEER, &headers(1), runtime::now());
         for _ in 0..3 {

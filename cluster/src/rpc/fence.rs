@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn peer_denying_entry_acknowledged_this_term_is_fenced() {
+    fn peer_is_fenced_after_losing_an_acknowledged_entry() {
         let fence = Fence::default();
         assert_eq!(fence.denied(&peer(1), 3, 0), None);
         fence.acknowledged(&peer(1), 3, 10, 4);
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn denying_uncommitted_entry_of_earlier_term_does_not_fence() {
+    fn peer_may_lose_uncommitted_entry_of_earlier_term() {
         let fence = Fence::default();
         fence.acknowledged(&peer(1), 3, 10, 4);
         assert_eq!(fence.denied(&peer(1), 5, 7), None);

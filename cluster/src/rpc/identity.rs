@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn newest_epoch_keeps_highest_valid_header() {
+    fn highest_epoch_from_valid_headers_is_remembered() {
         let newest = NewestEpoch::default();
         let said = |value: &'static str| {
             let mut headers = HeaderMap::new();

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn commit_index_is_piggybacked_only_while_writes_stream() {
+    async fn commit_index_is_piggybacked_only_under_steady_writes() {
         assert_eq!(appends_sent(Duration::from_millis(30)).await, 200);
         assert_eq!(appends_sent(Duration::from_millis(1)).await, 116);
     }

@@ -89,8 +89,8 @@ impl Transfers {
     pub(crate) async fn begin(self: &Arc<Self>, peer: NodeId, index: u64) -> Option<Transfer> {
         let fresh =
             LogHold { index, progress_at: runtime::now(), active: false, installed: false, warned: false };
-        // A resumed transfer keeps its hold, including the timer. If the peer made no progress, its hold moves to the
-        // new snapshot.
+        // A repeated transfer keeps the peer's hold, including the timer. The hold moves to a new snapshot only if the
+        // peer made no progress, has installed the earlier snapshot, or has exceeded the hold's limits.
         let renew = |hold: &mut LogHold| {
             if hold.index != index && (!hold.active || hold.installed || hold.warned) {
                 *hold = fresh;
@@ -160,8 +160,8 @@ impl Transfers {
         self.holds.lock().get(&peer).is_some_and(|hold| !hold.installed)
     }
 
-    /// Advances each hold to the last index that its receiver has. A hold ends if its receiver is not in `matched`. It
-    /// also ends once the receiver has passed `snapshot`, because the log is never purged beyond the snapshot anyway.
+    /// Advances each hold to its receiver's last index in `matched`. A hold ends if its receiver is not in `matched`.
+    /// It also ends once the receiver is past the index `snapshot`, because later entries are not purged anyway.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };
@@ -219,7 +219,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn snapshot_transfer_is_rate_limited_and_holds_log_until_catch_up_or_timeout() {
+    async fn log_is_kept_until_snapshot_receiver_catches_up_or_times_out() {
         let transfers = Arc::new(Transfers::default());
         assert_eq!(transfers.held(1_000), None);
         let began = runtime::now();
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn log_hold_moves_to_newer_snapshot_unless_receiver_makes_progress() {
+    async fn receiver_without_progress_retains_log_only_from_newest_snapshot() {
         let transfers = Arc::new(Transfers::default());
         let held_after_offer = async |index| {
             drop(transfers.begin(NodeId(4), index).await);

@@ -139,7 +139,7 @@ impl<E: Engine> PeerServer<E> {
         let envelope = Envelope::from_header(header)?;
         let known = self.node.member(envelope.from).map(|member| member.incarnation);
         let checked = self.node.peers().myself().check(&envelope, &certificate, known);
-        // Only a voter whose header matches its certificate can announce a newer epoch, which stops this node.
+        // A newer epoch stops this node. So accept one only from a voter whose header matches its certificate.
         let is_trusted = !certificate.edge && certificate.node == envelope.from;
         if let Err(IdentityError::Epoch { theirs, .. }) = checked
             && is_trusted

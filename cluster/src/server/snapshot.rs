@@ -145,7 +145,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         let meta = meta(&received.manifest().meta).map_err(|error| error.to_string())?;
         let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Box::new(received)) };
         let installed = self.raft.install_full_snapshot(self.vote_for_install(vote).await, snapshot).await;
-        // Refuse other offers a little longer, until a greeting has reported the new state.
+        // Refuse other senders a little longer, until a greeting has shown them this node's new state.
         self.put(sender, None);
         installed.map_err(|error| error.to_string())
     }

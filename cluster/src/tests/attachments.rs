@@ -108,7 +108,7 @@ async fn report_with(node: &Cluster<MemoryEngine>, number: u64, id: AttachmentId
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn attachment_reaches_majority_before_form_references_it() {
+async fn attachment_is_replicated_before_its_form_is_accepted() {
     let mut world = World::of(3).await;
     let follower = world.node(world.follower().await);
     let leader = world.node(world.leader().await);
@@ -167,7 +167,7 @@ async fn attachment_reaches_majority_before_form_references_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn upload_without_majority_fails_as_not_held() {
+async fn upload_fails_when_most_voters_are_down() {
     let world = World::of(3).await;
     let node = world.node(1);
     world.kill(2).await;

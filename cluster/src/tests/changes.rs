@@ -17,9 +17,9 @@ use crate::{Cluster, OperateError, Role, runtime};
 type Disk = StepDisk<MemoryDisk>;
 type Node = Cluster<StepEngine<MemoryDisk>>;
 
-/// The test cuts the power at least at this many durable steps of a change, one step per round.
+/// Minimum number of durable steps of a change at which the test cuts the power. Each round tries one step.
 const STEPS_MIN: u64 = 5;
-/// The test cuts the power at no more steps than this. Later steps are unrelated to the change.
+/// Maximum number of steps that are tried. Later steps are unrelated to the change.
 const STEPS_MAX: u64 = 16;
 /// Delay before a refused operation is retried.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -123,7 +123,7 @@ async fn run_until_power_loss(
     if operation == Operation::Remove {
         return PowerLossTime::Never;
     }
-    // A majority does not wait for the victim, which may reach its steps after the response.
+    // A majority can commit without the victim, so the victim may still lose power after the response.
     tokio::select! {
         () = world.all_applied() => PowerLossTime::Never,
         () = no_power => PowerLossTime::After,

@@ -113,7 +113,7 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn unsupported_feature_level_is_refused_in_raise_request_and_snapshot_offer() {
+async fn node_refuses_feature_level_that_its_release_lacks() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
     assert_refused(node.raise_level(LEVEL_NEWEST + 1).await, "upgrade");
@@ -131,7 +131,7 @@ async fn unsupported_feature_level_is_refused_in_raise_request_and_snapshot_offe
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn learner_without_support_for_active_feature_level_is_never_promoted() {
+async fn learner_with_outdated_release_is_never_promoted() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;
@@ -166,7 +166,7 @@ async fn promoting_existing_voter_succeeds_even_when_offline() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leader_with_stalled_state_flush_transfers_leadership() {
+async fn leader_transfers_leadership_when_flushing_its_state_stalls() {
     let mut world = World::of(3).await;
     let id = world.follower().await;
     world.kill(id).await;

@@ -329,7 +329,7 @@ impl<D: Disk> World<D> {
     /// Asserts that all running nodes converge on the same index and state.
     pub(super) async fn agree(&self) {
         self.all_applied().await;
-        // Nodes also propose by themselves, so another entry may be on its way by now.
+        // Nodes also propose entries of their own, so poll until all hashes are for the same index.
         let mut hashes = Vec::new();
         until("hashes of one index", || {
             hashes = self.all().iter().map(|node| node.machine().state_hash()).collect();

@@ -91,7 +91,7 @@ async fn wiped_node_cannot_rejoin_with_same_id() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn newer_epoch_is_learned_from_voter_request_or_refusal() {
+async fn node_learns_of_newer_epoch_only_from_voters() {
     let world = World::of(3).await;
     world.agree().await;
     let later = LocalIdentity { epoch: 2, ..local_identity(3) };

@@ -13,7 +13,7 @@ use crate::Cluster;
 const LOG_BYTES: usize = 16 * 1024 * 1024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_raise_is_refused_while_member_is_offline() {
+async fn feature_level_cannot_be_raised_while_a_member_is_offline() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let before = leader.view().ledger().unwrap().level;

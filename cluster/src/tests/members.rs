@@ -103,7 +103,7 @@ async fn membership_change_without_live_majority_is_refused() {
     world.kill(others[0]).await;
     let node = world.node(leader);
     until("the loss is noticed", || !node.features().node.alive().contains(&others[0])).await;
-    // Removing the live node would leave the dead one as half of the voters.
+    // Removing the live follower would leave two voters, one of them dead.
     assert_refused(node.remove(NodeId(others[1]), true).await, "majority");
     let refused = node.transfer(Some(NodeId(others[0]))).await.unwrap_err();
     assert!(matches!(refused, OperateError::Precondition(_)), "{refused}");

@@ -16,7 +16,7 @@ fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn full_disks_on_majority_refuse_client_writes_but_not_system_writes() {
+async fn only_client_writes_are_refused_when_most_disks_are_full() {
     let world = World::of(3).await;
     let submit = |id: u64| {
         let (node, item) = (world.node(id), world.item());

@@ -118,7 +118,7 @@ async fn linearizable_read_on_any_node_sees_earlier_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_and_reads_that_need_fresh_state_fail_without_majority() {
+async fn node_without_majority_serves_only_stale_reads() {
     let world = World::of(3).await;
     let node = world.node(1);
     until("a heartbeat was answered", || node.leader_age_ms() >= 0).await;
@@ -137,7 +137,7 @@ async fn writes_and_reads_that_need_fresh_state_fail_without_majority() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leader_age_is_refreshed_when_latency_exceeds_heartbeat_interval() {
+async fn state_stays_fresh_when_latency_exceeds_heartbeat_interval() {
     let far = |id| Settings {
         timers: Timers { heartbeat_ms: 40, election_min_ms: 800, election_max_ms: 1_200 },
         ..settings(id)
@@ -159,7 +159,7 @@ async fn leader_age_is_refreshed_when_latency_exceeds_heartbeat_interval() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn batches_are_split_and_answered_in_order_through_a_follower() {
+async fn large_batch_sent_to_follower_is_answered_in_order() {
     let world = World::of(3).await;
     let node = world.node(world.follower().await);
     let before = node.status().last_index;

@@ -100,7 +100,7 @@ impl From<CallError> for Failure {
         };
         let places = translations::fields(problem.extra.errors.as_deref());
         let (code, title, detail) = (&problem.code, &problem.title, translations::detail(&problem));
-        // The title is the Indonesian wording of the code, so the English text omits it.
+        // `title` only repeats the error code in Indonesian words, so the English text omits it.
         let text = text!("{code}: {title}. {detail} {places}", "{code}: {detail} {places}");
         match problem.status {
             503 => Self::unavailable(text.trim_end()),

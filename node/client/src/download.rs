@@ -121,7 +121,7 @@ impl Downloads {
     ) -> Result<Download, DownloadError> {
         let (began, mut responded_at) = (Instant::now(), Instant::now());
         let first = self.preferred.load(Ordering::Relaxed);
-        // Per pass over the nodes: how many failed, and the longest delay that the others requested.
+        // For each pass over the nodes: the number of failed nodes, and the longest retry delay that a node requested.
         let (mut why, mut failed_nodes, mut longest) = (String::new(), 0_usize, Duration::ZERO);
         let nodes = self.endpoints.iter().enumerate().cycle().skip(first);
         for (tried, (position, base)) in (1_usize..).zip(nodes) {

@@ -125,8 +125,8 @@ impl Target {
         self.ca.as_deref()
     }
 
-    /// The URLs given for this listener. `None` if no URL of any kind is given, either as a flag or, for operator
-    /// commands, in `RAKIT_OPS`.
+    /// The URLs that flags give for this listener. Operator commands fall back to `RAKIT_OPS`. `None` if no URL is
+    /// given for any listener.
     fn named_urls(&self, listener: Listener) -> Option<Vec<String>> {
         let own = match listener {
             Listener::Public => &self.public_urls,

@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn arrival_time_inverts_the_curve() {
+    fn arrival_time_of_each_form_agrees_with_the_curve() {
         let curve = Curve::shipped().unwrap();
         for place in [0, 1, 500, 9_999] {
             let time = curve.time_ms(10_000, place);

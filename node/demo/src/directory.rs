@@ -182,7 +182,7 @@ fn ports(first: u16, node: u16) -> Result<Ports, Failure> {
 
 fn empty(path: &Path) -> io::Result<bool> {
     match fs::read_dir(path) {
-        // A run that ended before writing its marker file leaves only the lock.
+        // A lock file alone counts as empty: an earlier run may have ended before it wrote its marker file.
         Ok(mut entries) => {
             let is_harmless = |name: std::ffi::OsString| name == "demo.lock" || name == "lost+found";
             Ok(entries.all(|entry| entry.is_ok_and(|entry| is_harmless(entry.file_name()))))
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn foreign_directory_is_refused_untouched() {
+    fn demo_refuses_a_directory_that_it_did_not_create() {
         let other = tempfile::tempdir().unwrap();
         durable::write(&other.path().join("tesis.txt"), b"x", Access::Everyone).unwrap();
         assert_eq!(Directory::open(other.path(), None, None).unwrap_err().exit, Exit::Precondition);

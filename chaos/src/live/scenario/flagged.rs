@@ -1,4 +1,4 @@
-//! Forms that a rule flags and that no client changes later. Every listing of flagged forms must contain them.
+//! Flagged forms that no client changes later. Every listing of flagged forms must contain them.
 //!
 //! Invariant: these forms are reported first, at stations with no other writer. Once the last one is written, all of
 //! them stay flagged.
@@ -20,7 +20,7 @@ pub(super) const FLAGGED: u64 = 24;
 pub(super) struct FlaggedStations {
     /// Codes of their stations.
     pub(super) stations: BTreeSet<String>,
-    /// The log index from which all are flagged.
+    /// The log index at which the last of these forms was written.
     pub(super) index: u64,
 }
 

@@ -95,7 +95,7 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
     feed.saw(&changes, page.next_after).or(stepped)
 }
 
-/// Each reader catches up on a different node and gets its final check.
+/// Lets each reader catch up, each starting at its own node, and then runs the final checks of its feed.
 pub(super) async fn finish(nodes: &[HttpClient], record: &Record, feeds: &mut [Feed]) {
     let (acknowledged_writes, sent, index) = (record.acknowledged(), record.sent(), record.index());
     for (reader, feed) in (0..).zip(feeds.iter_mut()) {

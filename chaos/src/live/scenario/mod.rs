@@ -115,7 +115,7 @@ fn enough(plan: &Plan, report: &RunReport) -> Result<(), RunError> {
     Err(RunError::TooLittle(why))
 }
 
-/// The scenario's faults that the plan allows, and a blueprint with all that they need.
+/// Selects the scenario's faults that the plan allows. Also returns the blueprint of a cluster that supports them.
 fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<Kind>, Blueprint), RunError> {
     let mut kinds = plan.scenario.kinds();
     let named = |kind: &Kind| plan.faults.is_empty() || plan.faults.iter().any(|name| name == kind.name());
@@ -152,7 +152,7 @@ async fn play(
     report: &mut RunReport,
     say: &mut dyn FnMut(&str),
 ) -> Result<(), RunError> {
-    // The blind scanner gets a signature that matches no upload, because it does not start without any.
+    // The scanner needs at least one signature to start. So `BlindScanner` gives it one that matches no upload.
     let virus =
         if plan.bugs.contains(&ScenarioBug::BlindScanner) { "in no upload" } else { photographers::VIRUS };
     let parent = plan.common.parent_dir();
@@ -196,7 +196,7 @@ async fn inject_and_check(
     let readers = stage.fleet.readers_without_retry();
     let clients = AudienceClients::of(&stage.fleet, &stage.officers, record).await?;
     let (stop_audience, stop_polling) = (Cell::new(false), Cell::new(false));
-    // Setting up the cluster signed the administrator in.
+    // Record the administrator's sign-in, which happened while the cluster was set up.
     record.acted(accounts::signed_in(ADMIN, "password"), 0, true);
     let injected = BugSet(&plan.bugs);
     let audience = AudienceContext {

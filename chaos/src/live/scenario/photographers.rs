@@ -90,7 +90,7 @@ async fn upload_infected(
 ) {
     let bytes = infected(number);
     let name = name_of(&bytes);
-    // Whatever the answer, no node may serve it.
+    // No node may serve this file, whatever the answer to the upload is.
     photos.refused(name.clone());
     let violation = match client.upload(MediaType::Pdf, bytes.into()).await {
         Ok(_) => photos.check_upload(&name),

@@ -21,9 +21,9 @@ use crate::rng::Rng;
 const PAUSE: Duration = Duration::from_millis(4);
 /// Pause between two reads of a region's results. It is longer, because these responses are larger.
 const PAUSE_SUMS: Duration = Duration::from_millis(20);
-/// A reader with this timeout keeps reading while a node is paused or partitioned.
+/// A reader with this timeout soon gives up on a paused or partitioned node, and keeps reading from the others.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(100);
-/// A reader with this timeout gets the answer of a node that has just resumed.
+/// A reader with this timeout waits out a node's pause, and gets the answer that the node sends on resuming.
 pub(super) const LONG_WAIT: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Copy)]

@@ -180,7 +180,7 @@ impl Scenario {
         if self.rolls_through_nodes() { nodes as u64 } else { 1 }
     }
 
-    /// The minimum number of faults for a run of `seconds`, when `elapsed_seconds` have passed since its start.
+    /// The number of faults that a run must inject before it may end. `seconds` is its planned length.
     ///
     /// A rollout mostly waits on timers, and takes three times as long with a hung node. So a rollout scenario runs up
     /// to 50 % longer to reach enough faults for a verdict. If it still has too few, the verdict stays open.
@@ -210,7 +210,7 @@ impl Scenario {
     pub fn least(self, seconds: u64) -> (usize, u64) {
         // Hung disks, rollouts, CA changes and the checks of a survivor are slow.
         let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);
-        // A roll-out waits for each node twice.
+        // A rollout is slower still, because it waits for each node twice.
         let seconds_each = if self.rolls_through_nodes() {
             40
         } else if slow {
@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_rollout_scenarios_are_extended_to_reach_minimum_fault_count() {
+    fn only_rollout_scenarios_run_longer_to_inject_enough_faults() {
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 120), 8);
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 3, 10, 10), 1);
         assert_eq!(Scenario::Upgrades.faults_wanted(4, 3, 10, 10), 4);

@@ -139,7 +139,7 @@ impl SessionsContext<'_> {
                 Answer::Unauthenticated | Answer::Refused(_) => OperationOutcome::Refused,
             };
             self.record.did(called, "sign-out", ended, 0, 0);
-            // Until a sign-out goes unanswered, the session is known to be open.
+            // The token must still be valid here, unless an earlier sign-out got no answer.
             self.record.checked("revocation", state.tokens.used(number, place as u64, &answer));
             match answer {
                 Answer::Accepted => {

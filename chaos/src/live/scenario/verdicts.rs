@@ -1,6 +1,6 @@
 //! The verdict of each checker of a live scenario, and the checks of logs and memory.
 //!
-//! Invariant: a checker with too few checks for the length of the run leaves its promise open.
+//! Invariant: a checker's verdict stays open (undecided) if it made too few checks for the length of the run.
 
 use MinimumChecks::{Faults, Minute, Run};
 
@@ -27,7 +27,7 @@ pub(super) fn memory(record: &Record) -> String {
     most.iter().map(of).collect::<Vec<_>>().join(", ")
 }
 
-/// A checker's name, its promise, the label for what its checks count, and the minimum number of checks.
+/// A checker's name, its promise, the label for its number of checks, and the minimum number of checks.
 struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 
 /// The minimum number of checks for a verdict.
@@ -58,7 +58,7 @@ impl MinimumChecks {
 
 const FAULTS: MinimumChecks = Faults(6);
 
-/// The faults that a run of `seconds` needs for a verdict, if each goes through `in_turn` nodes.
+/// The number of faults needed for a verdict. `seconds` is the run's length, `in_turn` the number of nodes per fault.
 pub(super) const fn faults_min(seconds: u64, in_turn: u64) -> u64 {
     FAULTS.of(seconds, in_turn)
 }
@@ -106,7 +106,7 @@ const ROWS: [Row; 29] = [
     Row("words", "no panic, no error without a cause", "nodes' logs", Run(1)),
 ];
 
-/// All verdicts in the order of the promises, for a run of `seconds` whose faults each go through `in_turn` nodes.
+/// All verdicts, in the order of the promises. `seconds` is the run's length, `in_turn` the number of nodes per fault.
 pub(super) fn all(record: &Record, seconds: u64, in_turn: u64) -> Vec<Verdict> {
     let least = |row: &Row| row.3.of(seconds, in_turn);
     // Checkers that cannot run on this machine were already reported as skipped.
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn required_fault_count_shrinks_when_rollout_covers_over_three_nodes() {
+    fn verdict_needs_fewer_rollouts_with_more_than_three_nodes() {
         let least = |in_turn| Faults(6).of(100, in_turn);
         assert_eq!([least(1), least(3), least(5)], [10, 10, 6]);
         assert_eq!(Minute(6).of(100, 5), 10);

@@ -104,7 +104,7 @@ fn resident_kib(status: &str) -> Option<u64> {
     value("VmRSS:")?.strip_suffix("kB")?.trim().parse().ok()
 }
 
-/// A node's state hashes: the current one, and those at the indexes where all nodes keep one.
+/// A node's current state hash, and its hashes at the hash points: the log indexes at which every node records one.
 async fn hashes(node: &NodeProbe) -> Option<Vec<(u64, u128)>> {
     let hashes = node.ops.read::<HashPoints>("/api/v1/state-hash/points").await.ok()?.value;
     let all = hashes.points.iter().chain([&hashes.now]);
@@ -155,8 +155,8 @@ pub(super) async fn watch(
     stretches
 }
 
-/// Polls the node once, checks its reported age and returns its role. The age is also compared with the time without
-/// peer contact, if no peer could reach the node from before the request until after the answer.
+/// Polls the node once, checks its reported data age and returns its role. If the node was cut off from its peers
+/// throughout the request, the age is also compared with the time since the cut.
 async fn poll(place: usize, node: &NodeProbe, record: &Record, silence: &Silence) -> Role {
     let since = silence.since(place);
     let (silent, asked_us) = (since.map(|since| since.elapsed()), record.now_us());
@@ -188,7 +188,7 @@ mod tests {
     use super::resident_kib;
 
     #[test]
-    fn resident_memory_is_read_only_for_rakit() {
+    fn memory_probe_ignores_processes_other_than_rakit() {
         let status = |name: &str| format!("Name:\t{name}\nVmHWM:\t  90 kB\nVmRSS:\t    70 kB\nThreads:\t1\n");
         assert_eq!(resident_kib(&status("rakit")), Some(70));
         assert_eq!(resident_kib(&status("setpriv")), None);

@@ -8,7 +8,7 @@ pub enum SmsBug {
     WipedDirectory,
     /// A phone repeats a stored form online under a new key, as a correction.
     NewKey,
-    /// Typed messages have their votes in reverse order, which the check number cannot find.
+    /// Typed messages have their votes in reverse order. A message's check number cannot detect that.
     SwappedNumbers,
     /// The modem does not remove the first answers that it sends, and sends them again.
     KeptOutbox,

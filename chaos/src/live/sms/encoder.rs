@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn encoder_matches_golden_values_of_reference() {
+    fn encoder_output_matches_examples_in_sms_reference() {
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
         let reference = std::fs::read_to_string(format!("{package}/../docs/reference/sms.md")).unwrap();
         let secret = std::array::from_fn(|place| u8::try_from(place).unwrap());

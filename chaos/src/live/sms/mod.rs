@@ -137,8 +137,8 @@ async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError
 
 /// Runs the modem. Returns only on an error.
 async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), RunError> {
-    // `KeptOutbox` repeats about 500 answers, because the checker could miss a few: it allows a phone one answer for
-    // each message sent, and another injected bug may lose answers.
+    // `KeptOutbox` repeats about 500 answers, because a few repeats could go unnoticed. The checker allows one answer
+    // for each message that a phone sent, and another injected bug may lose answers.
     let mut kept = 0_usize;
     loop {
         kept += courier.run_modem(keep_files)?;

@@ -100,7 +100,7 @@ async fn wipe_with_waiting_messages(
         fleet.members().into_iter().filter(|node| fleet.signal(*node, Signal::STOP).is_ok()).collect();
     let progress = courier.progress.get();
     courier.progress_max.set(progress + CONCURRENT_MAX);
-    // The traffic may end first, or stall on posts that wait for the nodes.
+    // Ignore a timeout: the traffic may end early, or stall on posts that wait for the paused nodes.
     let _ = poll_every(PROGRESS_POLL, PAUSED_TRAFFIC_MAX, async || {
         (courier.progress.get() >= courier.progress_max.get()).then_some(())
     })

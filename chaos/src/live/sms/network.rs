@@ -54,8 +54,8 @@ fn damaged(message: &Message, rng: &mut Rng) -> String {
             *byte = *noise;
         }
         let text = String::from_utf8_lossy(&bytes).into_owned();
-        // Skip damage that keeps the checksum valid (one part in 262,144). Only the MAC would detect it, and all parts
-        // of the form would have to be sent again.
+        // Skip damage that keeps the checksum valid (a chance of 1 in 262,144). Only the MAC would detect it, and all
+        // messages of the form would have to be sent again.
         if text != message.text && !message.unchecked.contains(&place) && !has_checksum(&text) {
             return text;
         }

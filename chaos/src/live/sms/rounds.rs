@@ -77,8 +77,8 @@ impl Courier<'_> {
         Ok(None)
     }
 
-    /// Sends an app form online. Without `new_key`, the request has the key of the form's SMS. With `new_key`, it is a
-    /// correction of the revision that the form created.
+    /// Sends an entry app's form over HTTP. Without `new_key`, the request has the idempotency key of the form's SMS.
+    /// With `new_key`, the request is a correction of the revision that the SMS created.
     pub(super) async fn write_online(
         &self,
         position: usize,

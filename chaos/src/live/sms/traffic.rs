@@ -101,7 +101,7 @@ impl Traffic {
             if kind >= 3 {
                 traffic.officer(register, station)?;
             }
-            // Half of the forgeries compete with an officer's form.
+            // Half of the forgeries are for a station whose officer also sends a form.
             if kind < 6 {
                 traffic.forger(register, station)?;
             }

@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn snapshot_transfer_that_resends_data_or_disturbs_cluster_is_violation() {
+    fn check_fails_when_snapshot_transfer_exceeds_any_limit() {
         let mebibyte = 1024 * 1024;
         let within =
             |millis| WriteFigures { percentile_99: Duration::from_millis(millis), ..WriteFigures::default() };

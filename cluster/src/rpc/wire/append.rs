@@ -87,7 +87,7 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Append, WireError> {
     let count = reader.length(ENTRY_BYTES_MIN)?;
     let mut entries = Vec::with_capacity(count);
     // Refuse index gaps, because openraft does not check for them. A leader that runs Rakit 0.3.0 or older sends a gap
-    // if it purges entries while it reads them. The gap can also come before the first entry of an empty log.
+    // if it purges entries while it reads them. Without `prev_log_id`, a first index above 0 is a gap too.
     let mut next = prev_log_id.map_or(0, |id| id.index.saturating_add(1));
     for _ in 0..count {
         let entry = read_entry(&mut reader)?;

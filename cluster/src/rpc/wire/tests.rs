@@ -191,7 +191,7 @@ fn raft_and_membership_frames_round_trip() {
 }
 
 #[test]
-fn forward_frames_clear_node_and_time_and_keep_result_order() {
+fn forwarded_proposal_and_its_results_round_trip() {
     let items = vec![Item { request: None, command: Command::AllocateNode }; 2];
     let header = Header { principal: Principal::Operator, node: NodeId(8), proposed_at: LogTime(99) };
     let mut proposal = Proposal { header, items: items.clone() };

@@ -44,8 +44,8 @@ impl VoteFrame {
     }
 
     /// Builds the request for a receiver whose current vote is `own`. The request counts as a leadership transfer only
-    /// if its term directly follows the term of the receiver's leader. A term has one leader, so a delayed transfer
-    /// cannot override another leader's lease.
+    /// if its term directly follows the term of the receiver's leader. A term has one leader, so that leader must have
+    /// authorised the transfer. A delayed transfer therefore cannot override another leader's lease.
     pub(crate) fn request_at(self, own: RaftVote) -> VoteRequest<TypeConfig> {
         let follows = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
         let authorised = self.transfer && own.committed && follows;
@@ -102,7 +102,7 @@ mod tests {
     use crate::types::raft_vote;
 
     #[test]
-    fn leadership_transfer_overrides_only_lease_of_previous_term() {
+    fn leadership_transfer_is_honoured_only_for_the_next_term() {
         let vote = |term, node, committed| raft_vote(store::Vote { term, node, committed });
         let leader = vote(7, 1, true);
         let sent = VoteRequest::<TypeConfig> {

@@ -100,7 +100,7 @@ pub(super) enum LinkFault {
     Mute,
     /// The targets' incoming traffic is dropped.
     Deafen,
-    /// The other nodes form two halves that only the targets connect.
+    /// The other nodes are split into two halves. Only the targets reach both halves.
     Bridge,
     /// Only neighbours see each other.
     Ring,

@@ -19,7 +19,7 @@ pub(super) type NodeReleases = BTreeMap<u64, String>;
 
 /// The binaries that nodes can run, and the history of rollouts.
 pub(in crate::live::scenario) struct Releases<'r> {
-    /// The program under test and that of the other release, each with its reported version.
+    /// Reported version and path of each binary: the one under test, and the other release's.
     programs: Vec<(String, PathBuf)>,
     pub(super) injected: BugSet<'r>,
     record: &'r Record,
@@ -76,7 +76,7 @@ impl<'r> Releases<'r> {
         Ok(running)
     }
 
-    /// An available release that not all nodes run.
+    /// An available release that at least one node does not run.
     pub(super) fn other(&self, running: &NodeReleases) -> Option<&str> {
         let mut known = self.programs.iter().map(|(release, _)| release.as_str());
         known.find(|release| running.values().any(|runs| runs != release))

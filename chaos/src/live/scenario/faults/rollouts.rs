@@ -1,7 +1,7 @@
 //! Runs `rakit rollout` as an operator would. The harness stops and starts nodes when the command's hook requests it.
 //!
-//! Invariant: after a fault, the command has reported success and all nodes run one binary, undrained and
-//! ready.
+//! Invariant: when a fault ends, the command has reported success and all nodes run the same binary. Every node is
+//! ready, and none is drained.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -54,7 +54,7 @@ pub(super) async fn upgrade(fleet: &mut Fleet, releases: &Releases<'_>) -> Resul
 
 /// Runs the rollout command. Owns the directory through which the hook sends requests to the harness.
 pub(super) struct RolloutDriver<'r> {
-    /// The state file's separate disk, if any. It is unmounted before the directory is removed.
+    /// A separate disk for the command's state file, if any. Declared before `folder`, so that it is unmounted first.
     disk: Option<PowerDisk>,
     folder: TempDir,
     pub(super) releases: &'r Releases<'r>,
@@ -100,7 +100,7 @@ impl<'r> RolloutDriver<'r> {
         self.ill.extend(mishap.filled());
         let output = File::create(self.folder.path().join(OUTPUT_FILE)).map_err(harness)?;
         let mut child = self.command(fleet, args).stderr(output).spawn().map_err(harness)?;
-        // Take the disk for this call, so that `self` can be borrowed mutably.
+        // Move the disk out of `self` during this call, so that `self` can be borrowed mutably.
         let disk = self.disk.take();
         let mut progress = MishapProgress::new(mishap, disk.as_ref());
         let (began, mut heard, mut started) = (Instant::now(), 0, Vec::new());

@@ -71,7 +71,7 @@ async fn ask(
     let found = matches!(answer, Answer::Found(_));
     let ended = if found { OperationOutcome::Done } else { OperationOutcome::Refused };
     context.record.did(call, "read-search", ended, 0, visit.index().unwrap_or_default());
-    // After a restart it is unclear which process answered.
+    // Skip the check if the node restarted during the request, because either process may have answered.
     if visitor.process() == process {
         let violation = checker.borrow_mut().saw(visitor.id, process, text, meant, &answer);
         context.record.checked("search", violation);
