@@ -314,7 +314,7 @@ impl Listeners<'_> {
 
 impl RunningNode {
     /// Graceful shutdown: reports not ready, transfers leadership, finishes requests and flushes the state. The ops
-    /// listener closes first, so that its requests do not lengthen the time in which the other listeners are closed.
+    /// listener closes first, so that waiting for ops requests adds no downtime for officers and the public.
     pub async fn stop(mut self) -> Result<(), Failure> {
         self.gateway.stopping();
         if self.cluster.is_leader() {

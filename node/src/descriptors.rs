@@ -51,8 +51,8 @@ fn available(descriptors: u64, bucket_url: &str) -> usize {
     usize::try_from(descriptors.saturating_sub(reserved)).unwrap_or(usize::MAX)
 }
 
-/// The upload limit: the descriptors left after all connections, but at most three quarters of the officer connections.
-/// The last quarter stays free for forms.
+/// The limit for concurrent uploads: the number of descriptors that connections leave free. It is capped at three
+/// quarters of the officer connections, so that the last quarter stays free for forms.
 fn uploads_within(limits: &Limits, available: usize) -> usize {
     let connections = limits.public_connections + limits.officer_connections + limits.ops_connections;
     available.saturating_sub(connections).min(limits.officer_connections * 3 / 4)

@@ -36,7 +36,8 @@ pub(crate) async fn missing_file(cluster: &Cluster<RocksEngine>) -> String {
     }
 }
 
-/// Logs when this node has applied everything it may have served before its last stop, or why it has not yet.
+/// Waits until this node has applied every entry that it may have served before its last stop, and then logs "ready".
+/// Meanwhile it logs why the node is not ready.
 pub(crate) async fn recover(cluster: Cluster<RocksEngine>, advertised: String) {
     let reminders = Reminders::default();
     while cluster.failure().is_none() {

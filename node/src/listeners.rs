@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn port_in_use_error_names_the_setting() {
+    fn error_for_occupied_port_names_the_setting() {
         let taken = TcpListener::bind("127.0.0.1:0").expect("binds");
         let address = taken.local_addr().expect("bound");
         let Err(Obstacle::Brief(failure)) = bind("officer", address) else { panic!("the port is taken") };
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn public_port_is_shared_by_threads_but_cannot_be_bound_by_a_second_node() {
+    fn public_port_is_shared_only_within_one_node() {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let sockets = bind_shared("public", any, 3).expect("bound");
         let address = sockets[0].local_addr().expect("bound");

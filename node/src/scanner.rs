@@ -44,7 +44,7 @@ pub struct Clamd {
     deadline: Duration,
     /// Counts scans, so that equally busy scanners take turns.
     scans: AtomicUsize,
-    /// When a scan last found that no scanner is set.
+    /// The last time that a scan failed because no scanner is configured.
     missed: ArcSwapOption<Instant>,
 }
 
@@ -101,7 +101,8 @@ impl Scanner for Clamd {
             }
             let mut verdict = Err(ScannerError(NO_SCANNER.to_owned()));
             for (tried, daemon) in daemons.iter().enumerate() {
-                // Give each scanner but the last half of the remaining time, so that a hang leaves time for the next.
+                // A scanner gets half of the remaining time, so that a hang leaves time for the next one. The last
+                // scanner gets all of it.
                 let shares = if tried + 1 < daemons.len() { 2 } else { 1 };
                 let time = self.deadline.saturating_sub(began.elapsed()) / shares;
                 verdict = daemon.scan(content, time).await;

@@ -80,7 +80,7 @@ impl<'r> Waiter<'r> {
         }
     }
 
-    /// The signals that ask this process to stop, including one that came since the last wait.
+    /// Hands over the listener for stop signals. A signal that arrived since the last wait is not lost.
     pub fn into_signals(mut self) -> Result<Signals, Failure> {
         self.take_signals()
     }

@@ -17,7 +17,7 @@ const AGREE_MAX: Duration = Duration::from_secs(30);
 /// How long to wait for a node that does not respond.
 const ALL_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Most hashes that are kept per node.
+/// Limit for the hashes kept per node.
 const HASHES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -52,7 +52,8 @@ impl FinalComparison {
 }
 
 /// Polls until all nodes agree at one index. After `ALL_MAX` an agreeing majority is enough. After `AGREE_MAX` it
-/// returns the last responses. If the nodes agree on an unexpected sum, the result of `revise` replaces `expected`.
+/// returns the last responses. If the nodes agree on a sum other than `expected`, it recomputes `expected` by calling
+/// `revise`.
 pub(super) async fn compare_nodes(
     remote: &Remote,
     expected: &mut Option<Votes>,
@@ -75,8 +76,8 @@ pub(super) async fn compare_nodes(
     }
 }
 
-/// Polls all nodes concurrently, once. `reported_hashes` keeps their earlier hashes: background entries advance the nodes at
-/// different times, so the common index may be an earlier one.
+/// Polls all nodes concurrently, once. `reported_hashes` keeps the hashes of earlier polls, because the nodes apply
+/// background log entries at different times and may have only an earlier index in common.
 async fn poll_once(remote: &Remote, reported_hashes: &mut [BTreeMap<u64, String>]) -> FinalComparison {
     let hashes = join_all((0..remote.nodes()).map(|node| remote.state_hash(node))).await;
     for (hashes, now) in reported_hashes.iter_mut().zip(hashes) {
@@ -127,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn common_index_is_newest_that_most_nodes_report() {
+    fn common_index_is_chosen_by_node_count_then_by_recency() {
         let reported = |indexes: &[u64]| indexes.iter().map(|index| (*index, "h".to_owned())).collect();
         assert_eq!(common_index(&[reported(&[1, 3, 5]), reported(&[2, 3, 4]), reported(&[3, 6])]), 3);
         assert_eq!(common_index(&[reported(&[7, 8]), reported(&[7, 8]), reported(&[])]), 8);

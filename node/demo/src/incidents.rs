@@ -1,4 +1,4 @@
-//! Incidents: the demo's forms that are deliberately misread or do not add up, and the pictures of those forms.
+//! Incidents: forms that the demo deliberately sends with a misread number or a wrong sum, and their pictures.
 //!
 //! Invariant: no incident changes the final sums. A misread form is held until it is corrected.
 
@@ -52,7 +52,7 @@ impl Incident {
         self.misread.as_ref().unwrap_or(&self.paper)
     }
 
-    /// Adds the officer's confirmation of the broken rule, a reason and the picture to the first report.
+    /// Completes the form's first submission with a confirmation of the broken rule, a reason and the picture.
     pub(super) fn reported(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             confirm: vec![if self.misread.is_some() { "R07" } else { "R12" }.to_owned()],

@@ -44,8 +44,8 @@ const PARTY_VOTES: [(u64, u64); 18] = [
 ];
 /// Thousands of votes assumed for a local party of Aceh, which has no national figure.
 const LOCAL_PARTY_VOTES: u64 = 5_000;
-/// Parties below this national vote (in thousands) get no local variation, so that chance lifts none of them over the
-/// electoral threshold.
+/// A party with fewer national votes than this (in thousands) gets no random local variation, which could lift it over
+/// the electoral threshold.
 const VARYING_VOTES_MIN: u64 = 10_000;
 const GIVEN_NAMES: &str = "Adi Ani Arif Ayu Bayu Budi Citra Dedi Dewi Dian Eka Fajar Fitri Gita Hadi Indah Joko Kartika \
     Lina Made Maya Nur Putri Rahmat Ratna Rudi Sari Siti Tono Umar Wati Yusuf";

@@ -1,4 +1,4 @@
-//! The official result of 2024 (decree KPU 360/2024) per province, at which the demo's count ends.
+//! The official result of 2024 (decree KPU 360/2024) per province. The demo's forms add up to this result.
 //!
 //! Invariant: the provinces add up to the nation. If the source gives one result for several provinces, its votes are
 //! divided in proportion to their station counts, by the largest remainder method.
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn combined_result_of_several_provinces_is_divided_without_losing_votes() {
+    fn splitting_a_result_among_provinces_loses_no_votes() {
         let register = Register::shipped().unwrap();
         let provinces = per_province(&register).unwrap();
         let shared: Vec<&Votes> = register

@@ -71,7 +71,7 @@ impl<'register> Play<'register> {
         Self { due: due.collect(), provinces }
     }
 
-    /// Keeps only the first `stations`, and gives each province its own arrival period. Call it before iterating.
+    /// Cuts the play to `stations` forms, and gives each province its own arrival period. Call it before iterating.
     pub(super) fn staggered(mut self, stations: u64, seed: u64) -> Self {
         for _ in 0..stations {
             self.advance();

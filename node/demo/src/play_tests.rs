@@ -109,7 +109,7 @@ fn provinces_end_at_official_votes_with_any_seed() {
 }
 
 #[test]
-fn sample_covers_all_provinces_and_is_subset_of_larger_sample() {
+fn samples_are_nested_and_cover_all_provinces() {
     let register = Register::shipped().unwrap();
     let small = sample(&register, 2_000);
     assert_eq!(small.len(), 2_000);
@@ -130,7 +130,7 @@ fn early_forms_come_from_provinces_proportionally() {
 }
 
 #[test]
-fn staggered_sample_has_same_forms_but_another_candidate_ahead_at_first() {
+fn staggering_reorders_forms_so_that_first_place_changes() {
     let register = Register::shipped().unwrap();
     let arriving: Vec<StationForm> = Play::new(&register, SEED).unwrap().staggered(2_000, SEED).collect();
     let leader = |forms: &[StationForm]| {
@@ -145,7 +145,7 @@ fn staggered_sample_has_same_forms_but_another_candidate_ahead_at_first() {
 }
 
 #[test]
-fn full_play_has_every_station_once() {
+fn full_replay_has_every_station_once() {
     let register = Register::shipped().unwrap();
     let codes: BTreeSet<StationCode> =
         Play::new(&register, SEED).unwrap().map(|station| station.place.code).collect();

@@ -32,7 +32,7 @@ use super::screen::{Screen, figure};
 use super::tour::Tour;
 use super::{faults, loader, real_rows};
 
-/// Most incidents that get a picture.
+/// Limit for the incidents that get a picture.
 const PICTURES_MAX: usize = 20;
 /// Interval between rounds of corrections. Misread forms stay held until the next round.
 const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);
@@ -61,7 +61,7 @@ impl Playback<'_> {
         };
         let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
         if arguments.faults {
-            // Resend the forms even if the demo has finished: the faults need writes to disturb and receipts to check.
+            // Resend the forms even if the demo has finished: `--faults` disturbs writes and checks their receipts.
             *remote.receipts.lock() = Some(Vec::new());
             progress.played = 0;
         }

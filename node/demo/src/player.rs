@@ -48,7 +48,7 @@ pub(super) struct PlayProgress {
     /// Total number of forms to submit.
     pub(super) whole: u64,
     pub(super) played: u64,
-    /// Length of the gapless prefix of forms that are stored or refused.
+    /// All forms before this position are stored or refused.
     pub(super) frontier: u64,
     pub(super) refused: u64,
     /// Reason for the first refusal.
@@ -92,7 +92,7 @@ pub(super) struct Player<C, F> {
 }
 
 impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
-    /// A player for `whole` forms in total. It skips the first `done`, which are already stored.
+    /// `whole` is the total number of forms. `done` is the number already stored, which the player skips.
     pub(super) fn new(sink: Arc<C>, forms: F, pace: ArrivalSchedule, whole: u64, done: u64) -> Self {
         let mut player = Self {
             sink,
@@ -131,7 +131,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         while self.next < self.status.whole || !self.in_flight.is_empty() {
             tokio::select! {
                 Some(done) = self.in_flight.join_next() => {
-                    // Only dropping the set cancels a batch, and batches do not panic.
+                    // The join cannot fail: batches do not panic, and are cancelled only when the set is dropped.
                     if let Ok(delivered) = done {
                         self.record(&delivered);
                     }
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn player_resumes_after_played_forms() {
+    async fn resumed_player_skips_already_stored_forms() {
         let sink = Arc::new(FlakySink::default());
         let again = play(Arc::clone(&sink), 400).await;
         assert_eq!((again.played, again.votes), (1_000, expected()));

@@ -68,7 +68,7 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
     let argv = command(directory, node)?;
     let (program, rest) = argv.split_first().ok_or_else(|| Failure::failed("rakit"))?;
     let mut child = std::process::Command::new(program);
-    // Make the node fail at once if its startup is blocked. The demo has checked ports and files, and reports the exit.
+    // Make the node exit instead of waiting for a port or file. The demo has checked those, and reports an exit.
     child.env("RAKIT_WAIT_S", "0");
     child.envs(directory.scanner.iter().map(|address| ("RAKIT_SCANNER_ADDRESS", address)));
     child.args(rest).stdin(std::process::Stdio::null()).stdout(output).stderr(errors).process_group(0);
@@ -87,8 +87,8 @@ pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     pid_in_file(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
         let processes = fs::read_dir("/proc").ok()?.filter_map(Result::ok);
         let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        // Read each command line only once, because those of the many kernel threads are always empty. The next call
-        // finds a process that has just started.
+        // Do not retry an empty command line, because every kernel thread has one. This can miss a process that has
+        // just started, but the next call finds it.
         pids.find(|pid| serves(*pid, &settings, 1))
     })
 }
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn stop_ignores_foreign_processes() {
+    async fn stopping_the_demo_spares_unrelated_processes() {
         let parent = tempfile::tempdir().unwrap();
         let elsewhere = tempfile::tempdir().unwrap();
         let (directory, another) = (directory(parent.path()), directory(elsewhere.path()));
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn port_in_use_fails_the_port_check() {
+    fn port_check_fails_if_a_port_is_in_use() {
         let parent = tempfile::tempdir().unwrap();
         // Any free port will do as the peer port of the second node.
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();

@@ -19,7 +19,7 @@ pub(super) struct Progress {
     pub(super) loaded: bool,
     /// How many stations are defined in the cluster, counted from the first. The demo sends forms only for these.
     pub(super) stations: u64,
-    /// Length of the gapless prefix of stored forms.
+    /// All forms before this position are stored.
     pub(super) played: u64,
     /// The `--data` directory, if the cluster holds real results instead of synthetic forms.
     pub(super) data: Option<PathBuf>,
@@ -66,8 +66,9 @@ impl Progress {
         Ok(Self { five_ballots, ..self })
     }
 
-    /// Prepares to submit the real results in `data`, or synthetic forms for `stations` (`None`: as before, or the
-    /// default). Returns the number of forms. Refuses to mix both kinds in one cluster or to lower that number.
+    /// Prepares to submit either the real results in `data` or synthetic forms. Returns the number of stations: that is
+    /// `stations` if given, else the earlier run's number, else `default`. Refuses to lower that number, or to mix real
+    /// and synthetic forms in one cluster.
     pub(super) fn begin(
         &mut self,
         stations: Option<u64>,
@@ -109,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_round_trips_and_station_count_cannot_shrink() {
+    fn resumed_demo_cannot_lower_its_station_count() {
         let directory = tempfile::tempdir().unwrap();
         let mut progress = Progress::read(directory.path()).unwrap();
         assert_eq!(progress, Progress::default());

@@ -53,8 +53,8 @@ impl Recount {
         }
         let form = (change.contest, change.station, change.digest);
         if let Some((promised, stored)) = self.acknowledged.get_mut(&form) {
-            // Count a correction only if a receipt names its index: a visitor may correct a form back to earlier
-            // numbers.
+            // Count a correction only if a receipt names its index. Otherwise a visitor's correction back to the same
+            // numbers would look like a form that was stored twice.
             if change.kind == "report" || (change.kind == "correction" && promised.contains(&change.index)) {
                 stored.push(change.index);
             }

@@ -127,8 +127,8 @@ fn unpack(packed: &[u8]) -> Result<String, BrokenAsset> {
     Ok(text)
 }
 
-/// Parses the region tree. `@` is a province, `=` a regency and `-` a district, each with its own two digits. A village
-/// has its four digits, or none if its number follows the previous one.
+/// Parses the region tree. A line starts with `@` (province), `=` (regency) or `-` (district) and two digits. A
+/// village's line starts with four digits, which are omitted if its number is the previous village's plus one.
 fn read_tree(text: &str, regions: &mut Vec<NamedRegion>) -> Result<(), BrokenAsset> {
     let mut above = [0_u64; 3];
     let mut village = 0_u64;

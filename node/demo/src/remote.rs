@@ -52,7 +52,7 @@ const UPLOAD_MS_MAX: u64 = 10_000;
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Node {
-    /// Client of the officer listeners, starting with this node.
+    /// A client of all officer listeners that tries this node first.
     batches: Client,
     definitions: Client,
     public: Client,

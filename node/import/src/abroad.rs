@@ -1,4 +1,4 @@
-//! Stations abroad that the register of 2024 lacks: province `99` and what lies below it.
+//! Defines the stations abroad and their regions (province `99`), which the register of 2024 lacks.
 //!
 //! Invariant: only codes that appear in the imported file are defined. Names and kinds come from a register of stations
 //! abroad, if given. Otherwise a new region is named by its code and a new station is a `tpsln`.

@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_account_row_reports_line_and_column() {
+    fn error_for_invalid_account_row_names_line_and_column() {
         for (row, column) in [
             ("KPPS,x,officer,11", "username"),
             ("kpps,x,boss,11", "role"),

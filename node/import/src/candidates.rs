@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn local_parties_stand_only_for_local_councils() {
+    fn local_parties_appear_only_on_local_ballots() {
         let contests = load(AREAS, LIST.as_bytes()).unwrap();
         let ids: Vec<Vec<&str>> = contests
             .iter()
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_candidate_or_constituency_row_reports_its_line() {
+    fn error_for_invalid_candidate_or_constituency_names_its_line() {
         let rows = [
             "1101,2,1,Budi",
             "1101,21,1,Budi",

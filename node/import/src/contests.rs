@@ -97,7 +97,7 @@ impl Spool {
             return self.preview(client, &stored).await;
         }
         let mut defined = Defined::default();
-        // Send the already stored contests first, so that a conflict ends the import before any new contest is stored.
+        // First send the contests that the cluster already has. If one conflicts, the import ends with nothing added.
         for known in [true, false] {
             (&self.file).rewind().map_err(io_failure)?;
             let lines = BufReader::new(&self.file).lines().zip(&self.ids);

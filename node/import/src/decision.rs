@@ -21,9 +21,9 @@ pub(super) enum RowDecision {
     Confirm(Vec<String>),
 }
 
-/// Interprets a response. `confirmed` says whether the item carried confirmations. `before` is the applied index when
-/// this import began: a receipt at or below it belongs to an earlier run with the same key. `digest` is that of the
-/// row's form.
+/// Interprets a response. `confirmed` says whether the item carried confirmations. `digest` is the digest of the row's
+/// form. `before` is the applied index at the start of this import. A receipt with an index up to `before` comes from
+/// an earlier run that used the same idempotency key.
 pub(super) fn decide(result: &BatchResult, confirmed: bool, before: u64, digest: &str) -> RowDecision {
     let ended = |ending, code: Option<&str>, rules| RowDecision::Ended {
         ending,
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn stale_revision_with_equal_digest_counts_as_unchanged_row() {
+    fn row_is_unchanged_if_the_stored_form_has_its_digest() {
         let equal = refused(412, "stale-revision", &json!({"digest": DIGEST, "current_revision": 1}));
         assert_eq!(decision(equal, false), ended(RowStatus::Unchanged, None, &[]));
         let other = refused(412, "stale-revision", &json!({"digest": "bb", "current_revision": 1}));

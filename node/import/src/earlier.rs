@@ -54,8 +54,8 @@ fn too_many(region: RegionCode) -> table::Cause {
 }
 
 /// Reads the whole file. Returns the totals and the first line number of each region. A repeated row counts once. Rows
-/// of sums and of invalid votes are skipped. `numbers` are the current election's ballot numbers; an empty set skips
-/// their check.
+/// of sums and of invalid votes are skipped. Ballot numbers are checked against `numbers`, those of the current
+/// election, unless that set is empty.
 pub fn read(
     file: &TableFile,
     numbers: &BTreeSet<u32>,
@@ -122,8 +122,9 @@ pub fn regions_above(totals: &Totals) -> BTreeSet<RegionCode> {
     totals.keys().flat_map(|region| region.ancestry()).filter(|region| !totals.contains_key(region)).collect()
 }
 
-/// Adds totals for the ancestors of the file's regions, summed from the file and from `stored`. If a stored total
-/// differs from the sum of its stored children, it came from an earlier file and is kept. Returns those regions.
+/// Computes totals for the ancestors of the file's regions, from the file and from `stored`. A stored total that
+/// differs from the sum of its stored children was imported rather than computed, so it is kept. Returns the regions
+/// whose totals were kept.
 pub fn sum_upwards(
     file: &TableFile,
     totals: &mut Totals,
@@ -167,14 +168,14 @@ mod tests {
     }
 
     #[test]
-    fn only_missing_regions_are_summed_from_children() {
+    fn totals_are_computed_only_for_regions_that_the_file_lacks() {
         let text = "Kode Wilayah;Peserta;Suara\n31.01;A;1.000\n31.01;B;5\n31.71;b;7\n31.71;b;7\n32;A;20\n32.01;A;3\n";
         let expected = [("0", vec![1_020, 12]), ("31", vec![1_000, 12]), ("32", vec![20])];
         assert_eq!(votes(text).unwrap()[..3], expected.map(|(code, votes)| (code.to_owned(), votes)));
     }
 
     #[test]
-    fn later_file_updates_computed_totals_and_keeps_imported_totals() {
+    fn later_import_updates_only_computed_totals() {
         let mut stored = Totals::new();
         for rows in ["3101,A,5\n32,A,100", "3171,A,7\n3201,A,1", "3101,A,6"] {
             let file =
@@ -194,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn sum_rows_are_not_contestants() {
+    fn rows_with_totals_are_not_read_as_contestants() {
         let text =
             "kode,peserta,suara\n31,A,6\n31,Tidak,4\n31,JUMLAH,10\n31,Suara tidak sah,1\n31,Total DKI,10\n";
         assert!(votes(&text.replace("DKI,10", "DKI,9")).unwrap_err().text.contains("add up to 10"));
@@ -202,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn conflicting_contestant_rows_report_both_lines() {
+    fn error_for_conflicting_rows_names_both_lines() {
         let text = votes("kode_wilayah,peserta,suara\n31,A,1\n31,B,2\n31,a,3\n").unwrap_err().text;
         assert!(text.contains(" 4: ") && text.contains(" 2") && text.contains("peserta"), "{text}");
     }

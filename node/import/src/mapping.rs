@@ -33,7 +33,7 @@ impl Names {
 pub struct Mapping {
     /// The column with the station's code or, if `village` is set, its number.
     pub station: String,
-    /// The columns whose cells make the village's code, or a key of `villages`.
+    /// The columns that identify the village. Their joined cells are either its code or a key of `villages`.
     pub village: Option<Names>,
     /// Codes of villages by their key in the feed.
     pub villages: BTreeMap<String, String>,

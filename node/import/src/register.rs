@@ -72,7 +72,7 @@ pub fn reject_orphans(
     Ok(())
 }
 
-/// Sends the differences. `defined` counts what is stored, also when a later request fails.
+/// Sends the differences. Updates the counts in `defined` after each request, so they stay valid if a later one fails.
 pub async fn send(
     client: &Client,
     comparison: Comparison,

@@ -76,7 +76,7 @@ pub struct Import<'i> {
     rejects: &'i mut Rejects,
     /// Counts the forms that have an outcome.
     progress: &'i ProgressBar,
-    /// Stations whose form is stored as the file has it.
+    /// Stations whose stored form matches the file.
     stored: BTreeSet<StationCode>,
     /// The station of each repeated row. Such a row counts as unchanged only if the first row's form is stored.
     repeated: Vec<StationCode>,

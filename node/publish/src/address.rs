@@ -16,7 +16,7 @@ use super::media::Media;
 
 /// Limit for a path, in bytes: twice the longest Sirekap path with the longest contest identifier.
 const PATH_BYTES_MAX: usize = 160;
-/// Prefix of a folder's index file; the extension follows. No URL path has such a name.
+/// The name of a folder's index file, without the extension. It is reserved: no URL path may use it.
 const OWN_NAME: &str = "index.";
 /// Path prefix of attachments. Their URLs have no extension.
 const ATTACHMENTS: &str = "/api/v1/attachments/";
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn escaping_or_reserved_paths_are_refused() {
+    fn unsafe_or_reserved_paths_are_refused() {
         for path in [
             "",
             "ppwp/31",

@@ -19,8 +19,8 @@ use super::files::{Attachment, Outcome, fetch_region, outdated};
 use super::source::Source;
 use super::walk::Plan;
 
-/// Interval for retrying failed files, and for refreshing downloads while forms arrive: some downloads make a node read
-/// the whole country. A round in which no page changed refreshes outdated downloads at once.
+/// Interval for retrying failed files, and for refreshing downloads while forms arrive. It is long, because some
+/// downloads make a node read the whole country. If a round changes no page, outdated downloads are refreshed at once.
 const PAUSE: Duration = Duration::from_mins(10);
 
 /// The attachments and downloads that remain to be fetched.
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn failed_attachment_is_retried_in_a_full_round() {
+    async fn failed_attachment_is_retried_at_the_next_full_check() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         let (url, requests) = flaky_node().await;

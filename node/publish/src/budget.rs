@@ -16,10 +16,10 @@ pub(super) struct FetchBudget {
 }
 
 impl FetchBudget {
-    /// `limit` is set if another round follows and fetches the remaining files.
+    /// `limit` is the time in which fetches may start. It is `None` if no later round would fetch the remaining files.
     pub(super) fn new(limit: Option<Duration>) -> Self {
         let ends = limit.map(|limit| Instant::now() + limit);
-        // Allow two attempts: a node keeps generating a large file after the first and has it ready for the second.
+        // Leave time for two attempts. If the first times out, the node keeps generating the file for the second.
         Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
     }
 

@@ -124,7 +124,7 @@ fn in_order(
             kind: Kind::of(&kind).filter(|_| members.contains(&id)),
         });
         for ballot in ballots.extract_if(.., |ballot| ballot.election.as_ref() == Some(&kind)) {
-            // An election with several contests replaces them on the pages, so it is listed before them.
+            // The pages show an election in place of its several contests, so list the election before them.
             let position = if ballot.id == kind { position } else { held.len() };
             held.insert(
                 position,

@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn open_removes_unpublished_versions_only() {
+    fn opening_the_directory_removes_only_unpublished_versions() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         make(&directory, "a");
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn open_refuses_locked_directory_or_foreign_link() {
+    fn locked_or_foreign_directory_fails_to_open() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         let failure = Directory::open(folder.path()).expect_err("locked");

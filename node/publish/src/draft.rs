@@ -180,7 +180,7 @@ impl<'d> Draft<'d> {
         Ok(())
     }
 
-    /// Keeps the local copy of a file that was not requested or whose fetch failed, if that copy is complete.
+    /// Keeps a file's local copy if it is complete. Used when the file was not requested or its fetch failed.
     pub(super) fn hold(&mut self, path: &SitePath) {
         let known = self.known(path).filter(|_| self.is_complete(path)).cloned();
         if let Some(entry) = known {

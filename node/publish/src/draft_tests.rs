@@ -86,7 +86,7 @@ fn damaged_file_loses_its_etag_and_is_rewritten() {
 }
 
 #[test]
-fn draft_that_starts_empty_drops_files_that_it_does_not_keep() {
+fn empty_draft_inherits_only_explicitly_kept_files() {
     let folder = tempfile::tempdir().expect("a folder");
     let directory = Directory::open(folder.path()).expect("opens");
     let mut draft = Draft::new(&directory, None, false).expect("a draft");

@@ -93,7 +93,7 @@ pub(super) struct Region {
 /// The regions down to level `lowest` that have outdated downloads, oldest first. This order starves no region when
 /// forms arrive faster than files are generated.
 ///
-/// Files in `due` are always included. Otherwise files in `excluded` are skipped, even if they are outdated.
+/// Files in `excluded` are skipped even if they are outdated. Files in `due` are always included, even if excluded.
 pub(super) fn outdated(
     draft: &Draft<'_>,
     lowest: Level,

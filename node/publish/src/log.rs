@@ -23,7 +23,8 @@ use super::variants::Content;
 
 /// How long a round waits for a checkpoint that covers its pages. The leader starts a checkpoint each second.
 const CHECKPOINT_WAIT: Duration = Duration::from_secs(3);
-/// How long a run without `--interval` waits for signed totals that cover its pages. Otherwise a later round gets them.
+/// How long a run without `--interval` waits for signed totals that cover its pages. With `--interval`, a later round
+/// fetches them instead.
 const TOTALS_WAIT: Duration = Duration::from_secs(15);
 pub(super) const OPTION_LISTS: &str = "/log/contests/";
 
@@ -50,8 +51,8 @@ fn hold(draft: &mut Draft<'_>, path: &str) -> bool {
     })
 }
 
-/// Keeps each partial tile until its full tile exists, as tlog-tiles requires. A reader may hold any earlier
-/// checkpoint.
+/// Keeps each partial tile until its full tile exists, as tlog-tiles requires: a client with an earlier checkpoint
+/// still needs it.
 fn keep_partial_tiles(draft: &mut Draft<'_>, former: &[SitePath]) {
     for path in former {
         let full = path.to_string().split_once(".p/").and_then(|(full, _)| SitePath::parse(full));
@@ -125,7 +126,8 @@ impl LogCopy<'_> {
         }
     }
 
-    /// Downloads the tiles that the previous version lacks. Returns the option lists that their entries need.
+    /// Downloads the tiles that the previous version lacks. For each contest in those tiles, returns the path of its
+    /// list of ballot options.
     async fn tiles(
         &self,
         draft: &mut Draft<'_>,

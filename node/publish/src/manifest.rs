@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn manifest_with_unknown_format_or_escaping_path_is_refused() {
+    fn manifest_with_unknown_format_or_unsafe_path_is_refused() {
         let text = String::from_utf8(manifest().encode().expect("JSON")).expect("JSON");
         for (from, to) in [
             ("\"format\":1", "\"format\":2"),

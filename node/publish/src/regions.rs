@@ -93,8 +93,8 @@ impl Walk<'_, '_> {
     ) -> Result<Option<ResultsPage>, Failure> {
         let region = visit.region;
         let Some(responses) = responses else {
-            // A contest without any known region has no national page. A missing page below the nation means that the
-            // register changed.
+            // The national page may be missing, if the contest has no known region. Any other missing page means that
+            // the register changed, so the next walk must retry.
             if region != RegionCode::NATION {
                 self.unsettled.insert((contest, region));
             }

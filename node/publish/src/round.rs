@@ -130,8 +130,8 @@ impl Publication {
         done
     }
 
-    /// Runs one round. With `may_repeat`, restarts it once if the list of contests changes meanwhile, because the pages
-    /// would contradict the list.
+    /// Runs one round. If the list of contests changes meanwhile, the pages would contradict the list. With
+    /// `may_repeat`, the round then restarts once.
     async fn attempt(&mut self, may_repeat: bool) -> Result<Report, Failure> {
         let now = Instant::now();
         let begin = self.begin().await?;

@@ -28,8 +28,8 @@ use super::media::Media;
 const PAGE_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Timeout of one attempt. A node renders an uncached page on request.
 const ATTEMPT_MS: u64 = 7_000;
-/// Attempts, and the pause between them, while nodes are behind the published version. A node's pages lag its log by at
-/// most two refreshes of 250 ms. If a node stays behind, another is tried.
+/// Retry limit and pause for a response that is older than the published version. A node's pages lag behind its log by
+/// at most two refreshes of 250 ms. If a node stays behind, another is tried.
 const BEHIND_RETRIES_MAX: u32 = 40;
 const BEHIND_PAUSE: Duration = Duration::from_millis(250);
 
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn response_reports_index_staleness_and_etag() {
+    fn page_metadata_is_read_from_the_response() {
         let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "-1"), ("content-type", "text/html")];
         let (page, index) = read("/", Media::Html, None, answer(200, &common)).expect("an answer");
         let page = page.expect("a page");
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn response_with_unexpected_status_or_media_type_or_headers_is_refused() {
+    fn response_with_unexpected_status_or_headers_is_refused() {
         let common = [("rakit-index", "7"), ("rakit-leader-age-ms", "5"), ("content-type", "text/html")];
         for (media, response) in [
             (Media::Json, answer(200, &common)),

@@ -31,7 +31,7 @@ const fn counts(progress: &Progress) -> [u64; 5] {
 }
 
 impl Sums {
-    /// Adds a row, which must have the options of the page's own totals.
+    /// Adds a row's `totals`. They must list the same ballot options as `own`, the page's totals.
     fn add_totals(&mut self, totals: &Totals, own: &Totals) -> Result<(), &'static str> {
         if !options(totals).eq(options(own)) {
             return Err("votes");

@@ -118,9 +118,9 @@ impl FetchedPage {
 
 /// The pages to request for one region or form.
 pub(super) struct Requests {
-    /// Pages that need not match `numbers`, such as those of the register.
+    /// Pages that need not match the JSON page `numbers`, such as those of the register.
     pub(super) register: Vec<Page>,
-    /// Pages that display the counts of `numbers`, and must match them.
+    /// Pages that display the data of the JSON page `numbers`, and must match it.
     pub(super) shown: Vec<Page>,
     /// The JSON page with the region's results, or with the form.
     pub(super) numbers: Page,

@@ -42,7 +42,7 @@ pub struct Blueprint {
     pub base_port: u16,
     /// Settings to copy, except for names, addresses and the authority's files. `None` selects the defaults.
     pub model: Option<Settings>,
-    /// Names nodes by their position from 0 instead of their id, as releases before 0.3.0 did.
+    /// Whether nodes are named by their position from 0, as in releases before 0.3.0, instead of by their id.
     pub names_from_zero: bool,
 }
 

@@ -29,7 +29,7 @@ const PACKAGED_OPS: &str = "http://127.0.0.1:8083";
 /// A cluster's addresses and the credentials for it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Context {
-    /// Format version. If it is set, paths are relative to the context file. A demo's `cluster.json` has none.
+    /// Format version; `None` in a demo's `cluster.json`. If it is set, paths are relative to the context file.
     #[serde(default)]
     pub format: Option<u32>,
     /// Certificate of the authority.

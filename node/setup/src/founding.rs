@@ -78,8 +78,8 @@ impl Founding {
     /// The plan, if this node has one to carry out.
     pub fn load(data: &Path) -> Result<Option<Self>, Failure> {
         let path = data.join(FILE);
-        // Read the level file first. A running founder removes the plan before the level file, so if the plan still
-        // exists below, the level file was not removed yet.
+        // Read the level file before the plan. A running founder removes them in the opposite order. So if the plan is
+        // found, this read happened before the level file was removed.
         let level = read_level(&data.join(LEVEL_FILE));
         let Some(plan) = durable::read_json::<Self>(&path)? else { return Ok(None) };
         let readable = plan.members.iter().all(|member| cluster_from_hex(&member.incarnation).is_some());
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn plan_and_level_match_golden_files_and_are_removed_together() {
+    fn saved_plan_and_feature_level_match_golden_files() {
         let (golden, data) = (directory(Some(GOLDEN_LEVEL)), tempfile::tempdir().unwrap());
         let plan = Founding::load(golden.path()).unwrap().unwrap();
         assert_eq!(plan.level, 8);
@@ -172,12 +172,12 @@ mod tests {
     }
 
     #[test]
-    fn plan_without_level_file_founds_at_level_1() {
+    fn plan_without_level_file_defaults_to_feature_level_1() {
         assert_eq!(Founding::load(directory(None).path()).unwrap().unwrap().level, 1);
     }
 
     #[test]
-    fn invalid_level_file_is_refused_if_a_plan_exists_and_ignored_if_not() {
+    fn invalid_level_file_is_an_error_only_if_a_plan_exists() {
         for content in
             [r#"{"version":1,"level":0}"#, r#"{"version":1,"level":999}"#, r#"{"version":2,"level":1}"#, "{"]
         {

@@ -3,8 +3,8 @@
 //! `TLS-DIRECTORY.joining` holds keys, request and answer until the data is complete. Then `DATA/joined.json` records
 //! the invitation until the node first serves.
 //!
-//! Invariant: a node does not serve while it is being installed. So a resumed join never makes an empty log for an
-//! incarnation that has voted or acknowledged anything.
+//! Invariant: a node does not serve until its join has finished. So a resumed join can safely create an empty log: the
+//! node has not yet voted or acknowledged anything under this incarnation.
 
 use std::path::{Path, PathBuf};
 

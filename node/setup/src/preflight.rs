@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn loopback_member_addresses_are_a_fault_only_if_this_node_advertises_a_remote_one() {
+    fn remote_node_with_only_loopback_members_is_a_fault() {
         let counts = |advertised: &str, members: &[&str]| {
             let members = (1..).zip(members.iter().map(ToString::to_string)).collect();
             let findings = addresses(1, advertised, &members);

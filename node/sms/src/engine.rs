@@ -33,7 +33,7 @@ const SUBMISSIONS_IN_FLIGHT_MAX: usize = 64;
 const ANSWERS_IN_FLIGHT_MAX: usize = 8;
 /// Limit for the outbox files of one commit. Each holds an open file descriptor.
 const STAGED_MAX: usize = 128;
-/// The capacity of a sender's queue, as a multiple of its rate limit per window.
+/// The capacity of a sender's queue, as a multiple of the messages allowed per sender in ten minutes.
 const WAITING_WINDOWS: usize = 10;
 /// The longest wait for an event.
 const TICK: Duration = Duration::from_millis(100);

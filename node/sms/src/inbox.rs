@@ -84,9 +84,9 @@ impl<'a> FileName<'a> {
 
 /// Groups the files of one sender and serial into messages. `files` must be sorted by part number.
 ///
-/// The time in a file's name is not enough, because a later part can have an earlier time. The daemon writes a
-/// message's parts in order and without a pause. So each part joins the message whose preceding part was written most
-/// recently before it. If modification times are equal, the nearest earlier time in the name wins.
+/// The time in a file's name is not enough, because a later part can have an earlier time. But the daemon writes a
+/// message's parts in order and without a pause. So part N is joined to the last part N - 1 that was written before it.
+/// If modification times are equal, the nearest earlier time in the name wins.
 fn join_parts<'a>(files: &[FileName<'a>], written_ms: impl Fn(&str) -> u64) -> Vec<Vec<&'a str>> {
     let mut messages: Vec<Vec<&str>> = Vec::new();
     let (mut ends, mut previous) = (BTreeSet::<(u64, i64, usize)>::new(), None);

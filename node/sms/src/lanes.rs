@@ -31,14 +31,14 @@ pub(super) enum Attempt<T> {
 struct Lane {
     numbers: VecDeque<u64>,
     window_ends: u64,
-    /// Items that were finished in the window.
+    /// Items finished in the current rate limit window.
     count: usize,
 }
 
 /// A queue for each sender.
 pub(super) struct Lanes {
     queues: BTreeMap<Sender, Lane>,
-    /// The first item of each lane without an item in flight, ordered by earliest send time.
+    /// The next item of each sender that has nothing in flight, ordered by earliest send time.
     due: BTreeSet<(u64, u64, Sender)>,
     rate: usize,
     free_slots: usize,
@@ -115,7 +115,7 @@ impl Lanes {
         }
     }
 
-    /// Removes the empty lanes whose window has ended.
+    /// Removes the empty queues whose rate limit window has ended.
     pub(super) fn expire(&mut self, now: u64) {
         self.queues.retain(|_, lane| !lane.numbers.is_empty() || now < lane.window_ends);
     }

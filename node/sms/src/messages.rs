@@ -26,7 +26,7 @@ const ANSWERS_MAX: usize = 100_000;
 const QUOTAS_MAX: usize = 200_000;
 /// Limit for answers per hour to a sender whose MAC or code is invalid. Each answer costs money.
 const UNAUTHENTICATED_ANSWERS_MAX: usize = 5;
-/// How long after a group's last new part its sender gets a reminder.
+/// The sender of an incomplete form gets a reminder after this long without a new part.
 const REMINDER_MS: u64 = 10 * 60 * 1_000;
 
 /// Name prefix of a group of SMS segments.
@@ -67,7 +67,7 @@ fn add(counter: &mut u64, count: usize) {
     *counter = counter.saturating_add(units::to_u64(count));
 }
 
-/// Truncates an overlong text to just above the nodes' limit, so that a node still classifies it as unknown.
+/// Truncates an overlong text, but leaves it just too long for a node, so that the node still classifies it as unknown.
 fn truncate_text(text: &mut String) {
     text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
@@ -227,8 +227,8 @@ impl Messages {
         Some(texts)
     }
 
-    /// Marks further parts of an accepted form as duplicates. Rejected forms are not marked, because they may be sent
-    /// again.
+    /// Remembers an accepted form, so that its parts count as duplicates if they arrive again. Rejected forms are not
+    /// remembered, because the officer may resend them.
     fn remember_group(&mut self, sender: &Sender, part: &Part, now: u64) {
         let name = group_name(part);
         self.set_reply(&completion(sender, &name), Reply::Empty, now);

@@ -38,7 +38,7 @@ const START_PATIENCE: Duration = Duration::from_secs(5);
 /// Pauses after a failed sign-in. The pause after a refusal is long: a node allows five wrong passwords in ten minutes.
 const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
 const REFUSED_SIGN_IN_PAUSE: Duration = Duration::from_secs(150);
-/// Interval for resending an unchanged report: long enough to save traffic, short enough for a restarted node.
+/// Interval for resending an unchanged report. It saves traffic, but a restarted node still gets the report soon.
 const REPORT_REPEAT: Duration = Duration::from_secs(10);
 
 /// The last sign-in: its token or failure.
@@ -109,7 +109,7 @@ impl Nodes {
         }
     }
 
-    /// The session's token. Signs in if there is no token, or if the token equals `ended`.
+    /// The session's token. Signs in if there is none, or if it equals `ended`, a token that a node has refused.
     async fn token(&self, ended: Option<&str>) -> Result<String, Failure> {
         let mut session = self.session.lock().await;
         let is_current = |(at, result): &&(Instant, Result<String, Failure>)| match result {
@@ -163,8 +163,9 @@ impl Nodes {
     }
 
     async fn post(&self, submission: Submission) -> Result<Response<Bytes>, Failure> {
-        // The node needs a message's age, because a message from a rehearsal may wait here until after its end. Send a
-        // duration, because this machine's date may be wrong. Only a provider's timestamp is sent as a time.
+        // The node needs a message's age, because a message sent during a rehearsal may wait here until the rehearsal
+        // is over. Send a duration, because this machine's date may be wrong. Only a provider's timestamp is sent as
+        // a time.
         let waited_ms = now_ms().saturating_sub(submission.sent_at.unwrap_or(submission.at));
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };

@@ -24,7 +24,7 @@ const ID_FIELDS: [&str; 4] = ["messagesid", "messageid", "message_id", "id"];
 const SENT_AT_FIELDS: [&str; 2] = ["sent_at", "receivedat"];
 /// Time fields in other formats. They are used only to distinguish messages.
 const TIME_FIELDS: [&str; 3] = ["time", "timestamp", "message-timestamp"];
-/// Without an id or a time, equal texts from one sender within one such period count as one message.
+/// If a provider sends no id or time, a sender's equal texts in one period of this length count as one message.
 const REPEAT_PERIOD_MS: u64 = 60_000;
 /// The longest text that a node accepts fits into this many UCS-2 segments.
 const SEGMENTS_MAX: usize = 32;

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-/// Digits of a phone number with its country code. Short codes have fewer, and E.164 allows no more.
+/// Length of a phone number with its country code. The minimum excludes short codes; the maximum is that of E.164.
 const NUMBER_DIGITS: RangeInclusive<usize> = 9..=15;
 /// An alphanumeric sender has up to 11 characters, but a provider may add a prefix.
 const NAME_CHARACTERS_MAX: usize = 32;

@@ -202,7 +202,7 @@ impl State {
         }
     }
 
-    /// Removes expired identities and quotas. It writes no record, because they expire again after a restart.
+    /// Removes expired identities and quotas. No journal record is needed: after a restart they are removed again.
     pub(super) fn expire(&mut self, now: u64) {
         while let Some(oldest) = self.order.front().and_then(|oldest| self.arrivals.get(oldest))
             && !is_within(oldest.at, now, RETENTION_MS)

@@ -91,7 +91,8 @@ impl AttachmentStore {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
-            // Fail even with `take_over`. Any copy of the bucket would have an owner note, so the address is wrong.
+            // A missing owner note means a wrong address, because even a copy of the bucket has one. So fail despite
+            // `take_over`.
             Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(
@@ -151,7 +152,7 @@ impl AttachmentStore {
         self.state.lock().scrub.as_ref().filter(|_| in_bucket).map(summary)
     }
 
-    /// This node's statistics. While there is a bucket, only its scrub can tell that an attachment is lost.
+    /// This node's statistics. While a bucket is in use, the number of lost attachments comes from the bucket's scrub.
     pub fn statistics(&self) -> AttachmentStatus {
         let local = self.cluster.attachment_status();
         if self.choice().storage == Storage::Nodes {

@@ -53,8 +53,8 @@ impl ConfirmationCache {
 }
 
 impl AttachmentStore {
-    /// Checks that the bucket has the attachments of these items. For an attachment that the result omits, the voters
-    /// check their own disks instead.
+    /// Checks that the bucket has the attachments of these items. If the result has no entry for an attachment, the
+    /// voters check their own disks instead.
     pub async fn hold(&self, items: &[Item]) -> BucketChecks {
         let ids = referenced_by(items);
         if ids.is_empty() {

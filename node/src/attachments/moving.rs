@@ -26,8 +26,8 @@ impl AttachmentStore {
         let mut drained_index = None;
         loop {
             let (choice, files) = (self.choice(), self.cluster.attachment_status());
-            // Use the file count to avoid scanning all directories. The count misses files that an operator copied in,
-            // so scan once for each storage choice even if it is 0.
+            // Skip the directory scan while the file count is 0. But scan once after each change of storage, because
+            // the count misses files that an operator copied in.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
             let must_copy =
                 !self.cluster.settings().edge && self.state.lock().copied_index != Some(choice.index);

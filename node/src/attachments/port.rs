@@ -283,7 +283,7 @@ impl Attachments for AttachmentStore {
                 (self.cluster.list_attachments(after, limit).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
-                // Cut the merged page at the lower of the two last ids. Beyond that id, one source is not listed yet.
+                // End the merged page where the first of the two lists ends. Beyond that id, it could have gaps.
                 let end = ids.last().into_iter().chain(in_bucket.last()).min().copied();
                 ids.extend(in_bucket);
                 ids.retain(|id| Some(*id) <= end);

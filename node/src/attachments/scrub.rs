@@ -21,7 +21,7 @@ use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavai
 
 /// Interval between saves of the position.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
-/// Limit for the attachments referenced by forms that one step checks. It exceeds the bucket listing's page size.
+/// Limit for the referenced attachments checked in one step. It exceeds the page size of the bucket's listing.
 const NAMED_MAX: usize = 2_048;
 /// Limit for damaged attachments that are listed by id.
 const DAMAGED_MAX: usize = 1_000;
@@ -137,7 +137,7 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// The referenced attachments in a page's id range. Shortens the range if they reach `NAMED_MAX`.
+    /// The attachments in a page's id range that forms reference. Shortens the range to hold at most `NAMED_MAX`.
     fn named(&self, after: Option<AttachmentId>, page: &mut Page) -> Result<Vec<AttachmentId>, BucketError> {
         let mut named = self.store.cluster.view().attachments(after, NAMED_MAX).map_err(unavailable)?;
         if let Some(last) = named.get(NAMED_MAX - 1) {
@@ -248,7 +248,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scrub_counters_read_from_the_bucket_saturate_instead_of_overflowing() {
+    fn scrub_counters_saturate_instead_of_overflowing() {
         let huge = ScrubCounts { intact: u64::MAX, bytes: u64::MAX, missing: u64::MAX, damaged: u64::MAX };
         let mut progress = ScrubProgress { passes: u64::MAX, running: huge, ..ScrubProgress::default() };
         for finding in [Finding::Intact(1), Finding::Missing, Finding::Damaged] {

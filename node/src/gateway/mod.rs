@@ -223,8 +223,8 @@ impl Commands for Gateway {
 }
 
 impl Gateway {
-    /// Refuses a form with `CountKind::Unmarked` below its feature level. A leader on release 0.3.0 could not decode
-    /// it, and all other forms forwarded in the same frame would fail too.
+    /// Refuses a form with `CountKind::Unmarked` while the feature level is too low for that kind. A leader on release
+    /// 0.3.0 could not decode the form, and all other forms forwarded in the same frame would fail too.
     fn above_level(&self, item: &Item) -> Option<Answer> {
         let Command::OnForm { step, .. } = &item.command else { return None };
         step.submission().filter(|submission| submission.count_kind == CountKind::Unmarked)?;

@@ -28,7 +28,7 @@ impl Gateway {
         Self::check("stopping", !stopping, texts::node_stopping)
     }
 
-    /// The failed readiness checks of the public and officer listeners, as lines and as causes.
+    /// The failed readiness checks of the public and officer listeners: their English texts, and their causes.
     pub(super) fn not_ready(&self) -> (Vec<String>, Vec<Option<Cause>>) {
         let officer = if self.serves_officers() { self.ready_officer() } else { Vec::new() };
         let failed = self.ready_public().into_iter().chain(officer);

@@ -31,7 +31,7 @@ use self::key_file::KeyFile;
 /// How often a node checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The poll interval once the state has been unchanged for this long. A state change ends the wait early.
+/// After this long without a state change, polling slows down to this interval. A state change ends the wait early.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The pauses between two checks for work.
@@ -166,8 +166,9 @@ impl Round {
         Ok((same && stated.at <= own.at && has_history(&self.view, &stated)?).then_some(stated))
     }
 
-    /// Whether the leader should open a draft, a checkpoint that still collects signatures. True if this node refused
-    /// the current draft, or if there is none and no signed checkpoint matches the current log and keys.
+    /// Whether the leader should open a draft, a checkpoint that still collects signatures. An existing draft is
+    /// replaced only if this node refused it. Otherwise a draft is needed unless the signed checkpoint matches the
+    /// current log and keys.
     fn needs_draft(&self, kind: CheckpointKind, refused: &str) -> bool {
         let checkpoints = self.signatures.of(kind);
         if let Some(draft) = &checkpoints.draft {

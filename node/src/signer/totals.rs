@@ -28,7 +28,7 @@ const INTERVAL_MAX: Duration = Duration::from_secs(8);
 const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
 /// Niceness of a recomputation that is not late. It equals that of the public threads.
 const NICENESS: i32 = 10;
-/// The leader recomputes a prepared checkpoint that has waited this long for the previous one to be signed.
+/// The leader's next checkpoint waits until the previous one is signed. If that takes this long, it is recomputed.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
@@ -89,8 +89,8 @@ impl Progress {
         }
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
-        // A rebuild from index 0 stays at low priority even when late, so that it does not slow down officers. It reads
-        // all forms, which takes minutes, and a node with a wrong state repeats it.
+        // A rebuild from index 0 reads all forms and takes minutes, and a node with a wrong state keeps repeating it.
+        // So it stays at low priority even when the totals are late, or it would slow down officers.
         let may_wait = || self.index == 0 || Instant::now() < self.deadline;
         let mut low_priority_time = Duration::ZERO;
         if may_wait() {
@@ -110,7 +110,7 @@ impl Progress {
         let (checkpoints, now) = (&round.signatures.totals, round.statement());
         let may_open = round.needs_draft(CheckpointKind::Totals, &self.refused);
         let newest = checkpoints.draft.as_ref().or(checkpoints.signed.as_ref());
-        // The keys may have changed, or another leader may have opened a later checkpoint.
+        // Discard `next` if it is too old, the keys have changed, or another leader has opened a later checkpoint.
         let is_stale = may_open && self.due.elapsed() > NEXT_AGE_MAX;
         self.next.take_if(|(next, _)| {
             is_stale || next.keys != now.keys || newest.is_some_and(|newest| newest.index >= next.index)

@@ -12,7 +12,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 pub use self::log::LogControl;
 pub use self::traces::Traces;
 
-/// Installs the subscriber. [`Traces`] sends the last spans when it is finished.
+/// Installs the subscriber. Call `finish` on the returned [`Traces`] to send the last spans.
 pub fn install(settings: &Settings) -> Result<(Traces, LogControl), Failure> {
     let (control, lines) = LogControl::new(&settings.telemetry)?;
     let (traces, layer) = Traces::start(&settings.telemetry, &settings.node.name)?;

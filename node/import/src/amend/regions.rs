@@ -141,7 +141,8 @@ impl Plan {
     }
 }
 
-/// The name of the target region. A new region may already exist with the same name, left by an interrupted run.
+/// The name of the target region. A target that should be new may already exist if it has the expected name, because an
+/// interrupted run may have created it.
 fn target_name(
     source: &RegionPage,
     to: RegionCode,

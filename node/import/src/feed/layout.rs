@@ -1,4 +1,5 @@
-//! Which columns of a table hold the station and the form's boxes (its number fields): Rakit's own, or mapped ones.
+//! Finds the columns that hold the station and the form's boxes (its number fields). The columns have either Rakit's
+//! own names or the names in a `--columns` file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,7 +76,7 @@ impl Layout {
         if numbering.is_some() {
             layout.options_to_check.clear();
         } else if !numbering::is_in_ballot_order(&contest.options) {
-            // Remove the `suara_pN` names, so that a later header in the file cannot use them.
+            // Remove the ambiguous `suara_pN` names, so that a second header in the file cannot use them.
             for column in &mut layout.shape.columns {
                 column.names.retain(|name| !numbering::is_numbered(name));
             }

@@ -187,8 +187,8 @@ fn form(counts: &[Option<u32>], votes: Vec<u32>) -> Form {
     }
 }
 
-/// Marks all-zero parts as unknown, because KPU's feed of 2024 writes zeros for a part that it did not read. A turnout
-/// of zero is kept only if there are no votes.
+/// Marks a part of the form as unknown if all its boxes are zero: KPU's feed of 2024 writes zeros for a part that it
+/// did not read. A turnout of zero is kept only if there are no votes and the registered voters are known.
 fn forget_zeros(form: &mut Form) {
     form.registered = form.registered.filter(|people| *people != People::default());
     let voted = form.votes_sum() > 0;

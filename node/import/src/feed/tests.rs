@@ -66,7 +66,7 @@ fn row_without_votes_yields_no_form() {
 }
 
 #[test]
-fn form_parts_with_empty_cells_are_unknown() {
+fn empty_cells_are_read_as_unknown() {
     let form = form("1101042002001,210,34,7,,,,,,,,,,,,,,,,,,,t,3");
     assert_eq!(form.votes, [210, 34, 7]);
     let unknown = (form.registered, form.turnout, form.valid, form.invalid, form.total);
@@ -81,7 +81,7 @@ fn all_zero_parts_and_sums_are_unknown() {
 }
 
 #[test]
-fn zero_sums_are_unknown_despite_known_turnout() {
+fn all_zero_sums_are_unknown_even_if_turnout_is_given() {
     let form = form("1101032003002,162,27,2,222,105,117,194,93,101,0,0,0,0,0,0,194,93,101,0,0,0,t,3");
     assert_eq!(form.registered, Some(people(105, 117, 222)));
     assert!(form.turnout.is_some());
@@ -89,7 +89,7 @@ fn zero_sums_are_unknown_despite_known_turnout() {
 }
 
 #[test]
-fn zero_turnout_is_unknown_despite_known_sums() {
+fn all_zero_turnout_is_unknown_even_if_sums_are_given() {
     let form = form("1101112009001,229,30,2,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,261,1,262,t,3");
     assert_eq!((form.registered, form.turnout), (None, None));
     assert_eq!((form.valid, form.invalid, form.total), (Some(261), Some(1), Some(262)));
@@ -116,7 +116,7 @@ fn zero_sums_are_kept_when_votes_are_zero() {
 }
 
 #[test]
-fn invalid_counts_and_station_codes_give_distinct_faults() {
+fn invalid_count_is_distinguished_from_invalid_station_code() {
     for wrong in ["-1", "1.5", "1.234", "100000", "x", "", "N/A"] {
         let read = read(&format!("1101012001001,{wrong},19,2,,,,,,,,,,,,,,,,,,,t,3"));
         let Content::WrongCount(fault) = read else { panic!("{wrong}: {read:?}") };
@@ -129,7 +129,7 @@ fn invalid_counts_and_station_codes_give_distinct_faults() {
 }
 
 #[test]
-fn repeated_station_is_a_duplicate_if_counts_match_and_malformed_if_not() {
+fn repeated_station_is_an_error_only_if_its_counts_differ() {
     let text = "kode_tps,suara_p1,suara_p2,suara_p3\n1101012001001,1,2,3\n11.01.01.2001.001,1,2,3.0\n1101012001001,1,2,4";
     let read = contents(text, None).unwrap();
     let [Content::Form(..), Content::Repeated(_), Content::Malformed(fault)] = read.as_slice() else {
@@ -139,7 +139,7 @@ fn repeated_station_is_a_duplicate_if_counts_match_and_malformed_if_not() {
 }
 
 #[test]
-fn header_with_unknown_option_or_incomplete_part_or_typo_is_refused() {
+fn header_that_would_lose_counts_is_refused() {
     for (more, named) in
         [("suara_p4", "suara_p4"), ("dpt_l,dpt_p", "dpt_j"), ("suara_tidk_sah", "suara_tidak_sah")]
     {
@@ -168,7 +168,7 @@ fn mapping_reads_one_row_per_box() {
 }
 
 #[test]
-fn numbered_columns_are_refused_where_position_and_ballot_number_differ() {
+fn ambiguous_vote_columns_are_refused_without_explicit_numbering() {
     let votes = |numbers: [u32; 3], columns: &str, numbering| {
         let mut contest = presidential();
         contest.options.iter_mut().zip(numbers).for_each(|(option, number)| option.order = number);

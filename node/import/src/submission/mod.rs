@@ -278,8 +278,8 @@ impl Sender<'_> {
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
                 return self.compare(submission, "linearizable").await;
             }
-            // The refusal may be replayed from before regions, stations or accounts were corrected, so resend with a
-            // new key.
+            // The cluster may have replayed an old refusal whose cause (a region, station or account) has since been
+            // fixed. So resend with a new key.
             RowDecision::Ended { code: Some(_), .. } if !submission.fresh => {
                 return Ok(Step::Again(submission.with_fresh_key()));
             }

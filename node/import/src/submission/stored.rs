@@ -31,8 +31,8 @@ fn kind_of(entry: &HistoryEntry) -> CountKind {
     entry.count_kind.as_deref().and_then(CountKind::parse).unwrap_or_default()
 }
 
-/// Whether an irregular count, such as a revote, has replaced the votes of `form`. An old file must not restore them.
-/// False if `kind` is a kind of count that the station has not had yet.
+/// Whether `form` has votes that a revote or another irregular count has replaced. An old file must not restore them.
+/// False if the station has had no count of the given `kind`.
 fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
     if kind.is_some_and(|kind| page.history.iter().all(|entry| kind_of(entry) != kind)) {
         return false;
@@ -70,7 +70,8 @@ impl Sender<'_> {
         }
         let mut completed = submission.item.form.clone();
         complete(&mut completed, stored);
-        // A row with different votes that lacks stored parts may be a second revote or recount, so do not fill them in.
+        // Fill the row's missing parts from the stored form only if both are the same count. An incomplete row with
+        // different votes may be a second revote or recount.
         let is_same_count =
             kind.is_none() || (kind == stored_kind && (same_votes || completed == submission.item.form));
         if is_same_count {

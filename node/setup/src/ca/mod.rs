@@ -160,7 +160,7 @@ impl Authority {
         peer.subject_alt_names.push(SanType::URI(uri));
         peer.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        // Use no IP address as the subject: OpenSSL would check an IPv4 address against the constraints as a DNS name.
+        // The subject must not be an IP address: OpenSSL would treat an IPv4 address as a DNS name in the constraints.
         let name = hosts.first().filter(|host| host.parse::<std::net::IpAddr>().is_err());
         let mut server = leaf(name.map_or("rakit server", String::as_str), hosts)?;
         server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];

@@ -41,9 +41,9 @@ struct RevocationRecord {
 }
 
 impl Authority {
-    /// Creates a second authority for the same cluster. It keeps the name constraints and adds `hosts`. An
-    /// unconstrained authority gets constraints only if `hosts` is not empty, because the names in use are unknown
-    /// here.
+    /// Creates a second authority for the same cluster, with the old one's name constraints plus `hosts`. If the old
+    /// one has no constraints and `hosts` is empty, the new one has none either, because the host names in use are
+    /// unknown here.
     pub fn rotate(directory: &Path, hosts: &[String]) -> Result<Self, Failure> {
         let shown = directory.display();
         undo_interrupted(directory)?;

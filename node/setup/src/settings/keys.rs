@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn misspelt_variables_warn_but_unrelated_ones_do_not() {
+    fn only_misspelt_variables_cause_a_warning() {
         for (name, meant) in [
             ("RAKIT_LIMITS_OFFICER_CONNECTION", "RAKIT_LIMITS_OFFICER_CONNECTIONS?"),
             ("RAKIT_CLUSTR", "RAKIT_CLUSTER?"),

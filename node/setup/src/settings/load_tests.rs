@@ -56,7 +56,7 @@ fn written_settings_omit_default_values() {
 }
 
 #[test]
-fn every_key_of_the_file_is_listed_and_can_be_overridden() {
+fn every_setting_can_be_overridden() {
     fn leaves(prefix: &str, value: &Value, found: &mut Vec<Override>) {
         let Value::Table(table) = value else {
             found.push(changed(prefix, &value.as_str().map_or_else(|| value.to_string(), str::to_owned)));
@@ -125,7 +125,7 @@ fn override_supplies_missing_required_key() {
 }
 
 #[test]
-fn invalid_override_names_its_origin() {
+fn error_for_invalid_override_names_its_origin() {
     let wrong = [changed("limits.public_threads", "many")];
     assert!(refusal(WHOLE, &wrong).starts_with("RAKIT_LIMITS_PUBLIC_THREADS: "));
     let unknown = [Override::from_flag("limits.public_thread=2").expect("KEY=VALUE")];

@@ -345,8 +345,8 @@ pub struct Telemetry {
     /// URL of an OpenTelemetry collector that takes traces over HTTP, such as `http://127.0.0.1:4318`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub otlp_endpoint: Option<String>,
-    /// Percentage of traces to send; all nodes sample the same ones. Default: 100. Optional, so that releases without
-    /// this key can read the file.
+    /// Percentage of traces to send; all nodes sample the same ones. Default: 100. Not written while unset, because
+    /// earlier releases refuse this key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub otlp_percent: Option<u8>,
 }

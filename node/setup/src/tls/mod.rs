@@ -71,8 +71,8 @@ pub fn provider() -> Arc<CryptoProvider> {
 }
 
 impl NodeTls {
-    /// Reads the files of `[tls]` and checks that they match: the authority belongs to a cluster and signed the peer
-    /// certificate, that certificate names a node of the cluster, and every key fits its certificate. Expiry is not
+    /// Reads and checks the files of `[tls]`. The authority must belong to a cluster. The peer certificate must be
+    /// signed by that authority and name a node of its cluster. Every key must fit its certificate. Expiry is not
     /// checked, so a node with expired certificates still serves plain HTTP pages.
     pub fn load(files: &settings::Tls) -> Result<Self, Failure> {
         let authority = certificates(&files.ca)?;
@@ -267,7 +267,7 @@ fn roots(path: &Path, authority: Vec<CertificateDer<'static>>) -> Result<RootCer
         let own = authority_cluster(&certificate).is_some();
         roots.add(certificate).map_err(|error| certificate_error(path, &error.to_string()))?;
         // Ignore the name constraints of a cluster's authority, so that an older `ca.pem` accepts a node that was added
-        // later. The constraints only protect other sites on phones.
+        // later. The constraints exist only so that phones do not trust the authority for other sites.
         if let Some(root) = roots.roots.last_mut().filter(|_| own) {
             root.name_constraints = None;
         }

@@ -122,7 +122,7 @@ fn key_of_another_certificate_is_refused() {
 }
 
 #[test]
-fn authority_reopens_and_never_overwrites_keys() {
+fn reopened_authority_never_overwrites_keys() {
     let directory = tempfile::tempdir().expect("directory");
     let made = Authority::create(directory.path(), "Pemilu 2024").expect("authority");
     let opened = Authority::open(directory.path()).expect("opens");

@@ -70,7 +70,7 @@ fn damaged_or_newer_journal_fails_to_open() {
 }
 
 #[test]
-fn compaction_keeps_state_and_removes_decided_texts() {
+fn compaction_removes_only_the_texts_of_finished_messages() {
     let (directory, (_, mut messages)) = (tempfile::tempdir().unwrap(), commits());
     let (mut journal, _) = Journal::open(directory.path()).unwrap();
     assert!(Journal::open(directory.path()).is_err(), "the directory is locked");

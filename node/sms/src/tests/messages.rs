@@ -48,7 +48,7 @@ fn late_duplicate_part_gets_no_answer_or_reminder() {
 }
 
 #[test]
-fn resent_part_of_rejected_form_is_kept_two_days_for_the_other_part() {
+fn rejected_form_can_be_resent_with_parts_two_days_apart() {
     let mut messages = empty();
     messages.receive(message("a", OFFICER, PARTS[0]), 0, NOW);
     let number = messages.receive(message("b", OFFICER, PARTS[1]), 0, NOW).unwrap();
@@ -91,7 +91,7 @@ fn answers_to_unauthenticated_senders_are_rate_limited() {
 }
 
 #[test]
-fn messages_above_the_sender_limit_are_dropped_and_recorded_as_one_rejection() {
+fn flood_from_one_sender_is_recorded_as_one_rejection() {
     let mut messages = empty();
     for waiting in 0..10 {
         messages.receive(message(&waiting.to_string(), OFFICER, &"\u{e9}".repeat(900)), waiting, NOW);
@@ -103,7 +103,7 @@ fn messages_above_the_sender_limit_are_dropped_and_recorded_as_one_rejection() {
 }
 
 #[test]
-fn answer_uses_send_url_only_if_no_http_response_awaits_it() {
+fn answer_prefers_an_open_http_request_to_the_send_url() {
     for (has_send_url, is_awaited, in_response) in
         [(true, true, true), (true, false, false), (false, false, true)]
     {

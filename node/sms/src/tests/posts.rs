@@ -48,7 +48,7 @@ fn all_provider_formats_parse_to_the_same_message() {
 }
 
 #[test]
-fn other_events_and_incomplete_posts_are_not_messages() {
+fn status_events_and_incomplete_requests_yield_no_message() {
     let error = |body: &[u8]| parse(&head("", &[]), body, NOW).unwrap_err();
     assert_eq!(error(br#"{"event": "sms:sent", "payload": {"phoneNumber": "1"}}"#), PostError::OtherEvent);
     for body in [&b""[..], b"[]", b"{\"from\": \"1\"", b"from=1", b"text=1&from=", b"\xff%=%f"] {
@@ -90,7 +90,7 @@ fn options(url: &str, body: Option<&str>) -> SendOptions {
 }
 
 #[test]
-fn send_url_escapes_answer_for_query_form_and_json() {
+fn answer_is_escaped_in_query_string_and_request_body() {
     let request =
         |url, body| options(url, body).parse().unwrap().unwrap().request("+62", "a&\"{to}").unwrap();
     let (places, escaped) = ("to={to}&text={text}", "to=%2B62&text=a%26%22%7Bto%7D");
@@ -127,7 +127,7 @@ fn provider_response_must_contain_expected_text() {
 }
 
 #[test]
-fn segments_are_joined_in_any_order_and_stale_segments_are_discarded() {
+fn segments_of_one_message_are_joined_in_any_arrival_order() {
     let whole = |segments: &[(u32, &str, u64)]| {
         let mut messages = Messages::new(State::default(), 600, true);
         for (id, (number, text, later)) in segments.iter().enumerate() {

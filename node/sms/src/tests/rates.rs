@@ -18,7 +18,7 @@ fn filled(rate: usize, in_flight_max: usize) -> (Lanes, Sender, Sender) {
 }
 
 #[test]
-fn sender_normalises_phone_numbers() {
+fn phone_numbers_of_senders_are_normalised() {
     for text in [OFFICER, "081234567890", "6281234567890", "006281234567890", " 62 812-3456-7890"] {
         assert_eq!(Sender::parse(text).as_str(), OFFICER);
     }
@@ -29,7 +29,7 @@ fn sender_normalises_phone_numbers() {
 }
 
 #[test]
-fn lane_keeps_sender_order_and_rate() {
+fn messages_of_a_sender_leave_in_order_within_its_rate_limit() {
     let (mut lanes, one, _) = filled(2, 8);
     assert_eq!(started(&mut lanes, 0), [1, 4]);
     lanes.finish(&one, &Attempt::Done(()), 0);
@@ -52,7 +52,7 @@ fn throttled_sender_does_not_delay_others() {
 }
 
 #[test]
-fn failed_attempts_double_the_pause_and_alternate_between_senders() {
+fn retries_back_off_exponentially_while_senders_take_turns() {
     let (mut lanes, ..) = filled(60, 1);
     let (mut now, mut attempts) = (0, Vec::new());
     while attempts.len() < 8 {

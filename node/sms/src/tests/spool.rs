@@ -80,7 +80,7 @@ fn inbox_joins_parts_despite_unordered_timestamps() {
 }
 
 #[test]
-fn staged_answer_enters_outbox_after_a_crash_only_if_the_journal_marked_it() {
+fn crash_recovery_moves_only_committed_answers_to_the_outbox() {
     let spool = spool();
     let answer = |number| Answer {
         number,

@@ -23,7 +23,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use uuid::Uuid;
 
-/// Timeout without any response.
+/// The command gives up when no node has answered for this long.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// Entries per page of the API, and the limit for the entries of all pages together.
 const PAGE: usize = 1_000;

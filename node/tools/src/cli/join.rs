@@ -138,8 +138,8 @@ fn join(
     Ok((answer.id, moved_paths))
 }
 
-/// The non-empty directories, which must be moved away. Fails if there is one and `replaces` is false, or if one is a
-/// mount point.
+/// The non-empty directories, which must be moved away. Such a directory is an error if `replaces` is false or if it is
+/// a mount point.
 fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failure> {
     let mut occupied = Vec::new();
     for path in paths {

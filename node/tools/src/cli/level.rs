@@ -93,7 +93,7 @@ impl Levels {
         Some(self.possible()).filter(|possible| self.active > 0 && *possible > self.active)
     }
 
-    /// Whether neither this program nor any member is known to support a higher level.
+    /// Whether the active level is the highest that this program or any member is known to support.
     fn is_newest(&self) -> bool {
         let mut known = self.members.iter().filter_map(|member| member.levels);
         self.active >= tally::LEVEL_NEWEST && known.all(|levels| levels.newest <= self.active)
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn feature_level_is_not_newest_if_command_or_member_supports_a_higher_one() {
+    fn feature_level_is_newest_only_if_no_higher_one_is_known() {
         assert!(cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), None]).is_newest());
         assert!(!cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), Some(LEVEL_NEWEST + 1)]).is_newest());
         assert!(!cluster(2, [Some(2), Some(2)]).is_newest());

@@ -42,7 +42,7 @@ pub fn man(arguments: &ManArguments, command: Command, output: &Output) -> Resul
     let shown = directory.display();
     let failed = |error| write_failure(directory, &error);
     std::fs::create_dir_all(directory).map_err(failed)?;
-    // Subcommands get their own and the global flags only when the command is built.
+    // Build the command first. Only then do subcommands have all their flags, including the global ones.
     let mut command = command;
     command.build();
     let count = pages(&command, "rakit", directory).map_err(failed)?;

@@ -26,7 +26,7 @@ const STATUS_MAX: Duration = Duration::from_secs(3);
 /// Longest wait for a call that reaches the bucket.
 const BUCKET_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// The command gives up when a node fails or is silent for this long and the move stalls. Longer than a node's restart.
+/// How long the move may stall on a failing or silent node before the command gives up. Longer than a node's restart.
 const STALL_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]

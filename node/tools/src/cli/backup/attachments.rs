@@ -48,7 +48,7 @@ fn read_to_copy(source: &Path, output: &Output) -> io::Result<Option<Vec<u8>>> {
             output.note(&text!("{shown}: rusak, tidak disalin", "{shown}: is damaged and is not copied"));
             Ok(None)
         }
-        // The node removes attachments that no form references.
+        // A missing file is no error: the node may have just removed it because no form references it.
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         read => read,
     }

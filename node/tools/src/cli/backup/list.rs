@@ -80,7 +80,7 @@ impl Pruning {
             if self.directory.is_intact(id) {
                 return Some(self.directory.manifest(id).map_err(|error| data::refused(&error)));
             }
-            // Only the checksum file may be damaged. If the manifest still decodes, its objects are kept.
+            // The damage may be limited to the checksum file. So keep the objects if the manifest still decodes.
             BackupManifest::decode(&std::fs::read(place.dir().join(format!("backups/{id}.manifest"))).ok()?)
                 .ok()
                 .map(Ok)

@@ -63,7 +63,7 @@ pub(super) enum Freshness {
     Unconfirmed,
 }
 
-/// A backup's manifest and freshness, both while a node offers the backup and after it is stored.
+/// The manifest and freshness of an offered or stored backup.
 pub(super) struct Backup {
     pub(super) manifest: BackupManifest,
     pub(super) freshness: Freshness,

@@ -1,6 +1,6 @@
 //! `rakit backup DIR`: takes an incremental backup.
 //!
-//! Invariant: a backup has every write that was acknowledged before the command began. Otherwise a warning is printed.
+//! Invariant: the command warns unless the backup has every write that was acknowledged before the command began.
 
 use std::path::Path;
 use std::sync::Arc;

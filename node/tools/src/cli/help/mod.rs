@@ -73,7 +73,7 @@ mod tests {
 
     fn check_languages(command: &Command) {
         let name = command.get_name();
-        // The flags of the demo choose their language with `text!`.
+        // Skip the demo's flags: their help texts choose the language with `text!`.
         let flags = || command.get_arguments().filter(|_| name != "demo");
         let about = command.get_about().expect(name);
         for text in flags().filter_map(Arg::get_help).chain([about]) {
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_are_unique_and_cluster_flags_are_shared() {
+    fn commands_have_no_duplicate_or_missing_flags() {
         check_options(&into_language(super::super::Cli::command(), Language::Indonesian));
     }
 

@@ -79,7 +79,7 @@ async fn store(
 ) -> Result<u64, Failure> {
     let mut issued = arguments.codes.as_deref().map(CodeStore::open).transpose()?.unwrap_or_default();
     let bodies = accounts::bodies(&list.rows, arguments.reset, &mut issued)?;
-    // A code must be on disk before the cluster requires it from an officer.
+    // Save the codes before sending their hashes, so that a crash cannot lose a code that an officer needs.
     issued.save()?;
     let bar = progress(u64::try_from(list.rows.len()).ok());
     for body in &bodies {

@@ -150,7 +150,8 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     Ok(())
 }
 
-/// Sends the regions from the top down, so that a rerun after a failure finds the new sums stored and keeps them.
+/// Sends parents before children. If the import fails halfway, the parents already have their new sums, and a rerun
+/// keeps those.
 async fn send(client: &Client, arguments: &Arguments, totals: Totals) -> Result<Defined, Failure> {
     let regions =
         totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });

@@ -199,7 +199,7 @@ async fn admit(
     let authority = authority.certificate_pem();
     let answer = JoinAnswer { id, edge, epoch, peer_certificate, server_certificate, authority };
     if let Err(error) = client.answer_invitation(invitation, &answer).await {
-        // Without its certificates the member can never start. The first error is the one to report.
+        // Remove the member, which can never start without its certificates. If that fails, report the first error.
         drop(client.remove_member(id, None).await);
         return Err(CallError::from(error).into());
     }
