@@ -64,7 +64,7 @@ impl ComplaintLimiter {
         Ok(place)
     }
 
-    /// Reverses the count for a complaint that was admitted here but shed later.
+    /// Takes a complaint off the counters, because it was shed after this limiter had admitted it.
     pub(crate) fn refund(&self, address: IpAddr) {
         let mut counts = self.counts.lock();
         counts.node = counts.node.decremented();

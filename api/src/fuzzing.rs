@@ -69,7 +69,7 @@ fn all_integers(value: &Value) -> bool {
     }
 }
 
-/// Checks that a parsed form survives a round trip with all keys written.
+/// Checks that a parsed form is unchanged after it is written as JSON, with all keys, and parsed again.
 fn report(value: &Value, contest: Option<&Contest>) {
     let Ok(submission) = submission::TallyBody::parse(value, contest) else { return };
     let Some(contest) = contest else { return };

@@ -21,7 +21,7 @@ struct Entry {
     expires_at: LogTime,
     request: Option<JoinBody>,
     answer: Option<JoinAnswer>,
-    /// Whether the new node has started to join and not finished. Outlives the entry.
+    /// Whether the new node has started to join and not finished. It is still read after the invitation expires.
     unfinished: Arc<AtomicBool>,
 }
 

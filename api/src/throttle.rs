@@ -153,7 +153,7 @@ mod tests {
     const THERE: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
 
     #[test]
-    fn five_failures_block_account_at_address_until_window_ends() {
+    fn five_failed_sign_ins_temporarily_block_an_account_at_one_address() {
         let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         for _ in 0..FAILURES_PER_ACCOUNT_MAX {
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn failures_from_many_addresses_block_no_other_address() {
+    fn address_without_failures_is_never_blocked() {
         let table = FailureTable::new([7; 16], AddressLimits::default());
         let now = LogTime(1_000_000);
         let address = |number: u32| IpAddr::V4(Ipv4Addr::from_bits(0x0a00_0000 + number));

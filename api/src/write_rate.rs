@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn write_limit_blocks_station_account_until_window_ends() {
+    fn station_account_over_its_write_limit_must_wait() {
         let table = WriteRateLimiter::default();
         let officer = account(Scope::Station(StationCode::parse("3175091001087").unwrap()));
         for _ in 0..CORRECTIONS_MAX {

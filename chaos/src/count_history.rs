@@ -201,7 +201,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn history_finds_form_by_index_and_indexes_by_totals() {
+    fn count_history_can_be_searched_by_log_index_or_by_totals() {
         let history = some();
         assert_eq!(history.row("3101011001002", 11), Row { revision: 1, held: true, votes: vec![20, 1, 0] });
         assert_eq!(history.row("3101011001002", 6), Row::default());

@@ -49,7 +49,7 @@ pub enum Rejection {
     /// A number is too large for a box of the form.
     TooLarge {
         digits: String,
-        /// The largest one allowed.
+        /// The largest number that a box allows.
         count_max: u32,
     },
     /// The typed total is not the sum of the valid and invalid votes.
@@ -223,7 +223,7 @@ pub struct Acceptance<'a> {
     /// The votes in the order of the paper.
     pub votes: Vec<u32>,
     pub invalid: Option<u32>,
-    /// Whether a rule holds the form, which keeps it out of the sums.
+    /// Whether the form is held (kept out of the sums) because it breaks a rule.
     pub held: bool,
     /// The newest revision, if this form has since been replaced.
     pub replaced_by: Option<u32>,

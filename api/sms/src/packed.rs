@@ -22,7 +22,7 @@ const DAY_BITS: u32 = 16;
 const STATION_BITS: u32 = 44;
 const TIME_BITS: u32 = 42;
 const RULE_BITS: u32 = 32;
-/// Bits of a length, a width or an order.
+/// Bits of a field that holds a length, a bit width or the order of a Golomb code.
 const SIZE_BITS: u32 = 5;
 
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -19,7 +19,7 @@ const CHECKSUM_CHARACTERS: usize = 3;
 /// Maximum content characters in a single-part message, and in each part of a multi-part message.
 const SINGLE_PIECE_MAX: usize = 152;
 const PIECE_MAX: usize = SINGLE_PIECE_MAX - GROUP_CHARACTERS;
-/// A word with more letters is not typed by hand, so its text counts as a damaged message from the entry app.
+/// Longest word that a person would type. A text with a longer word is taken to come from the entry app.
 const WORD_LETTERS_MAX: usize = 30;
 
 /// A message with a valid checksum.

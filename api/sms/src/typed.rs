@@ -1,7 +1,7 @@
 //! Parses a form that an officer typed on any phone.
 //!
-//! Invariant: the parser never guesses when it repairs a typo. The check digit protects the code, and the typed total
-//! protects all counts.
+//! Invariant: the parser repairs only unambiguous typos. The check digit protects the printed code, and the typed total
+//! protects all vote counts.
 
 use tally::contest::Contest;
 use tally::form::Form;

@@ -1,4 +1,4 @@
-//! A position in the list of sessions that does not reveal a session's id.
+//! A pagination cursor for the list of sessions. It does not reveal a session's id.
 //!
 //! Invariant: neither a cursor nor the page that follows any cursor shows more than four bytes of an id. If a cursor
 //! could start the scan at any id, a client could find the other bytes by bisection. Ids must stay secret, because
@@ -10,7 +10,7 @@ use super::token::public_name;
 
 const PREFIX_BYTES: usize = 4;
 
-/// The first four bytes of the id of a page's last session, followed by part of a hash of that id.
+/// Identifies a page's last session: the first four bytes of its id, followed by part of the id's hash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct SessionCursor(pub [u8; 16]);
 
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_with_equal_prefix_share_a_scan_start_but_have_distinct_cursors() {
+    fn cursor_distinguishes_session_ids_with_the_same_prefix() {
         let [first, second] = [1, 2].map(|last| SessionId((u128::MAX - last).to_be_bytes()));
         let cursor = SessionCursor::of(first);
         assert_eq!(cursor.scan_start(), SessionCursor(second.0).scan_start());

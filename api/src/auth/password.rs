@@ -42,7 +42,7 @@ impl PasswordQueue {
         Ok(real && matched)
     }
 
-    /// Hashes passwords in order. A password that matches its existing hash keeps it, so its account is unchanged.
+    /// Hashes passwords in order. An existing hash that matches its password is reused, so the account is unchanged.
     pub async fn hash_all(&self, passwords: Vec<(String, Option<String>)>) -> Result<Vec<String>, Problem> {
         let _place = self.place()?;
         let mut hashes = Vec::with_capacity(passwords.len());
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn costly_or_foreign_hashes_are_refused() {
+    fn password_hash_with_excessive_cost_or_other_algorithm_is_refused() {
         let hashed = hash("x").expect("a hash");
         let costly = hashed.replace("m=19456", "m=4194304");
         let other = hashed.replace("argon2id", "argon2i");

@@ -24,7 +24,8 @@ pub(super) async fn amend(
     let (parts, key, value) = read_request(request).await?;
     let (reason, amendments) = amendments::AmendmentsBody::parse(&value)?;
     allowed(&caller)?;
-    // Check the feature level here: a leader on an earlier release cannot decode the command, so it gives no reason.
+    // Check the feature level before proposing. A leader on an earlier release cannot decode the command, so it could
+    // not explain the refusal.
     let level = state.linearizable().await?.ledger()?.level;
     if amendments.iter().any(|amendment| level < amendment.level_required()) {
         return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));

@@ -15,7 +15,7 @@ pub(super) async fn json_body(request: Request) -> Result<Value, Problem> {
     precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
 }
 
-/// Reads the JSON body of a write without a precondition, then its idempotency key.
+/// Reads a write that has no precondition: first its JSON body, then its idempotency key.
 pub(super) async fn read_write(
     request: Request,
     bytes_max: usize,

@@ -84,7 +84,7 @@ pub(super) async fn submit(
     request: Request,
 ) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
-    // Another site could use up a visitor's rate limit through their browser.
+    // Refuse cross-site requests. Otherwise another site could make a visitor's browser use up the rate limit.
     if foreign(request.headers(), request.uri()) {
         return Err(Problem::with_detail(Code::Forbidden, texts::complaint_cross_site()));
     }

@@ -1,7 +1,7 @@
 //! Streamed bodies for clients that may read slowly, such as attachments and exports.
 //!
-//! Invariant: a download holds one chunk in memory and one slot until its last byte is read or it falls below the
-//! minimum rate. Its length therefore bounds its duration.
+//! Invariant: a download holds one slot and keeps one chunk in memory. It ends when the client has read the last byte
+//! or reads below the minimum rate. So the size of a download bounds its duration.
 
 use std::net::IpAddr;
 use std::pin::Pin;

@@ -85,7 +85,7 @@ pub(super) async fn around<F: Future<Output = Response>>(
         api_http::without_body(&mut response);
     }
     if fresh {
-        // Freshness holds only for this request, so caches must not store the response, not even for an outage.
+        // The response is fresh enough only for this request. Caches must not store it, even for use in an outage.
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
     complete(state, &mut response, id);
@@ -122,7 +122,7 @@ fn key_of(header: Option<&HeaderValue>) -> Option<String> {
     (digits.len() == 32).then(|| digits.to_ascii_lowercase())
 }
 
-/// Whether a query limits staleness or waits for new data. Any percent-encoded parameter name counts as such.
+/// Whether a query limits staleness or waits for new data. Also true if any parameter name is percent-encoded.
 fn asks_for_freshness(query: &str) -> bool {
     const OPTIONS: [&str; 4] = ["consistency", "max_age_ms", "min_index", "wait_ms"];
     let names = query.split('&').map(|pair| pair.split('=').next().unwrap_or_default());

@@ -56,8 +56,8 @@ pub(super) async fn download(
     let Ledger { epoch, master_data, .. } = view.ledger()?;
     let stamp = ViewStamp::of(view.as_ref());
     drop(view);
-    // The version of the sums does not change when names or stations do. Only a file's log index shows whether it
-    // includes such changes.
+    // Require a minimum log index as well as a version of the sums. That version stays the same when names or stations
+    // change, so only a file's log index shows whether the file includes such changes.
     let index = match options.consistency {
         Consistency::Local => options.min_index.unwrap_or_default().max(master_data.index),
         Consistency::Bounded { .. } | Consistency::Linearizable => stamp.index,
@@ -110,7 +110,7 @@ async fn get_or_build(
     export.await.map_err(|failure| problem(failure, freshness.index))
 }
 
-/// The problem for an export that should have reached `index` and failed.
+/// The problem for a failed export. `index` is the minimum log index that the file had to have.
 fn problem(failure: Failure, index: u64) -> Problem {
     let overloaded = |detail| {
         let problem = Problem::with_detail(Code::Overloaded, detail);

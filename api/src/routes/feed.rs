@@ -152,7 +152,7 @@ fn write(view: &dyn StateView, query: FeedQuery) -> Result<EncodedFeedPage, Prob
         return Err(Problem::with_detail(Code::Gone, texts::history_replaced(current)));
     }
     let mut changes = view.changes(query.after, query.limit)?;
-    // A cursor beyond what this node has applied must not move back.
+    // The client's cursor may be ahead of this node's applied index. Do not move the cursor back.
     changes.next_after = changes.next_after.max(query.after);
     let (has_events, scanned) = (!changes.changes.is_empty(), changes.next_after);
     let response = page(ViewStamp::of(view), &api_reads::changes::render(view, changes)?)?;

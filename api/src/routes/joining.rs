@@ -50,7 +50,7 @@ pub(super) async fn answer(
     let first = invitations.unanswered(&id, now);
     let invitation = invitations.answer(&id, &answer, now)?;
     if let Some((expires_at, unfinished)) = first {
-        // `unanswered` returns no expired invitation.
+        // The subtraction cannot underflow, because `unanswered` never returns an expired invitation.
         let left = Duration::from_millis(expires_at.0 - now.0);
         let operations = Arc::clone(&state.ports().operations);
         tokio::spawn(remove_unfinished(operations, NodeId(answer.id), left, unfinished));

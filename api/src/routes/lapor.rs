@@ -188,8 +188,8 @@ async fn send(
             Redirect::to(&format!("/lapor/{}/{}?nomor={}", target.0, target.1, taken.number)).into_response()
         }
         Err(problem) => {
-            // A stored outcome is final for its key, so a corrected form needs a new key. A retryable failure keeps the
-            // key.
+            // An idempotency key keeps its stored outcome, so an edited complaint needs a new key. Reuse the key only
+            // after a retryable failure.
             let kept = if problem.code.retryable() { sent.text("kunci") } else { "" };
             render_refusal(&state, target, &headers, &filled, kept, &problem)
         }

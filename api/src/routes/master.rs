@@ -30,7 +30,7 @@ use super::credentials::{Credentials, credentials};
 use super::{HandlerState, json, precheck, replayed};
 use crate::auth::Caller;
 
-/// Limits per command on definitions and on their text bytes: far below the size of a log entry.
+/// Maximum definitions, and maximum bytes of their texts, in one command. Both keep it far below a log entry's limit.
 const CHUNK_ITEMS_MAX: usize = 500;
 const CHUNK_BYTES_MAX: usize = 64 * 1024;
 /// Size of a definition without its texts, in bytes.

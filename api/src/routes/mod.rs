@@ -264,7 +264,7 @@ impl HandlerState {
         queries.view(options).await.map_err(|error| self.read_problem(error, options))
     }
 
-    /// The problem for a failed read. An edge may lag far behind, so its problem links to a voter.
+    /// The problem for a failed read. If an edge node lags behind `min_index`, the problem includes a voter's URL.
     fn read_problem(&self, error: ReadError, options: ReadOptions) -> Problem {
         let operations = &self.ports().operations;
         if error != ReadError::Stale || options.min_index.is_none() || operations.serves_officers() {
@@ -340,7 +340,7 @@ impl ViewStamp {
         Self { index: view.index(), confirmed: view.confirmed() }
     }
 
-    /// Runs `read` on current data. Returns a stamp with the log index that `index` finds in the value, and the value.
+    /// Runs `read` on current data, and returns a stamp and the value. `index` extracts the log index from the value.
     fn now<T>(state: &HandlerState, read: impl FnOnce() -> T, index: impl FnOnce(&T) -> u64) -> (Self, T) {
         let confirmed = ConfirmationTime::by(|| state.ports().queries.freshness().leader_age_ms);
         let value = read();

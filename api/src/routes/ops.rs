@@ -48,13 +48,14 @@ async fn refuse_cross_site(request: Request, next: Next) -> Response {
     next.run(request).await
 }
 
-/// Enforces the role in an operator's certificate and logs each change. Loopback clients and nodes have no account.
+/// Enforces the role in an operator's certificate, and logs each request that changes something. Loopback clients and
+/// other nodes have no operator account, and pass unchecked.
 async fn enforce_role(request: Request, next: Next) -> Response {
     let Some(account) = request.extensions().get::<OperatorAccount>() else { return next.run(request).await };
     let (method, path) = (request.method(), request.uri().path());
     let matched = request.extensions().get::<MatchedPath>();
     let access = matched.and_then(|matched| routes::access(Listener::Ops, matched.as_str(), method));
-    // The table of routes lacks pages and unknown paths or methods, so their role is derived from method and path.
+    // Pages and unknown requests are not in the table of routes. For them, method and path decide the required role.
     let needed =
         if let Some(Access::Operator(role)) = access { role } else { OperatorRole::needed_for(method, path) };
     if account.role < needed {

@@ -1,7 +1,7 @@
 //! Checks that run before a command is proposed.
 //!
-//! Invariant: the state machine repeats these checks when it applies the command; they only keep doomed commands out of
-//! the log. A refusal that newer data could overturn is first confirmed in a linearizable view.
+//! Invariant: these checks only keep doomed commands out of the log. The state machine repeats them when it applies the
+//! command. A refusal that newer data could overturn is first confirmed in a linearizable view.
 
 use std::time::Duration;
 

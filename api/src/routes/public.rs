@@ -1,7 +1,7 @@
 //! The `public` listener: nothing here can change the state.
 //!
-//! Invariant: each request that is not for a cached page holds one of its address's few slots until the response is
-//! read. An address that uses all its slots gets 429; other addresses are unaffected.
+//! Invariant: each client address has a few slots. A request holds one until its response is read, unless it is for a
+//! cached page. An address that uses all its slots gets 429; other addresses are unaffected.
 
 use std::sync::Arc;
 

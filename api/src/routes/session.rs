@@ -120,9 +120,9 @@ fn code_proof(username: &str, code: &str, account: Option<&Account>, attempt: Re
     digest.filter(|_| fits).map(|digest| Proof::Code { digest, attempt })
 }
 
-/// Whether the attempt has a valid one-time code. A whole district may share one address, so earlier failures never
-/// block such a code: its 80 random bits cannot be guessed. Accounts with a second factor stay blocked, because a TOTP
-/// code can be guessed. Reads only local state, so a blocked address costs the cluster nothing.
+/// Whether the attempt has a valid one-time code. Such a code works even from a blocked address, because a whole
+/// district may share the address. That is safe, because the code's 80 random bits cannot be guessed. A TOTP code can
+/// be guessed, so accounts with a second factor stay blocked. Reads only local state, so it costs the cluster nothing.
 fn has_right_code(state: &HandlerState, offered: &session::Credential, attempt: RequestKey) -> bool {
     let session::Secret::Code(code) = &offered.secret else { return false };
     let account = state.ports().queries.local().and_then(|view| view.account_named(&offered.username));

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_request_log_limits_lines_and_counts_suppressed() {
+    fn slow_request_log_counts_the_lines_that_it_suppresses() {
         let (slow, began) = (SlowRequests::default(), Instant::now());
         let logged = (0..1_000).filter(|_| slow.admit(began).is_some()).count();
         assert_eq!(logged, 10);

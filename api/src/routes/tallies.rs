@@ -74,8 +74,8 @@ fn parse_request(parts: &Parts, bytes: &[u8]) -> Result<FormWrite, Problem> {
     Ok(FormWrite { key, precondition, fingerprint, body })
 }
 
-/// The problem for a write without a precondition: 428, unless its key is known. Such a write is never stored, so a
-/// known key was used for a different request.
+/// The problem for a write without a precondition: normally 428. Such a write is never stored. So if its idempotency
+/// key is stored, another request used the key, and the problem is `IdempotencyMismatch`.
 pub(super) async fn unconditional(state: &HandlerState, caller: &Caller, key: RequestKey) -> Problem {
     let view = match state.linearizable().await {
         Ok(view) => view,

@@ -1,7 +1,7 @@
 //! Writes about the transparency log: operators register witnesses and replace keys, witnesses send cosignatures.
 //!
-//! Invariant: a cosignature reaches the Raft log only if it is from a registered witness, and for a checkpoint of this
-//! log that is newer than the last one which that witness cosigned. So an anonymous client cannot cause a write.
+//! Invariant: an anonymous client cannot cause a write. A cosignature is proposed only if a registered witness made it.
+//! Its checkpoint must belong to this transparency log, and be newer than the witness's last cosigned checkpoint.
 
 use api_contract::dto::witnesses::WitnessBody;
 use api_contract::error::{Code, Problem};

@@ -26,8 +26,8 @@ pub fn normalised(text: &str) -> String {
 /// A column that the caller wants to read.
 #[derive(Clone, Debug)]
 pub struct Column {
-    /// The column's accepted names. Messages and [`crate::Row::cell`] use the first. If a file has two of them, the
-    /// earlier wins.
+    /// The column's accepted names. Messages and [`crate::Row::cell`] use the first. If a file has two of them, the one
+    /// that is earlier in this list wins.
     pub names: Vec<String>,
     pub required: bool,
     /// The column's name in one particular file. Overrides `names`.
@@ -62,7 +62,7 @@ pub struct Shape {
     pub skips_sums: bool,
 }
 
-/// How well a file fits a shape.
+/// How well a file's header matches the columns of a `Shape`.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Fit {
     /// Whether the file has all required columns.
@@ -85,7 +85,7 @@ pub struct Header {
     /// The number of cells up to the last named column.
     pub(crate) width: usize,
     pub(crate) converted: bool,
-    /// In a file of rejects, the number of cells before those of the original file.
+    /// In a file of rejects, the number of added columns that precede the original columns.
     pub(crate) reject_cells: usize,
 }
 
@@ -113,7 +113,7 @@ impl Spellings {
 }
 
 impl Header {
-    /// Finds the line and separator that fit best. If none fits, picks those that give the most cells.
+    /// Finds the line and separator that match `shape` best. If none matches, picks the pair that gives the most cells.
     pub(crate) fn find(input: &Input, shape: &Shape) -> Result<Self, Fault> {
         let spellings = Spellings::of(shape);
         let mut candidates = Vec::new();
@@ -270,7 +270,7 @@ impl Shape {
         Header::find(input, self).ok().map(|header| (header.line, header.names))
     }
 
-    /// How well a file fits.
+    /// How well a file's header matches the columns of this shape.
     pub fn fit(&self, input: &Input) -> Fit {
         Header::find(input, self).map(|header| header.fit()).unwrap_or_default()
     }

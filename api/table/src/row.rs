@@ -28,8 +28,8 @@ impl Table {
         let mut records = Records::new(input, header.separator);
         let (spellings, mut first_key) = (Spellings::of(shape), None);
         while let Some(record) = records.next()?.filter(|record| record.line < header.line) {
-            // The best header may belong to a second table. Refuse data above it instead of skipping that data as a
-            // title.
+            // The chosen header may belong to a second table in the file. The first table's rows must then be refused,
+            // not skipped as title lines.
             let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
             if has_key || is_row_of_counts(&record) {
                 let line = header.line;
@@ -146,7 +146,7 @@ impl Row {
         let sums = if self.header.shape.skips_sums {
             is_sum(key) || key.is_empty() && cells().any(is_sum)
         } else {
-            // Keys may be words here, so a row of sums must have only its label and numbers.
+            // This table's keys may be words. So a row is a row of sums only if it has just a sum label and numbers.
             let mut words = cells().filter(|cell| cell.contains(char::is_alphabetic));
             words.next().is_some_and(cell::is_sum_label) && words.next().is_none()
         };

@@ -105,7 +105,7 @@ fn all_file_formats_give_same_rows() {
 }
 
 #[test]
-fn faulty_row_reports_its_line_and_other_rows_are_still_read() {
+fn faulty_row_is_reported_without_stopping_the_read() {
     for (row, message) in [
         ("31,\"DKI,1", "line 3: a quote opens in this line"),
         ("31,DKI", "line 3: 2 cells, but the header has 3"),
@@ -126,7 +126,7 @@ fn faulty_row_reports_its_line_and_other_rows_are_still_read() {
 }
 
 #[test]
-fn faulty_file_reports_cause() {
+fn error_for_a_faulty_file_names_the_cause() {
     let cell = "<table:table-cell office:value-type=\"float\" office:value=\"1\" table:number-columns-repeated=\"9000\"/>";
     for (bytes, message) in [
         (
@@ -204,7 +204,7 @@ fn count_accepts_only_unambiguous_numbers() {
 
 proptest! {
     #[test]
-    fn escaped_text_round_trips_and_starts_no_formula(text in "[=+@a;' \"\t\n-]{0,12}") {
+    fn escaping_prevents_spreadsheet_formulas_and_is_reversible(text in "[=+@a;' \"\t\n-]{0,12}") {
         let escaped = cell::escaped(&text);
         prop_assert_eq!(cell::unescaped(&escaped), text.as_str());
         let formula = |part: &str| part.trim_start_matches([' ', '"']).starts_with(['=', '+', '-', '@']);
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn reject_file_reads_back_as_original_row(name in "[=a;,'\" ]{1,12}") {
+    fn rejected_row_reads_back_unchanged_from_the_file_of_rejects(name in "[=a;,'\" ]{1,12}") {
         let write = |records: &[Vec<String>]| {
             let mut writer = csv::Writer::from_writer(Vec::new());
             records.iter().try_for_each(|record| writer.write_record(record)).unwrap();
@@ -233,7 +233,7 @@ proptest! {
 }
 
 #[test]
-fn repeated_header_is_skipped_different_header_is_refused() {
+fn second_header_is_accepted_only_if_it_has_the_same_columns() {
     for same in ["KODE,Nama:,SUARA", "code, nama ,suara", "kode,nama,suara,"] {
         assert_eq!(rows(CLEAN.replace("1234\n", &format!("1234\n{same}\n"))), expected(), "{same}");
     }

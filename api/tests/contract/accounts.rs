@@ -251,7 +251,7 @@ async fn whole_log(world: &World, auditor: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn audit_log_shows_auditors_failed_sign_ins_and_denials() {
+async fn audit_log_records_failed_sign_ins_and_denied_requests() {
     let world = World::new().await;
     let there = world.officer.clone().layer(Extension(ClientAddress(IpAddr::V4(Ipv4Addr::new(10, 0, 0, 9)))));
     for _ in 0..3 {

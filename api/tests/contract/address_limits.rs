@@ -59,7 +59,7 @@ async fn waiting_reads_are_limited_per_address() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn change_feed_long_polls_share_one_read_per_log_entry() {
+async fn waiting_feed_clients_share_one_read_per_log_entry() {
     const WAITING: usize = 50;
     let world = Arc::new(World::new().await);
     let token = world.token("petugas").await;
@@ -91,7 +91,7 @@ async fn change_feed_long_polls_share_one_read_per_log_entry() {
 }
 
 #[tokio::test]
-async fn search_page_is_uncached_503_until_index_is_built() {
+async fn search_page_returns_503_until_the_search_index_is_built() {
     let world = World::new().await;
     let early = world.get("/cari?q=cibubur").await;
     assert_eq!((early.status, early.header("cache-control")), (503, "no-store"), "{early:?}");
@@ -115,7 +115,7 @@ async fn malformed_region_or_station_code_is_404_even_without_a_leader() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn results_report_longer_poll_interval_under_load() {
+async fn poll_interval_for_clients_grows_under_load() {
     use api_http::{Ready as _, ReadyRequest};
 
     let world = World::new().await;

@@ -38,7 +38,7 @@ impl MemoryAttachments {
         Arc::default()
     }
 
-    /// Stores an attachment directly, as if it was uploaded before the scanner had its signature.
+    /// Stores an attachment without a scan, as if it was uploaded before the scanner knew its virus.
     pub(crate) fn put(&self, bytes: &[u8]) -> AttachmentInfo {
         put(&self.stored, MediaType::Jpeg, Bytes::copy_from_slice(bytes), None)
     }

@@ -29,7 +29,7 @@ async fn every_response_names_node_and_index() {
 }
 
 #[tokio::test]
-async fn unknown_path_is_html_for_browsers_else_problem_json() {
+async fn unknown_path_gets_an_html_404_only_for_browsers() {
     let world = World::new().await;
     let browser = [("accept", "text/html,application/xhtml+xml,*/*;q=0.8")];
     for (router, headers, path, kind) in [
@@ -102,7 +102,7 @@ async fn handler_panic_fails_only_its_request() {
 }
 
 #[tokio::test]
-async fn head_cors_preflight_and_401_responses_have_their_standard_headers() {
+async fn responses_have_the_headers_that_http_and_cors_require() {
     let world = World::new().await;
     let head = call(&world.public, "HEAD", "/api/v1/regions/0", &[], None).await;
     let length = world.get("/api/v1/regions/0").await.body.to_string().len();

@@ -96,7 +96,7 @@ async fn public_listener_refuses_complaints() {
 }
 
 #[tokio::test]
-async fn complaint_rate_limit_per_address_ignores_retries() {
+async fn retried_complaint_does_not_count_against_the_rate_limit() {
     let world = World::reported().await;
     let key = uuid();
     let first = complain_as(&world, 1, &key, &complaint("pertama")).await;

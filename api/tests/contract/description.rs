@@ -86,7 +86,7 @@ async fn missing_bearer_token_is_401_only_on_routes_that_require_one() {
 }
 
 #[tokio::test]
-async fn unknown_method_or_path_needs_token_except_at_session_and_join() {
+async fn unknown_api_call_needs_a_token_except_on_session_and_join_paths() {
     let world = World::new().await;
     for (method, path, status) in [
         ("PUT", "/api/v1/session", 405),

@@ -89,7 +89,7 @@ async fn resumed_event_stream_sends_no_older_results() {
 }
 
 #[tokio::test]
-async fn event_stream_reports_new_stations_across_failover() {
+async fn added_stations_appear_in_event_stream_before_and_after_failover() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     assert_eq!(world.put(&token, STATION, 0, &tally(&form())).await.status, 201);

@@ -38,7 +38,7 @@ async fn retry_with_same_key_is_replayed_even_if_its_revision_is_stale() {
 }
 
 #[tokio::test]
-async fn retry_replays_stale_revision_refusal_but_not_bad_request() {
+async fn retry_replays_a_412_but_not_a_400() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();

@@ -10,7 +10,7 @@ async fn post(world: &World, kind: &str, key: &str, body: &Value) -> super::worl
 }
 
 #[tokio::test]
-async fn master_data_upload_counts_created_changed_and_unchanged_regions() {
+async fn master_data_upload_returns_how_many_regions_changed() {
     let world = World::founded();
     let key = uuid();
     let body = json!({"regions": [{"code": "31", "name": "DKI"}, {"code": "3175", "name": "TIMUR"}]});
@@ -25,7 +25,7 @@ async fn master_data_upload_counts_created_changed_and_unchanged_regions() {
 }
 
 #[tokio::test]
-async fn large_master_data_upload_gets_one_replayable_response() {
+async fn retry_of_a_large_master_data_upload_gets_the_same_response() {
     let world = World::founded();
     let mut regions = vec![
         json!({"code": "31", "name": "A"}),

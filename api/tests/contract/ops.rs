@@ -157,7 +157,7 @@ async fn cluster_operations_return_their_documented_status() {
 }
 
 #[tokio::test]
-async fn each_listener_reports_its_own_readiness_without_reasons() {
+async fn public_and_officer_listeners_report_readiness_separately() {
     let world = World::founded();
     world.node.failing_check.store(true, Ordering::Relaxed);
     for (listener, expected) in [(&world.public, (200, "ready\n")), (&world.officer, (503, "not ready\n"))] {

@@ -56,7 +56,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/anomalies/ppwp/0"),
         read("/api/v1/trend/ppwp/0"),
         read("/api/v1/changes"),
-        // A stream for an existing contest would never end. Authorization is checked before existence.
+        // Use an unknown contest, because a real stream would never end. Authorization is checked before the contest.
         read("/api/v1/events?contest=tidak-ada&region=0"),
         read("/api/v1/exports/ppwp/0.csv"),
         read("/api/v1/status"),

@@ -91,7 +91,7 @@ impl Network {
 }
 
 #[tokio::test]
-async fn form_sent_by_sms_and_online_applies_once() {
+async fn form_sent_by_both_sms_and_http_is_stored_once() {
     let network = Network::new().await;
     let (world, token) = (&network.world, network.world.token("petugas").await);
     let (key, first) = (uuid(), tally(&form()));
@@ -118,7 +118,7 @@ async fn form_sent_by_sms_and_online_applies_once() {
 }
 
 #[tokio::test]
-async fn sms_secret_fails_out_of_scope_or_after_reset() {
+async fn sms_is_rejected_outside_the_scope_or_after_an_account_reset() {
     let network = Network::new().await;
     let (world, body) = (&network.world, tally(&form()));
     let (near, far) = (world.token("petugas").await, world.token("jauh").await);
@@ -281,7 +281,7 @@ async fn typed_form_before_polling_day_is_rejected() {
 }
 
 #[tokio::test]
-async fn sms_is_off_without_gateway_phone_numbers_or_at_low_feature_level() {
+async fn sms_needs_gateway_phone_numbers_and_a_high_enough_feature_level() {
     let network = Network::new().await;
     let (off, body) = (World::over(network.world.node.clone()), json!({"parts": ["halo"]}));
     refused(&off.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await, 409, "invalid-state");

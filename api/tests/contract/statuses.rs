@@ -44,7 +44,7 @@ async fn first_report_is_201_and_correction_200() {
 }
 
 #[tokio::test]
-async fn form_breaking_a_rule_without_confirmation_is_422_and_not_stored() {
+async fn unconfirmed_form_that_breaks_a_rule_is_refused_with_422() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
@@ -104,7 +104,7 @@ async fn likeliest_repair_is_proposed_first() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
-    // Either 130 was read as 170, which happens often, or 0 got an extra digit.
+    // The sum is 40 too high. Either 130 was misread as 170, which happens often, or 0 was misread as 40.
     form["votes"] = json!({"100025": 170, "100026": 30, "100027": 40});
     let reply = world.put(&token, STATION, 0, &tally(&form)).await;
     refused(&reply, 422, "confirmation-required");
@@ -152,7 +152,7 @@ async fn wrong_revision_is_412_with_current_revision() {
 }
 
 #[tokio::test]
-async fn hold_and_release_check_role_state_and_revision() {
+async fn invalid_request_to_hold_or_release_a_form_is_refused() {
     let world = World::new().await;
     let (officer, certifier) = (world.token("petugas").await, world.token("pengesah").await);
     world.put(&officer, STATION, 0, &tally(&form())).await;
@@ -182,7 +182,7 @@ async fn hold_and_release_check_role_state_and_revision() {
 }
 
 #[tokio::test]
-async fn report_is_403_without_rights_and_404_for_unknown_target() {
+async fn reporting_a_form_needs_rights_and_a_known_station_and_contest() {
     let world = World::new().await;
     let (officer, auditor) = (world.token("petugas").await, world.token("pemantau").await);
     let body = tally(&form());
@@ -201,7 +201,7 @@ async fn report_is_403_without_rights_and_404_for_unknown_target() {
 }
 
 #[tokio::test]
-async fn lagging_node_accepts_form_whose_session_or_station_it_has_not_applied() {
+async fn lagging_node_accepts_forms_from_new_sessions_and_for_new_stations() {
     let world = World::new().await;
     world.node.lag();
     let token = world.token("petugas").await;
@@ -218,7 +218,7 @@ async fn lagging_node_accepts_form_whose_session_or_station_it_has_not_applied()
 }
 
 #[tokio::test]
-async fn submit_errors_map_to_statuses_and_retry_of_applied_write_is_replayed() {
+async fn each_submit_error_maps_to_its_http_status() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let cases = [

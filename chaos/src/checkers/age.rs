@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reported_age_below_time_without_contact_is_violation() {
+    fn understated_data_age_is_detected() {
         assert_eq!(check(1, -1, 500), None);
         assert_eq!(check(1, 500, 500), None);
         assert!(check(1, 499, 500).is_some());

@@ -124,7 +124,7 @@ mod tests {
     fn code_refused_for_every_attempt_is_detected() {
         let (mut codes, code) = codes();
         assert!(codes.refused(code, 1).is_some());
-        // Of two concurrent attempts one must succeed, provided that it is answered.
+        // Two concurrent attempts must not both be refused.
         codes.sent(code, 1);
         codes.sent(code, 2);
         assert_eq!(codes.refused(code, 1), None);

@@ -157,7 +157,7 @@ mod tests {
         stream.connects();
         let wrong = EventNumbers { sums: [33, 0, 33], ..numbers(9, 2, [31, 2, 1]) };
         assert!(stream.saw(9, wrong).unwrap().contains("add up"));
-        // Self-consistent, but different from the count.
+        // The event's numbers add up, but differ from the recomputed count.
         let mut stream = Stream::default();
         assert_eq!(stream.saw(5, numbers(5, 1, [10, 1, 0])), None);
         assert_eq!(stream.saw(8, numbers(8, 2, [30, 2, 0])), None);

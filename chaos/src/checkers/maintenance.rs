@@ -7,8 +7,8 @@ use super::Violation;
 /// How a request to a public or officer listener failed.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum RequestFailure {
-    /// The server closed a keep-alive connection just as the client reused it. HTTP/1.1 clients cannot foresee this and
-    /// retry (RFC 9112, section 9.6).
+    /// The server closed a keep-alive connection just as the client reused it. HTTP/1.1 clients cannot foresee this, so
+    /// they retry (RFC 9112, section 9.6).
     Closed,
     Refused,
     /// The connection timed out.
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn planned_rollout_tolerates_no_failure_but_closed_keep_alive_connections() {
+    fn closed_keep_alive_is_the_only_failure_allowed_in_a_rollout() {
         assert_eq!(check(&[RequestFailure::Closed, RequestFailure::Closed], 0), None);
         assert!(check(&[RequestFailure::Closed, RequestFailure::Refused], 0).is_some());
         assert!(check(&[RequestFailure::Status(503, "no-leader".to_owned())], 0).is_some());

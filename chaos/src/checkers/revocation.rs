@@ -113,7 +113,7 @@ mod tests {
         assert_eq!(tokens.used(one, 1, &Answer::Unauthenticated), None);
         assert_eq!(tokens.used(one, 1, &Answer::None), None);
         assert!(tokens.used(one, 3, &Answer::Accepted).unwrap().contains("node 3"));
-        // Any other error code shows that the closed token passed authentication.
+        // A refusal for any reason but the token shows that the closed token passed authentication.
         assert!(tokens.used(one, 3, &refused).is_some());
         assert_eq!(tokens.used(two, 3, &Answer::Accepted), None);
     }

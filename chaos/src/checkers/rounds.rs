@@ -15,7 +15,7 @@ pub struct Round {
 
 impl Round {
     /// Checks that a run of `rakit rollout` restarts no node that an earlier run finished. The arguments list the nodes
-    /// that this run began with (`turns`), finished (`done`) and restarted (`started`).
+    /// that this run reached (`turns`), finished (`done`) and restarted (`started`).
     pub fn check_resumed(&mut self, turns: &[u64], done: &[u64], started: &[u64]) -> Option<Violation> {
         let twice = started.iter().find(|node| self.done.contains(node));
         let violation = twice.map(|node| format!("node {node} was done, and is restarted again"));

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn only_new_process_may_lack_search_index() {
+    fn search_index_may_be_missing_only_in_a_new_process() {
         let mut search = Search::default();
         let mut saw = |process, answer: &Answer| search.saw(1, process, "bogor", "3201", answer);
         assert_eq!(saw(70, &Answer::NotYet), None);

@@ -53,7 +53,7 @@ impl Survivor {
                 "{address} says that it is {age_ms} ms old, after {called_ms} ms of silence"
             ));
         }
-        // A message in flight may have lowered the age.
+        // Do not compare ages yet: a message that is still in flight may lower the age.
         if called_ms < IN_FLIGHT_MS {
             return None;
         }
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn reported_age_that_keeps_growing_after_peers_died_passes() {
+    fn survivor_passes_if_its_reported_data_age_keeps_growing() {
         let mut survivor = Survivor::default();
         assert_eq!(survivor.saw("/", answer(7, 0, 0)), None);
         assert_eq!(survivor.saw("/", answer(7, 140, 100)), None);

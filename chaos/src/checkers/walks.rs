@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn ordered_pagination_must_return_every_item() {
+    fn pagination_must_return_every_item() {
         let mut walk = Walk::default();
         assert_eq!(walk.page(2, &codes(&["a", "c"]), Some("c")), None);
         assert_eq!(walk.page(2, &[], Some("d")), None, "a page may be empty and go on");

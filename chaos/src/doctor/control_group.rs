@@ -99,7 +99,7 @@ fn cpu(scratch: &Scratch) -> ProbeResult {
 fn memory(scratch: &Scratch) -> ProbeResult {
     let group = Group::new(scratch, "memory")?;
     group.set(("memory.limit_in_bytes", "8388608"), ("memory.max", "8388608"))?;
-    // `tail` buffers the last line, and `/dev/zero` has no newline.
+    // This uses unlimited memory: `tail` buffers the last line, and `/dev/zero` has no newline.
     let survived = group.run("exec tail /dev/zero")?;
     let kills = counter(&group.read("memory.oom_control", "memory.events")?, "oom_kill ");
     if survived || kills == 0 {

@@ -51,7 +51,7 @@ impl Mount {
     /// Unmounts synchronously. No file may be open on it; the loop device is free on return.
     pub(crate) fn end(self) -> Result<(), String> {
         let target = self.0.display().to_string();
-        // The lazy unmount in `drop` could leave the old mount alive next to a new mount of the same image.
+        // Skip `drop`: its lazy unmount could leave the old mount alive next to a new mount of the same image.
         std::mem::forget(self);
         run("umount", &[&target]).map(drop)
     }
@@ -154,7 +154,7 @@ fn fuse(_scratch: &Scratch) -> ProbeResult {
 }
 
 fn freeze(_scratch: &Scratch) -> ProbeResult {
-    // Only checks for the tool: a writer on a frozen file system cannot even be killed.
+    // Only check that the tool exists. Freezing is risky: a writer on a frozen file system cannot even be killed.
     run("fsfreeze", &["--version"]).map(|version| version.trim().to_owned())
 }
 

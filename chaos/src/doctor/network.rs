@@ -147,6 +147,6 @@ fn link_down(scratch: &Scratch) -> ProbeResult {
 
 fn reset_sockets(scratch: &Scratch) -> ProbeResult {
     let pair = connected(scratch)?;
-    // The namespace has no other sockets to kill. Kernels without the feature refuse the request.
+    // This is harmless, because the namespace has no other sockets. A kernel that cannot kill sockets refuses it.
     pair.on_left(&["ss", "-K", "dst", RIGHT]).map(|_printed| "request accepted".to_owned())
 }

@@ -47,7 +47,7 @@ pub(super) async fn all_writes(fleet: &Fleet, record: &Record) {
 }
 
 /// Checks that every member has the writes acknowledged up to log index `through`, and no others. Reads only stations
-/// with a write above index `after`. Returns the number of writes that it expected there.
+/// with a write above index `after`. Returns the number of writes expected at those stations.
 pub(super) async fn exact_writes(
     fleet: &Fleet,
     record: &Record,

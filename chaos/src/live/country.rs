@@ -16,7 +16,7 @@ use crate::steps;
 pub(super) const STATIONS: u64 = 264;
 /// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 80;
-/// Number of distinct vote triples. Form numbers beyond it differ in the count of returned ballots.
+/// Number of distinct vote triples. Higher form numbers reuse the triples, with another number of returned ballots.
 const TRIPLES: u64 = VOTES * VOTES * VOTES;
 /// Exclusive upper bound for returned ballots. It keeps used plus returned ballots within the ballots received.
 const RETURNED: u64 = 14;

@@ -63,8 +63,8 @@ impl PowerDisk {
         std::fs::remove_file(self.target.join(FILLER)).map_err(|error| error.to_string())
     }
 
-    /// Makes the device fail every write, or work again. The image of a loop device takes no write while it is
-    /// immutable.
+    /// Makes the device fail every write, or work again. It sets or clears the image file's immutable flag, which makes
+    /// the loop device's writes fail.
     pub(super) fn set_failing(&self, failing: bool) -> Result<(), String> {
         let change = |image: File| {
             let mut flags = ioctl_getflags(&image)?;

@@ -47,7 +47,7 @@ pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, RunError> {
     Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)
 }
 
-/// Checks the members' last checkpoints, and the whole log of the newest member. Returns that log.
+/// Checks each member's latest checkpoint, and the whole log of the member that was added last. Returns that log.
 async fn whole(
     fleet: &Fleet,
     record: &Record,

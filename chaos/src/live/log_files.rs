@@ -34,7 +34,8 @@ pub(super) async fn file(node: &Visitor, path: &str) -> Result<Bytes, Violation>
     }
 }
 
-/// Reads and checks one checkpoint. `None` if the node has none, restarts or changes its key list meanwhile.
+/// Reads and checks one checkpoint. `None` if the node has no checkpoint. Also `None` if the node restarts or changes
+/// its key list during the read.
 pub(super) async fn observe(node: &Visitor, path: &'static str, record: &Record) -> Option<SignedCheckpoint> {
     let source = Source { node: node.id, process: node.process(), path };
     let parsed = SignedCheckpoint::parse(&file(node, path).await.ok()?);

@@ -370,7 +370,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unanswered_single_try_write_does_not_count_as_abandoned() {
+    fn unanswered_write_counts_as_abandoned_only_if_it_had_retries() {
         let unknown = |kind: &'static str| {
             let record = Record::new();
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };

@@ -17,7 +17,8 @@ use super::record::Record;
 use super::visitor::Visitor;
 use crate::checkers::Violation;
 
-/// Recounts the first `size` entries. On reaching the size of the checkpoint `totals`, checks its signed totals root.
+/// Recounts the first `size` entries. `totals` is a checkpoint with a signed totals root. That root must match the
+/// recount of the entries that the checkpoint covers.
 async fn count(
     node: &Visitor,
     contest: ContestId,

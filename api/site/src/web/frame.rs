@@ -14,7 +14,7 @@ const fn stale(leader_age_ms: i64) -> bool {
     leader_age_ms < 0 || leader_age_ms > LEADER_AGE_MS_MAX
 }
 
-/// The node's condition, as shown on a page with the results.
+/// The facts about the serving node that appear on a results page.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Conditions {
     /// Whether the data may be stale.

@@ -48,7 +48,7 @@ pub static UNAVAILABLE: LazyLock<Bytes> = LazyLock::new(|| {
     notice("Sedang penuh", "Server ini belum dapat menampilkan halaman itu. Muat ulang beberapa detik lagi.")
 });
 
-/// The change feed is still being read.
+/// The trend is not ready, because the node is still reading the change feed.
 pub(super) static TREND_EARLY: LazyLock<Bytes> = LazyLock::new(|| {
     notice(
         "Tren sedang disusun",

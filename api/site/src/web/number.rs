@@ -2,7 +2,7 @@
 //!
 //! Invariant: integer arithmetic only, so every node writes the same digits.
 
-/// Hundredths of a percent in a whole.
+/// 100 %, in hundredths of a percent.
 const WHOLE: u128 = 10_000;
 
 /// A share of a whole.
@@ -32,7 +32,7 @@ impl Share {
         Self { basis_points: basis_points.into() }
     }
 
-    /// Its length on a bar whose whole width stands for `scale` percent.
+    /// The part of a bar that this share fills, if the whole bar stands for `scale` percent.
     pub(super) fn on_scale(self, scale: u32) -> Self {
         Self { basis_points: self.basis_points * 100 / u128::from(scale.max(1)) }
     }

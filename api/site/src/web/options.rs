@@ -59,7 +59,7 @@ pub(super) fn votes_at(totals: &Totals, position: usize) -> u64 {
     totals.counted().at(position)
 }
 
-/// The sum of all votes that count, the denominator of shares. `valid` is not used because older feeds lack it.
+/// The denominator of shares: all votes except disqualified ones. `valid` is not used because older feeds lack it.
 pub(super) fn votes_sum(totals: &Totals) -> u64 {
     totals.counted().sum()
 }
@@ -133,7 +133,7 @@ pub(super) fn lines(lists: &[List<'_>], totals: &Totals, scale: u32) -> Vec<Opti
     lists.iter().zip(all.iter().copied()).map(line).collect()
 }
 
-/// The disqualification note for a line that counts fewer votes than its forms show.
+/// The disqualification note for a party or candidate. `None` if all its votes on the forms are counted.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> Option<String> {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     (counted < on_forms).then(|| format!("{word}; di formulir {} suara", grouped(on_forms)))

@@ -153,7 +153,8 @@ async fn receipt_page(
     receipt(pages, code.map_or_else(|_| "?".to_owned(), |Path(code)| code), request).await
 }
 
-/// Checks a receipt code. A mismatch is a 404, which proxies do not cache, because the form may still reach this node.
+/// Checks a receipt code. A mismatch must not be cached, because the form may still reach this node. So it is a 404,
+/// which proxies do not cache.
 async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     let page = pages.walk(client_address(request.extensions()), move |view, conditions| {
         let page = ReceiptPage::of(view, &text, conditions)?;
@@ -225,7 +226,7 @@ async fn search_page(State(pages): State<Pages>, request: Request) -> Response {
     text.truncate(text.floor_char_boundary(SEARCH_BYTES_MAX));
     match search_results(&pages, text, client_address(request.extensions())).await {
         Ok((page, false)) => answer(&page, &request),
-        // The page explains the delay and keeps the query.
+        // The search index is not built yet. The page explains that and keeps the query.
         Ok((page, true)) => retry_later(&page, StatusCode::SERVICE_UNAVAILABLE, RETRY_AFTER_S),
         Err(problem) => refused(&problem),
     }

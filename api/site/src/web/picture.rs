@@ -9,7 +9,7 @@ use super::options::OptionLine;
 use super::preview::previewed;
 use super::region::RegionPage;
 
-/// The size has the 1.91:1 aspect ratio of link previews. It is small because previews are shown small.
+/// Width and height have the 1.91:1 aspect ratio of link previews. Apps show previews small, so few pixels suffice.
 const WIDTH: u32 = 720;
 const HEIGHT: u32 = 378;
 const MARGIN: u32 = 28;

@@ -151,7 +151,7 @@ fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>,
     })
 }
 
-/// The signed totals of the regions that contain a station, if they already include its last log entry.
+/// The signed totals of the regions that contain a station, if those totals already include `entry`.
 fn totals(
     view: &dyn StateView,
     contest: &Contest,

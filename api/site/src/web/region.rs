@@ -99,7 +99,7 @@ struct SumLine {
     name: &'static str,
     count: String,
     share: Option<String>,
-    /// The forms that the share is computed from. `None` if it covers all counted forms.
+    /// The number of forms that the share is computed from. `None` if all counted forms are used.
     forms: Option<String>,
 }
 
@@ -126,7 +126,7 @@ pub(super) fn render(
     let long_ballot = contest.options.len() > COLUMNS_MAX;
     let axis = headline::axis(&lists, &page, goal(view, contest, code)?, long_ballot);
     let (options, progress) = (options::lines(&lists, &page.totals, axis.scale), progress(&page.progress));
-    // A region may have several constituencies; one of them must not look like the whole region's result.
+    // A region may have several constituencies. The result of one must not look like that of the whole region.
     let whole = elections::covering(view, contest, code);
     let partial = parts.is_none() && whole.id != contest.id;
     if !partial {
@@ -180,7 +180,7 @@ pub(super) fn render(
     Ok(Some(rendered))
 }
 
-/// The majority or threshold line of this page. Both apply only to the whole result.
+/// The majority or threshold line of this page. `None` on a page that shows only a part of the result.
 fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Option<Goal>, ReadError> {
     let Some(election) = view.catalog().election(&contest.id) else {
         let is_national = code == RegionCode::NATION && contest.region() == code;
@@ -191,7 +191,7 @@ fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Opt
     Ok(threshold.filter(|threshold| *threshold > 0).map(Goal::Threshold))
 }
 
-/// A contest's parties or candidates. For an election, only the parties that run in one of the constituencies `parts`.
+/// A contest's parties or candidates. If `parts` lists constituencies, only the parties that run in one of them.
 fn running_lists<'c>(contest: &'c Contest, parts: Option<&[Arc<Constituency>]>) -> Vec<List<'c>> {
     let mut lists = options::lists(contest);
     if let Some(parts) = parts {

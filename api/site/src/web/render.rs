@@ -48,7 +48,7 @@ pub fn render(
             region_page(view, contest, contest.region(), conditions)
         }
         Target::Region(id, region) => match elections::find(view, &id)? {
-            // An election without parties has votes only within a constituency.
+            // An election without parties has no sums across constituencies, so show the region's constituency.
             Some(contest) if contest.options.is_empty() => {
                 region_page(view, elections::narrowed(view, &contest, region), region, conditions)
             }
@@ -96,7 +96,7 @@ fn region_page(
     output(Subject::Region(contest.id, region), region::render(view, contest, region, conditions)?)
 }
 
-/// Renders a region's flagged and held forms, starting after a station.
+/// Renders a page of a region's flagged and held forms. `after` is the last station of the previous page.
 pub(super) fn anomalies_page(
     view: &dyn StateView,
     id: ContestId,

@@ -18,7 +18,7 @@ const SIDE: u32 = 48;
 const INNER: u64 = 46;
 /// The column range and row count of the western and the eastern half. Phones stack the halves, so names stay legible.
 const HALVES: [(Range<u32>, u32); 2] = [(0..7, 7), (7..13, 6)];
-/// A line of a province's name with more letters than this is squeezed to fit the square.
+/// Maximum letters per line of a province's name. A longer line is squeezed to fit the square.
 const LETTERS_MAX: usize = 7;
 
 /// Province code, short name as used in the press, column and row.
@@ -86,7 +86,7 @@ pub(super) struct Tile {
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,
-    /// Height of the filled part, which shows the share reported, and that share in whole percent.
+    /// The share of stations that reported: as the height of the tile's filled part, and in whole percent.
     pub(super) filled: u64,
     pub(super) progress: u64,
     /// The leading contestant's ballot number, or a word for a tie.

@@ -95,7 +95,7 @@ fn longest_presidential_form_fits_one_message() {
 }
 
 #[test]
-fn large_ballot_fits_two_messages_unless_reason_is_long() {
+fn form_with_200_options_fits_two_messages() {
     let names: Vec<String> = (100..300).map(|number| number.to_string()).collect();
     let options: Vec<&str> = names.iter().map(String::as_str).collect();
     let mut write = write();
@@ -106,7 +106,7 @@ fn large_ballot_fits_two_messages_unless_reason_is_long() {
 }
 
 #[test]
-fn votes_are_matched_by_option_id_and_other_ids_or_secrets_fail_the_mac() {
+fn mac_check_needs_the_same_option_ids_and_secret() {
     let reordered = read(&[ONE], &["100027", "100025", "100026"]).unwrap();
     assert_eq!(reordered.submission.form.votes, [7, 202, 38]);
     assert_eq!(read(&[ONE], &["100025", "100026", "100028"]), None);
@@ -114,7 +114,7 @@ fn votes_are_matched_by_option_id_and_other_ids_or_secrets_fail_the_mac() {
 }
 
 #[test]
-fn part_tolerates_white_space_but_detects_changed_characters() {
+fn sms_parser_detects_damage_but_ignores_white_space() {
     for text in [format!(" {ONE}\r\n"), format!("{}\n{}", &ONE[..70], &ONE[70..]), format!("{ONE}\n- Budi")] {
         assert_eq!(read(&[text], &OPTIONS), Some(write()));
     }

@@ -42,7 +42,7 @@ fn form_of(text: &str) -> Result<Form, Rejection> {
 }
 
 #[test]
-fn credentials_match_golden_values_and_exist_only_for_active_officers() {
+fn sms_credentials_of_an_active_officer_match_golden_values() {
     let (officer, digits) = (officer(), CODE.replace(' ', ""));
     assert_eq!(printed_code(officer.id, &officer.code.as_ref().unwrap().digest).unwrap(), CODE);
     assert_eq!(printed_code(AccountId(10_000_000), &[0; 32]), None);
@@ -116,7 +116,7 @@ fn typed_votes_are_read_in_ballot_number_order() {
 }
 
 #[test]
-fn single_typo_is_rejected_or_leaves_the_form_unchanged() {
+fn single_typo_never_yields_a_wrong_form() {
     let text = format!("{CODE} 201 41 10 6 258");
     let right = form_of(&text).unwrap();
     for position in 0..text.len() {
@@ -162,14 +162,14 @@ fn every_rejection_fits_one_message() {
         Rejection::Rules((7..=14).filter_map(RuleId::new).collect()),
         Rejection::Locked,
     ] {
-        // The minimum length rules out the short fallback that replaces a text too long for one SMS.
+        // A text that is too long for one SMS is replaced by a short fallback. The length check detects that.
         assert!(is_one_message(&rejection.text()) && rejection.text().len() > 60, "{rejection:?}");
     }
     assert!(is_one_message(&parts_missing(&[1, 2, 3], 4)));
 }
 
 #[test]
-fn acceptance_shortened_to_fit_one_sms_keeps_receipt_code() {
+fn shortened_acceptance_sms_keeps_its_receipt_code() {
     let receipt = Receipt {
         contest: ppwp(),
         station: station("3175091001087"),

@@ -116,8 +116,8 @@ pub(super) async fn own(
         set_key(&state, &caller).await?;
         view = state.linearizable().await?;
     }
-    // Read the account and the session from one view, so that a session that a reset has just ended cannot get the new
-    // secret.
+    // Read the account and the session from one view. Otherwise a session could get the new secret just after an
+    // account reset has ended that session.
     let current = view.account(caller.account.id)?.zip(view.session(caller.session)?);
     let current = current.filter(|(account, session)| session.opened_at > account.sessions_after);
     let (account, session) = current.ok_or_else(|| Problem::new(Code::Unauthenticated))?;

@@ -180,7 +180,7 @@ impl Reader<'_> {
         Ok(SmsWrite { account, contest, station, revision, submission, request })
     }
 
-    /// The contest that a typed message refers to. With two rounds, it is the latest whose polling day has come.
+    /// The contest that a typed message refers to. Of two voting rounds, picks the latest whose polling day has come.
     fn typed_contest(&self, station: StationCode, kind: Option<&str>) -> Result<Arc<Contest>, Rejection> {
         let mut contests = self.view.catalog().contests_in(station.village());
         contests.retain(|contest| ballot_word(&contest.kind).is_some() && !contest.status.retired);
@@ -198,7 +198,7 @@ impl Reader<'_> {
         }
         match contests.as_slice() {
             [contest] => Ok(Arc::clone(contest)),
-            // The kind's keyword would still not select exactly one contest, so the reply suggests no keywords.
+            // This kind of ballot exists here, but gives no single contest. Typing a keyword cannot help: suggest none.
             _ if ballot_word(kind).is_some_and(|word| words.contains(&word)) => {
                 Err(Rejection::Ballot(Vec::new()))
             }

@@ -55,7 +55,7 @@ async fn reviewer_is_offered_only_unread_forms_in_scope() {
 }
 
 #[tokio::test]
-async fn certifier_is_offered_only_certification_levels_in_scope_and_not_yet_reached() {
+async fn certifier_is_offered_only_certifications_that_would_succeed() {
     let world = reported().await;
     let (path, key) = (format!("/api/v1/tallies/ppwp/{STATION}/reviews"), uuid());
     let (headers, body) = ([("if-match", "\"1\""), ("idempotency-key", &key)], json!({"form": form()}));
@@ -94,7 +94,7 @@ async fn form_without_required_photo_is_not_offered_for_certification() {
 }
 
 #[tokio::test]
-async fn place_names_select_region_filter_and_account_scope() {
+async fn back_office_accepts_place_names_instead_of_codes() {
     let world = reported().await;
     world.read_names().await;
     let mut admin = signed_in(&world, "admin").await;

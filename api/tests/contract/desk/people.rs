@@ -16,7 +16,7 @@ fn between<'t>(text: &'t str, from: &str, to: &str) -> &'t str {
 }
 
 #[tokio::test]
-async fn admin_creates_signs_out_changes_and_resets_an_account_in_back_office() {
+async fn admin_manages_an_account_in_the_back_office() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let page = admin.get("/meja/akun").await;
@@ -53,7 +53,7 @@ async fn admin_creates_signs_out_changes_and_resets_an_account_in_back_office() 
 }
 
 #[tokio::test]
-async fn sign_in_by_code_can_be_retried_from_same_page_after_lost_response() {
+async fn sign_in_by_code_can_be_retried_after_a_lost_response() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let account = [("akun", "saksi-02"), ("peran", "auditor"), ("lingkup", "31")];

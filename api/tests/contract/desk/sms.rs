@@ -42,7 +42,7 @@ async fn sms_page_reports_that_sms_is_off() {
 }
 
 #[tokio::test]
-async fn sms_page_filters_rejections_and_flags_silent_gateway() {
+async fn sms_page_shows_gateway_status_and_rejected_messages() {
     let world = with_sms().await;
     let mut auditor = signed_in(&world, "pemantau").await;
     assert!(auditor.get("/meja/sms").await.text.contains("Belum ada gerbang yang melapor"));

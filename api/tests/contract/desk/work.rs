@@ -50,7 +50,7 @@ async fn state(world: &World, station: &str) -> Value {
 }
 
 #[tokio::test]
-async fn revote_page_starts_empty_and_asks_to_confirm_flags() {
+async fn revote_page_asks_for_confirmation_when_a_rule_is_broken() {
     let world = reported().await;
     let path = format!("/meja/formulir/ppwp/{STATION}/ulang");
     assert_eq!(signed_in(&world, "pembaca").await.get(&path).await.status, 403);
@@ -75,7 +75,7 @@ async fn revote_page_starts_empty_and_asks_to_confirm_flags() {
 }
 
 #[tokio::test]
-async fn second_reading_page_hides_stored_numbers_and_keeps_typed_input() {
+async fn page_for_a_second_reading_hides_the_stored_numbers() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let blank = reader.get(&format!("/meja/formulir/ppwp/{STATION}/baca")).await;
@@ -163,7 +163,7 @@ async fn typed_reading_survives_end_of_session() {
 }
 
 #[tokio::test]
-async fn certifier_holds_releases_and_certifies_in_bulk() {
+async fn certifier_can_hold_and_release_forms_and_certify_in_bulk() {
     let world = reported().await;
     let page = format!("/meja/formulir/ppwp/{STATION}");
     let steps = format!("{page}/langkah");

@@ -99,7 +99,7 @@ impl Checkpoints {
     }
 
     /// Checks the first checkpoint after a restore or recovery. Its origin must be new. Its `previous` field must name
-    /// a recorded origin, and the tree head of the entries `kept` from that old log.
+    /// a recorded origin and the tree head of `kept`, the entries that remain of that old log.
     pub fn check_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Violation> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {

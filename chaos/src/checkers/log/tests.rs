@@ -76,7 +76,7 @@ fn forked_or_older_checkpoint_is_detected() {
 }
 
 #[test]
-fn restored_log_needs_new_origin_and_must_name_tree_of_kept_entries() {
+fn restored_log_needs_a_new_origin_and_a_link_to_the_old_log() {
     let mut all = Checkpoints::default();
     assert_eq!(all.saw(SOURCE, &signed(&entries(2), &[1, 2]), &keys()), None);
     let previous = |kept: &[Entry]| Some(Previous { origin: "rakit/a".to_owned(), head: head_of(kept) });

@@ -129,7 +129,7 @@ fn unanswered_step_appears_at_most_once() {
 }
 
 #[test]
-fn refusal_must_fit_a_state_that_form_had_during_request() {
+fn refusal_must_be_justified_by_the_form_state_during_the_request() {
     let (mut steps, shown) = certified();
     steps.push(step(5, 4, 1, FormAction::Certify(Level::Nation), refused("invalid-state")));
     assert!(check(&steps, &shown, never).unwrap().contains("was refused"));

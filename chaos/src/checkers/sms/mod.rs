@@ -137,7 +137,7 @@ impl Findings {
 type Revisions<'h> = BTreeMap<&'h RevisionId, &'h StoredForm>;
 
 impl SmsHistory {
-    /// The pairs (form, gateway) for which the gateway received every part of the form in a `chosen` delivery.
+    /// The pairs (form, gateway) where the gateway received every part. Only deliveries that `chosen` accepts count.
     fn complete(&self, chosen: impl Fn(&Delivery, &SentForm) -> bool) -> BTreeSet<(usize, usize)> {
         let mut parts: BTreeMap<(usize, usize), BTreeSet<usize>> = BTreeMap::new();
         for delivery in &self.deliveries {

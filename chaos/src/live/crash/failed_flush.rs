@@ -27,7 +27,7 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let batch = batches::write_all(officers, record, first_own(0)..first_own(OFFICERS));
     let ((), end) = try_join(batch, restart(fleet, target, *say)).await?;
 
-    // The next two nodes start without the leader, so the batch survives only if it is on the target's disk.
+    // `target` and `absent` restart before the leader, so the batch survives only if it is on the target's disk.
     fleet.kill(leader);
     fleet.kill(target);
     fleet.disk(target)?.restore().map_err(harness)?;

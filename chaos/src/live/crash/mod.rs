@@ -29,7 +29,7 @@ const BEFORE_MORE: u64 = 60;
 const JITTER_MS: u64 = 40;
 /// Writes acknowledged while a minority is down, and again once all nodes are up.
 const BETWEEN: u64 = 10;
-/// Limit for unanswered reads of a resumed node. The harness stops there, because each takes the client's deadline.
+/// The harness stops reading from a resumed node after more unanswered reads than this. Each one costs a full timeout.
 const UNANSWERED_MAX: u64 = 3;
 
 /// Rounds between two snapshots. The log is purged after each, so that faults also hit recycled segments.

@@ -134,8 +134,8 @@ async fn begin_epoch(
     checks::exact_writes(&stage.fleet, stage.record, 0, kept).await?;
     log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
     stage.record.keep_through(kept);
-    // The load signs in again, so that it continues even if sessions were lost. The phones in `users` keep their old
-    // tokens, so they detect such a loss.
+    // Sign in again for the background writes, so that they continue even if sessions were lost. The phones in `users`
+    // keep their old tokens, so they detect such a loss.
     let operator = stage.fleet.officers(0);
     sign_in(&operator).await?;
     stage.officers.set_token(operator.token());

@@ -106,7 +106,7 @@ impl Fleet {
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
         fleet.wait_founded().await?;
-        // An older release has no `rakit init --level`, and creates the cluster at feature level 1.
+        // Raise the level afterwards too: an older release has no `rakit init --level`, and starts at feature level 1.
         fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
@@ -116,7 +116,7 @@ impl Fleet {
     fn add(&mut self, kind: &str, spec: kit::node::Node) -> &mut Node {
         let place = self.nodes.len();
         let log = self.folder.path().join(format!("node-{place}.log"));
-        // The checkers expect a node with missing data to fail at once.
+        // The checkers expect a node with missing data to exit at once, so turn off its wait for the data.
         let spec = kit::node::Node { log, environment: self.overrides.clone(), ..spec }.without_waiting();
         self.nodes.push_mut(Node::new(format!("{kind}-{place}"), spec, &self.transport))
     }

@@ -15,7 +15,7 @@ use crate::live::{RunError, harness};
 
 /// Number of nodes that can join later (guests). Their ports are reserved in advance.
 pub(super) const GUESTS_MAX: usize = 20;
-/// Size of the port range in nodes: three initial nodes, the guests, and one for the harness.
+/// Number of port blocks in the range: one for each of the three initial nodes, each guest, and the harness.
 pub(super) const PORT_PLACES: u16 = 24;
 /// Port offset of a second cluster from the fleet's first port. It overlaps the ports of the last guests.
 pub(super) const SECOND_CLUSTER_OFFSET: u16 = 150;

@@ -71,7 +71,7 @@ async fn write(client: &HttpClient, record: &Record, writer: u64, stop: &Cell<bo
         let call = Call::new(Method::POST, "/v3/kv/put").with_json(&json!({ "key": key, "value": value }));
         let put = record::Call { client: String::new(), station: writer, called_us: record.now_us() };
         if client.send(&call.map_err(harness)?).await.is_ok() {
-            // Only the times of puts are used.
+            // Revision and log index are dummies, because only the times of puts are used.
             record.wrote(&put, 0, turn, WriteOutcome::Accepted(0, 0));
         }
     }

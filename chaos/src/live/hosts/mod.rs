@@ -128,7 +128,7 @@ pub(super) enum Drops {
 impl Drop for Hosts {
     fn drop(&mut self) {
         self.forwarders = None;
-        // On failure the thread stays in an unnamed namespace, which is harmless.
+        // Ignore a failure: the thread then stays in the hub's namespace after its name is deleted, which is harmless.
         move_into_link_name_space(self.home.as_fd(), Some(LinkNameSpaceType::Network)).ok();
         // Deleting the namespaces deletes the interfaces. It fails only for a namespace that was never created.
         for space in (0..self.count).map(|place| self.space(place)).chain([self.hub()]) {

@@ -49,7 +49,7 @@ pub(super) async fn carry(
             let rate = controls.borrow().way(pair).bytes_per_second;
             tokio::time::sleep(time_of(bytes.len(), rate)).await;
         }
-        // A cut delays the end of the stream, like any data.
+        // While the link is cut, hold back the end of the stream just like data.
         if controls.wait_for(|orders| !orders.way(pair).cut).await.is_ok() {
             drop(to.shutdown().await);
         }

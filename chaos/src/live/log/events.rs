@@ -27,7 +27,7 @@ async fn eventually<T>(ask: impl AsyncFnMut() -> Option<T>, detail: &str) -> Res
 
 pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts {
     let (fleet, origin) = (&stage.fleet, &history.late.statement.origin);
-    // Until the replacement, the thief has one key of three.
+    // The thief has node 0's key. Until that key is replaced, it is valid, but only one of three.
     let keys = [key_of(fleet, 0, origin)?, key_of(fleet, 1, origin)?];
     let [stolen, _] = &keys;
     let alone = history.late.forked().signed(std::slice::from_ref(stolen))?;

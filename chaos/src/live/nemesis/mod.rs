@@ -93,8 +93,8 @@ impl Fault {
     }
 }
 
-/// Checks that a node with a failed disk exited with code 5. A service manager leaves such a node down, but restarts
-/// one that a signal ended.
+/// Checks that a node with a failed disk exited with code 5. That code keeps a service manager from restarting the
+/// node. A node that died from a signal would be restarted.
 pub(super) fn require_exit_code(end: &str) -> Result<(), RunError> {
     require(end == "exit status: 5", || {
         format!("a node whose disk failed ended with {end}, not with exit code 5")

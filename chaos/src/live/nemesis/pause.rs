@@ -1,6 +1,6 @@
 //! Pauses a process for a while: `SIGSTOP`, then `SIGCONT`.
 //!
-//! Invariant: the process is never killed. After a fault, it runs again but has not caught up yet.
+//! Invariant: the process is never killed. When `inject` returns, the process runs again but has not caught up yet.
 
 use std::time::Duration;
 

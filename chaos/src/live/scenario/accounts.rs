@@ -162,7 +162,8 @@ pub(super) async fn sign_out(
             Answer::None => perhaps = true,
             Answer::Accepted | Answer::Unauthenticated => {
                 if answer == Answer::Accepted || perhaps {
-                    // A 401 after an unanswered try is recorded as unknown: that try or another client ended it.
+                    // Record a 401 after an unanswered try as unknown. That try may have ended the session, or
+                    // another client may have.
                     record.acted(signed_out(username), called_us, answer == Answer::Accepted);
                 }
                 return if perhaps { Answer::Accepted } else { answer };

@@ -116,8 +116,8 @@ pub(super) async fn finish(context: AuditorContext<'_>, read: &AuditProgress, mu
         inject_bug(context.injected, place, &names, &mut lines);
         let ours: Vec<Line> = lines.iter().filter(|line| is_ours(line, &names)).cloned().collect();
         let sightings = record.refusals().into_iter().map(|(name, (least, most))| {
-            // A killed node loses the failed sign-ins of its last seconds. Only `STRANGER` fails after all faults, so
-            // only that name has a lower bound.
+            // A killed node loses the failed sign-ins of its last seconds. Only those of `STRANGER` are sent after the
+            // last fault, so only their count has a lower bound.
             let least = if name == STRANGER { least } else { 0 };
             let seen: Vec<Line> =
                 lines.iter().filter(|line| line.content.event == SIGHTING).cloned().collect();

@@ -169,7 +169,7 @@ impl CodesContext<'_> {
         let here = rng.index(self.nodes.len());
         let there = (here + 1) % self.nodes.len();
         for attempt in [one, other] {
-            // Record both before either is answered.
+            // Record both attempts before either is answered.
             self.state.codes.borrow_mut().sent(issued_code.number, attempt.0);
         }
         let both = join(self.attempt(issued_code, one, here), self.attempt(issued_code, other, there)).await;

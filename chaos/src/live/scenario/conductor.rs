@@ -108,7 +108,7 @@ impl Conductor<'_> {
         steps: &[(Instant, String)],
         from_us: u64,
     ) -> String {
-        // On a shared machine, timeouts and load shedding are not the cluster's fault.
+        // With `no_latency_limits`, only refused connections count: a shared machine causes timeouts and load shedding.
         let counts =
             |missed: &&RequestFailure| !self.plan.no_latency_limits || **missed == RequestFailure::Refused;
         let blamed: Vec<RequestFailure> =

@@ -15,7 +15,7 @@ pub(super) enum Standing {
     Accepting {
         spare: usize,
     },
-    /// This node reaches too few voters.
+    /// This node reaches fewer than a majority of the voters.
     NoMajority {
         reached: usize,
         voters: usize,
@@ -55,8 +55,8 @@ impl Standing {
     }
 }
 
-/// The number of log entries that a reachable member lacks. A follower learns the other members' indexes only every two
-/// seconds. So they are compared with the leader's index from the same update, not with this node's newer index.
+/// The number of log entries that a reachable member lacks. Another member's index is compared with the leader's index,
+/// not with this node's newer index. A follower learns both together, and only every two seconds.
 pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
     if member.id == cluster.node {
         return Some(cluster.committed.saturating_sub(cluster.index));
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accepting_forms_needs_majority_leader_and_disk_space() {
+    fn console_shows_whether_the_cluster_accepts_forms() {
         let mut cluster = cluster_status();
         assert_eq!(Standing::of(&cluster, 50), Standing::Accepting { spare: 0 });
         cluster.nodes[2].reachable = true;

@@ -112,7 +112,7 @@ fn body(source: &Source) -> Bytes {
 }
 
 fn without_comment_lines(script: &str) -> String {
-    // Inside a multi-line template literal, a line that looks like a comment may be content.
+    // Leave a script with a multi-line template literal unchanged: a line in the literal may look like a comment.
     if script.lines().any(|line| !line.matches('`').count().is_multiple_of(2)) {
         return script.to_owned();
     }
@@ -126,8 +126,8 @@ fn without_comment_lines(script: &str) -> String {
     script.lines().map(str::trim).flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"]).collect()
 }
 
-/// Whether a first visit loads a file. Home screen icons are fetched on installation, and the verifier with the first
-/// proof, which needs the network anyway. `sms.js` is fetched when the app first gets an SMS key.
+/// Whether a first visit loads a file. The others load later: home screen icons on installation, `sms.js` with the
+/// first SMS key, and `verifier.js` with the first proof (which needs the network anyway).
 fn loads_first(source: &Source) -> bool {
     source.media_type != "image/png" && !["verifier.js", "sms.js"].contains(&source.name)
 }

@@ -37,7 +37,7 @@ async fn entry_page_references_only_served_files() {
 }
 
 #[tokio::test]
-async fn service_worker_lists_first_load_files_and_is_revalidated() {
+async fn service_worker_lists_the_files_of_a_first_visit() {
     let (_, headers, body) = get("/entri/sw.js", ("accept", "*/*")).await;
     assert_eq!(headers["cache-control"], "no-cache");
     let worker = String::from_utf8(body).unwrap();
@@ -59,7 +59,7 @@ async fn entry_page_returns_304_for_a_matching_etag() {
 }
 
 #[tokio::test]
-async fn files_of_another_release_and_other_paths_are_not_found() {
+async fn unknown_entry_app_version_or_file_is_404() {
     let other = format!("/entri/{}/rahasia.js", BUNDLE.version);
     for path in ["/entri/000000000000/app.js", other.as_str()] {
         assert_eq!(get(path, ("accept", "*/*")).await.0, StatusCode::NOT_FOUND, "{path}");

@@ -150,7 +150,7 @@ impl Kind {
             Self::CutRollOut => ("roll-out interrupted", Ports, Some(1_500), Around),
             Self::CutUpgrade => ("upgrade interrupted", Releases, Some(1_500), Around),
             Self::BadRollOut => ("roll-out of what does not start", Ports, Some(1_500), Around),
-            // With three nodes, a second node down leaves no majority.
+            // These have no gap limit: with three nodes, a second node down leaves no majority.
             Self::KillInRollOut => ("kill of one during a roll-out", Ports, None, One),
             Self::FillInRollOut => ("full disk of one during a roll-out", Disks, None, One),
             Self::FillStateFile => ("roll-out without room for its state", Disks, Some(1_500), Around),

@@ -25,8 +25,8 @@ const SKEW_SECONDS: i64 = 600;
 /// Divisor of the downtime for a quick restart, in which the killed node returns before the others notice.
 const QUICK: u32 = 8;
 
-/// Kills the targets with SIGKILL and restarts them. `KillAll` restarts them at once. Otherwise they stay down for
-/// `hold`, or with `first_variant` for a fraction of it, which may be too short for an election.
+/// Kills the targets with SIGKILL and restarts them: at once for `KillAll`, otherwise after `fault.hold`. With
+/// `first_variant` they stay down for only a fraction of that time, which may be too short for a leader election.
 pub(super) async fn kill(fault: &PlannedFault, fleet: &mut Fleet) -> Result<(), RunError> {
     fault.nodes.iter().for_each(|node| fleet.kill(*node));
     if fault.kind != Kind::KillAll {

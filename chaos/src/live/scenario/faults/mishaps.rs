@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn injection_point_is_reached_once_rollout_prints_its_turn_and_step() {
+    fn rollout_output_shows_when_the_injection_point_is_reached() {
         const OUTPUT: &str = "node 2: checking (new settings)
 node 2: draining
 node 2: drained, load balancers notice
