@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn candidates_without_party_line_keep_their_own_numbers() {
+    fn candidate_number_has_no_prefix_if_the_party_is_not_listed() {
         let options = [option("Cici", 2, Some("Satu, Dua")), option("Ani", 1, None)];
         let lines: Vec<String> = ballot(&options).iter().map(Choice::line).collect();
         assert_eq!(lines, ["1. Ani", "2. Cici"]);

@@ -1,7 +1,7 @@
 //! The short name and the colour of each contestant.
 //!
-//! Invariant: a label depends only on its ballot, so it is the same on every page. If two short names of a ballot would
-//! be equal, or one name cannot be shortened safely, all options of that ballot keep their full names.
+//! Invariant: a label depends only on its ballot, so it is the same on every page. All options of a ballot keep their
+//! full names if any two short names would be equal, or if any name cannot be shortened safely.
 
 use std::collections::BTreeSet;
 
@@ -126,8 +126,8 @@ fn people_name(name: &str) -> String {
             (head, deputy) if head.is_empty() || deputy.is_empty() => String::new(),
             (head, deputy) => format!("{head}\u{2013}{deputy}"),
         },
-        // The name may be a pair with an unknown separator. Removing the first person's degrees would then drop the
-        // second person too.
+        // Do not shorten: this may be two people with an unknown separator. Cutting at the comma before the first
+        // person's degrees would then drop the second person too.
         None if name.contains(['-', '/', '&', '\u{2013}']) => String::new(),
         None => without_titles(name).collect::<Vec<_>>().join(" "),
     }
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn short_name_of_pair_keeps_both_people() {
+    fn short_name_includes_both_running_mates() {
         let pairs = [
             "H. Anies Rasyid Baswedan, Ph.D. - Dr. (H.C.) H. A. Muhaimin Iskandar",
             "H. Prabowo Subianto - Gibran Rakabuming Raka",
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn party_spellings_share_one_acronym_and_colour() {
+    fn all_spellings_of_a_party_get_the_same_label() {
         let names = ["PARTAI GERAKAN INDONESIA RAYA", "PDI-Perjuangan", "Partai Aceh", "Partai Contoh"];
         assert_eq!(short(&names, true), ["Gerindra", "PDIP", "Partai Aceh", "Partai Contoh"]);
         assert_eq!(ballot(&names, true)[0].color, ballot(&["Lain", "Partai Gerindra"], true)[1].color);

@@ -19,7 +19,7 @@ pub const PROFILE_S_MAX: u64 = 30;
 pub const LIST_MAX: usize = 1_000;
 /// Default number of entries in one page of a list.
 pub const LIST_DEFAULT: usize = 100;
-/// Maximum reads waiting for the cluster, on each of the public and officer listeners.
+/// Maximum reads that wait for the cluster. The public listener and the officer listener each allow this many.
 pub const WAITING_READS_MAX: usize = 256;
 /// Maximum waiting reads per address on the public listener.
 pub const WAITING_READS_PER_ADDRESS_MAX: u32 = 64;
@@ -71,7 +71,7 @@ pub const SIGN_IN_QUEUE_MAX: usize = 16;
 pub const PASSWORD_BYTES_MAX: usize = 1_024;
 /// Largest part of a backup object in one response, in bytes. Both sides hold it in memory.
 pub const BACKUP_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum staleness of a node's session data, in milliseconds. No node accepts an ended session for longer.
+/// Maximum staleness of a node's session data, in milliseconds. All nodes refuse an ended session within this time.
 pub const SESSION_AGE_MS_MAX: i64 = 1_000;
 /// Maximum concurrent writes that record a session's last use.
 pub const TOUCHES_MAX: usize = 64;
@@ -99,13 +99,13 @@ pub const DOWNLOADS_OFFICER_MAX: usize = 64;
 pub const EXPORTS_PER_ADDRESS_MAX: usize = 4;
 /// Timeout for downloading an attachment, in milliseconds.
 pub const DOWNLOAD_MS_MAX: u64 = 5 * 60 * 1_000;
-/// Maximum back office report files generated concurrently. Each holds thousands of rows.
+/// Maximum files that the back office generates at once. Each has thousands of rows.
 pub const DESK_FILES_MAX: usize = 4;
 /// Chunk size of a download, in bytes.
 pub const DOWNLOAD_PART_BYTES: usize = 64 * 1024;
-/// Failed sign-ins of one account from one address before it must wait.
+/// Failed sign-ins allowed per account and address. Further attempts must wait.
 pub const FAILURES_PER_ACCOUNT_MAX: u32 = 5;
-/// Failed sign-ins from one address before it must wait.
+/// Failed sign-ins allowed per address. Further attempts must wait.
 pub const FAILURES_PER_ADDRESS_MAX: u32 = 100;
 /// The window in which failed sign-ins are counted, in milliseconds.
 pub const FAILURE_WINDOW_MS: u64 = 10 * 60 * 1_000;
@@ -152,5 +152,5 @@ pub const LEADER_AGE_MS_MAX: i64 = 10_000;
 /// Default limit of complaints per address and window.
 pub const COMPLAINTS_PER_ADDRESS_MAX: u32 = 5;
 
-/// Maximum stations in a workbook: the 1,048,576 rows of a sheet, minus the headings. The country has fewer.
+/// Maximum stations in a workbook: the 1,048,576 rows of a sheet, minus the headings. All of Indonesia fits.
 pub const WORKBOOK_STATIONS_MAX: u64 = 1_048_573;

@@ -109,7 +109,7 @@ fn operation(route: &Route, schemas: &mut Schemas) -> OperationBuilder {
     operation.response("default", Ref::from_response_name("Problem"))
 }
 
-/// The credential that the `officer` listener requires. The token is optional where `public` has the same operation.
+/// The credential that the `officer` listener requires. It is marked optional if `public` serves the operation too.
 fn security(route: &Route) -> Option<Vec<SecurityRequirement>> {
     let scheme = match route.access(Listener::Officer)? {
         Access::Token => "token",
@@ -212,7 +212,7 @@ fn response(reply: &Reply, schemas: &mut Schemas) -> ResponseBuilder {
     response
 }
 
-/// Each media type of a body with its schema. Adds the schemas that these refer to.
+/// Each media type of a body, with its schema. Adds all referenced schemas to `schemas`.
 fn contents(content: Content, schemas: &mut Schemas) -> Vec<(&'static str, ContentBuilder)> {
     let inline = |schema: ObjectBuilder| ContentBuilder::new().schema(Some(schema.build()));
     let binary = || string().format(Some(SchemaFormat::KnownFormat(KnownFormat::Binary)));

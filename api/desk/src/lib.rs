@@ -1,7 +1,7 @@
 //! The back office pages and the upload pipeline for photos.
 //!
-//! The back office is a client of the HTTP contract, so it has no rights of its own. Invariant: no file is stored before a
-//! scanner has read all of it.
+//! The back office is a client of the HTTP API, so it has no rights of its own. Invariant: no file is stored before the
+//! virus scanner has read all of it.
 #![forbid(unsafe_code)]
 
 pub mod back_office;

@@ -32,7 +32,7 @@ const DISCARD_PAUSE_MAX: Duration = Duration::from_secs(1);
 pub struct RequestBody {
     /// `None` only during `drop`.
     incoming: Option<Incoming>,
-    /// Receives the body when the service drops it before its end.
+    /// If the service drops the body before reading all of it, the unread rest is sent here.
     unread: Option<oneshot::Sender<Incoming>>,
     deadline: Instant,
     /// Created on the first read that blocks; most requests never need it.
@@ -115,8 +115,8 @@ impl Body for RequestBody {
     }
 }
 
-/// A response body that records each frame polled from it. This detects HTTP/2 clients that stall a response through
-/// flow control.
+/// A response body that counts the frames polled from it. If the count stops growing, an HTTP/2 client is stalling the
+/// response through flow control.
 pub(super) struct ResponseBody<B> {
     pub(super) body: B,
     pub(super) activity: Arc<Activity>,

@@ -38,8 +38,8 @@ impl IfMatch {
         Self(headers.get_all(header::IF_MATCH).iter().filter(|_| reads).cloned().collect())
     }
 
-    /// Whether the precondition fails. Entity tags use strong comparison, and an error response is never replaced (RFC
-    /// 9110, 13.1.1 and 13.2.1).
+    /// Whether the response fails the precondition. Entity tags use strong comparison. Always false for an error
+    /// response, which must be sent unchanged (RFC 9110, 13.1.1 and 13.2.1).
     pub(super) fn fails<B>(&self, response: &Response<B>) -> bool {
         let has_content = response.status().is_success() || response.status() == StatusCode::NOT_MODIFIED;
         if self.0.is_empty() || !has_content {

@@ -49,8 +49,8 @@ pub struct UploadLimits {
 }
 
 impl UploadLimits {
-    /// Allows for a photo upload on the slowest supported link, the virus scan, the wait for the decoder thread,
-    /// decoding, and replication to a majority.
+    /// The timeouts for photo uploads. They cover the transfer on the slowest supported link, the virus scan, the wait
+    /// for the decoder thread, decoding, and replication to a majority.
     const fn attachments() -> Self {
         Self {
             path: "/api/v1/attachments",

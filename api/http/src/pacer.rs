@@ -24,8 +24,7 @@ const BURST: Duration = Duration::from_millis(50);
 pub struct Pacer {
     secret: RandomState,
     by_address: Box<[Mutex<()>]>,
-    /// When the delays caused by all responses so far have passed. The tasks that wait for this lock form the common
-    /// queue.
+    /// The instant at which the delay accumulated by earlier responses ends. This lock's waiters are the common queue.
     paid_until: Mutex<Instant>,
 }
 

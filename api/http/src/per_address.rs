@@ -28,7 +28,7 @@ impl Default for AddressCounters {
 }
 
 impl AddressCounters {
-    /// Takes one unit of the resource for `address`. Returns `None` if the address already holds `most` units.
+    /// Takes one unit of the resource for `address`. Returns `None` if the address has reached the limit, `most`.
     pub fn enter(&self, address: IpAddr, most: u32) -> Option<Share> {
         let cell = self.cell(address);
         let more = |taken: u32| (taken < most).then(|| taken + 1);
@@ -62,8 +62,8 @@ impl Drop for Share {
     }
 }
 
-/// The per-address limit when `open` of `capacity` slots are in use: a quarter of all slots, or 1/32 once half are in
-/// use. Never below 64, so small listeners have no effective per-address limit.
+/// How many slots one address may use: a quarter of `capacity`, or only 1/32 once `open` reaches half of `capacity`.
+/// The result is at least 64, so small listeners have no effective per-address limit.
 pub(super) fn per_address_limit(capacity: usize, open: usize) -> u32 {
     const SHARE_MIN: usize = 64;
     let half_full = open * 2 >= capacity;
@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn address_limit_frees_units_on_drop() {
+    fn address_regains_capacity_when_its_permit_is_dropped() {
         let counters = AddressCounters::default();
         let first = counters.enter(address("192.0.2.1"), 2);
         let second = counters.enter(address("::ffff:192.0.2.1"), 2);

@@ -44,7 +44,7 @@ fn forwarded_for_is_read_right_to_left() {
 }
 
 #[test]
-fn parse_returns_first_invalid_network() {
+fn invalid_proxy_network_is_named_in_the_error() {
     assert_eq!(Proxies::parse(["10.0.0.0/8", "10.0.0.0/99"], false), Err("10.0.0.0/99"));
     assert_eq!(Proxies::parse(["localhost"], false), Err("localhost"));
 }
@@ -89,7 +89,7 @@ fn version2(command: u8, family: u8, rest: &[u8]) -> Vec<u8> {
 const HERE: &str = "127.0.0.1:0";
 
 #[tokio::test]
-async fn proxy_header_gives_client_and_leaves_request_unread() {
+async fn proxy_header_is_parsed_without_consuming_the_request() {
     let proxies = proxies(true);
     let four = version2(1, 0x11, &[198, 51, 100, 7, 192, 0, 2, 1, 0x12, 0x67, 1, 187, 4, 0, 1, 0]);
     let mut six = vec![0; 36];

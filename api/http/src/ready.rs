@@ -1,7 +1,7 @@
 //! The HTTP/1.1 fast path: writes prepared responses to the socket, bypassing hyper and the router.
 //!
-//! It handles only GET and HEAD with a path, no body and a prepared response. At any other request, hyper takes over
-//! the connection with all unanswered bytes, so clients see no difference. The listener's deadlines apply.
+//! It handles only bodiless GET and HEAD requests for a path that has a prepared response. At any other request, hyper
+//! takes over the connection and its unanswered input, so clients see no difference. The listener's deadlines apply.
 //!
 //! Why it exists: public pages take most of the load on election night, and a node should serve them as fast as nginx
 //! serves files, without a cache in front. A node reaches that target only with this path, not with hyper alone (see
@@ -25,8 +25,8 @@ use super::{BoxedStream, Counters, Limits, ReadyBody};
 const READ_BYTES: usize = 2 * 1024;
 /// Responses to pipelined requests are batched up to this size.
 const BATCH_BYTES_MAX: usize = 32 * 1024;
-/// A timer fires four times per idle timeout, so that responding never reads the clock. A connection that stays quiet
-/// for four periods in a row is closed.
+/// Idle time is measured in timer ticks, four per idle timeout, so that no response has to read the clock. A connection
+/// that stays quiet for four ticks in a row is closed.
 const IDLE_PARTS: u32 = 4;
 
 /// How a connection left the fast path.
@@ -76,7 +76,7 @@ pub(super) async fn serve(
         }
         match timeouts.wait(&mut stream, &mut io.read).await {
             InputEvent::Bytes => {}
-            // Let hyper answer a partial request, or a new connection's first one, before closing.
+            // On shutdown, let hyper answer a partly received request, or a new connection's first request.
             InputEvent::Stop if fresh || !io.read.is_empty() => {
                 return FastPathExit::Other(ReplayStream { read: io.read, stream });
             }
@@ -149,8 +149,8 @@ enum WakeReason {
     Stop,
 }
 
-/// The timer and the shutdown signal. Most waits end with input, so both are polled once to register the waker, and
-/// again only after one has fired.
+/// The timer and the shutdown signal. They rarely fire, because most waits end with input. So they are polled once to
+/// register the waker, and are not polled again until one of them fires.
 struct Interrupts<'s, S> {
     timer: Pin<&'s mut Sleep>,
     stop: Pin<&'s mut S>,

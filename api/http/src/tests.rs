@@ -190,7 +190,7 @@ async fn idle_connection_is_closed() {
 }
 
 #[tokio::test]
-async fn connection_above_limit_is_shed_until_slot_frees() {
+async fn new_connection_is_closed_while_all_slots_are_taken() {
     let limits = Limits { connections_max: 1, ..generous_limits() };
     let running = start(limits, Arc::new(Plain), Gate::default());
     let mut first = connect(&running).await;
@@ -325,7 +325,7 @@ fn start_fast_path(limits: Limits) -> Running {
 }
 
 #[tokio::test]
-async fn fast_path_answers_fragmented_pipeline_in_order() {
+async fn pipelined_requests_sent_in_fragments_are_answered_in_order() {
     let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;
     let many = "GET /small HTTP/1.1\r\nHost: a\r\n\r\nHEAD /large?q HTTP/1.1\r\nHost: a\r\n\r\nGET /large HTTP/1.1\r\nHost: a\r\n\r\nGET /other HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
@@ -343,7 +343,7 @@ async fn fast_path_answers_fragmented_pipeline_in_order() {
 }
 
 #[tokio::test]
-async fn sendfile_delivers_whole_body_although_its_memfd_extent_is_freed() {
+async fn freeing_a_memfd_extent_does_not_corrupt_a_response_in_flight() {
     assert!(ReadyBody::shared(huge().into()).in_memfd().is_some(), "this machine has no such memory");
     let running = start_fast_path(generous_limits());
     let mut stream = connect(&running).await;

@@ -69,11 +69,11 @@ where
                 let stopped = async move { drop(stop.wait_for(|stop| *stop).await) };
                 runtime.block_on(server.run(service, stopped))
             });
-            // The receiver is gone only when the node is exiting.
+            // Ignore a failed send: the receiver is gone only when the node is exiting.
             drop(sender.send(outcome));
         });
         if let Err(error) = started {
-            // The caller notices because the sender is dropped.
+            // Only log the error. The sender is dropped, so the caller's receiver reports the failure.
             tracing::error!(%error, "cannot start a server thread");
         }
         ends.push(end);

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn queued_blocking_job_waits_and_counts_towards_the_per_address_limit() {
+    async fn queued_jobs_are_included_in_the_per_address_limit() {
         let address = IpAddr::from([192, 0, 2, 1]);
         let pool = BlockingPool::new(SlotPool::new(3, 3), 1);
         let (release, released) = mpsc::channel::<()>();

@@ -43,8 +43,8 @@ pub fn narrowed<'v>(view: &'v dyn StateView, contest: &'v Contest, region: Regio
     only.map_or(contest, AsRef::as_ref)
 }
 
-/// Finds what covers the whole region in `contest`'s election: the region's only constituency, or else the election's
-/// summary. A contest that belongs to no election is returned unchanged.
+/// Takes the election that `contest` belongs to, and returns its constituency in the region if there is only one, or
+/// else its summary. A contest that belongs to no election is returned unchanged.
 pub fn covering<'v>(view: &'v dyn StateView, contest: &'v Contest, region: RegionCode) -> &'v Contest {
     narrowed(view, related(view, &contest.id).map_or(contest, Election::summary), region)
 }
@@ -120,7 +120,7 @@ pub(crate) fn totals(
     Ok(totals)
 }
 
-/// The constituencies in a region that have a disqualified option, if `contest` is an election among parties.
+/// If `contest` is an election among parties, returns those of the region's constituencies with a disqualified option.
 pub fn with_disqualified<'v>(
     view: &'v dyn StateView,
     contest: &Contest,

@@ -62,7 +62,7 @@ impl From<AttachmentError> for Problem {
                 tracing::warn!(reason, "cannot replicate an attachment to a majority");
                 Self::with_detail(Code::NoLeader, texts::upload_not_replicated())
             }
-            // The bucket's client logs the cause once, not for each request.
+            // Do not log here for every request: the bucket client already logs the cause once.
             AttachmentError::Bucket(_) | AttachmentError::Damaged => Self {
                 retry_after_s: Some(10),
                 ..Self::with_detail(Code::Overloaded, texts::bucket_unavailable())

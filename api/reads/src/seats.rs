@@ -37,8 +37,10 @@ fn successor_constituency(
     Ok(None)
 }
 
-/// The council of this region. `None` if there is no such council, or its seat estimate is disabled. An incomplete seat
-/// plan also gives `None`, unless a constituency in the plan was closed: then the gaps are listed in `missing`.
+/// The council of this region. `None` if there is no such council, or its seat estimate is disabled.
+///
+/// If the seat plan omits a constituency, the result is normally `None` too. The exception is a plan with a closed
+/// constituency: the council is then returned, and `missing` lists the closed and the omitted constituencies.
 pub fn council(
     view: &dyn StateView,
     election: &Election,

@@ -1,7 +1,7 @@
 //! A paginated scan over a region's stations, in code order.
 //!
-//! One page visits a bounded number of villages and skips regions whose sums rule out a match. An incomplete page
-//! returns a cursor: the station to continue after.
+//! Each call visits a bounded number of villages, and skips a region if its sums show that no station can match. A call
+//! that stops before the end returns a cursor: the station to continue after.
 
 use tally::aggregate::Aggregate;
 use tally::contest::Contest;
@@ -18,7 +18,7 @@ const VILLAGES_MAX: usize = 2_000;
 pub trait StationVisitor {
     /// Whether a region with these sums and this number of stations can contain a match.
     fn possible_in(&self, sums: Option<&Aggregate>, stations: u64) -> bool;
-    /// Visits a station in the named village. Returns false if it matches but the page is full.
+    /// Visits a station in the named village. Returns false if the station matches the filter but the page is full.
     fn visit(&mut self, station: &Station, village: &str, tally: Option<&Tally>) -> bool;
 }
 
@@ -83,7 +83,7 @@ impl Walk<'_> {
             return Ok(());
         }
         let sums = elections::aggregate(self.view, &self.contest.id, code)?;
-        // If the contest covers only part of the region, use the region's station count: an overestimate is safe.
+        // `region.stations` is too high if the contest covers only part of the region. An overestimate is safe here.
         if !self.visitor.possible_in(sums.as_ref(), region.stations) {
             return Ok(());
         }

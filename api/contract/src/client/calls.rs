@@ -263,7 +263,7 @@ impl<T: Transport> Client<T> {
         self.call_without_result(&call).await
     }
 
-    /// Removes a member. If `forced_by` is the cluster's name, the member is removed even if too few voters remain.
+    /// Removes a member. Pass the cluster's name as `forced_by` to skip the check that enough voters remain.
     pub async fn remove_member(&self, id: u64, forced_by: Option<&str>) -> Answer<()> {
         let force = forced_by.map(|name| format!("force={}", encoded(name)));
         self.call_without_result(&Call::of(OpsCall::RemoveMember, &[&id.to_string()]).with_query(force)).await
@@ -306,7 +306,7 @@ impl<T: Transport> Client<T> {
         self.call_without_result(&Call::of(OpsCall::ReplaceLogKey, &[])).await
     }
 
-    /// Transfers leadership to the given voter, or to the best candidate.
+    /// Transfers leadership to the given voter. With `None`, the cluster chooses the voter.
     pub async fn transfer(&self, to: Option<u64>) -> Answer<Leader> {
         let call = Call::of(OpsCall::TransferLeadership, &[]);
         self.call(&call.with_json(&TransferBody { to })?).await
@@ -342,7 +342,7 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OpsCall::ListLostAttachments, &[]).with_query(query)).await
     }
 
-    /// The state hashes that the node remembers.
+    /// The node's current state hash, and the hashes that it retains for earlier indexes.
     pub async fn hash_points(&self) -> Answer<HashPoints> {
         self.call(&Call::of(OpsCall::ListStateHashes, &[])).await
     }

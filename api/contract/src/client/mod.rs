@@ -22,8 +22,8 @@ use crate::error::ProblemBody;
 use crate::routes::Route;
 use retry::Endpoints;
 
-/// How long the client prefers other nodes after a node reports that it is draining, in milliseconds. A draining node
-/// stops within seconds and restarts soon after. Until it stops, each of its responses renews this period.
+/// How long the client avoids a node after each response that says the node is draining, in milliseconds. The period
+/// is short, because a draining node stops within seconds and restarts soon after.
 const DRAINING_MS: u64 = 5_000;
 
 /// Endpoints, timeouts and backoff of a client.
@@ -177,7 +177,7 @@ impl Call {
         self.with_header("idempotency-key", &key.hyphenated().to_string())
     }
 
-    /// Sets the revision that the form must have.
+    /// Makes the call conditional on the stored form's revision (`If-Match`).
     fn with_revision(self, revision: u32) -> Result<Self, ClientError> {
         self.with_header("if-match", &format!("\"{revision}\""))
     }
@@ -256,7 +256,7 @@ impl<T: Transport> Client<T> {
         let draining = self.draining_until_ms.iter().map(|until_ms| until_ms.load(Ordering::Relaxed));
         let mut endpoints = Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed), draining);
         let mut attempts = 0_u32;
-        // An error response from one node is more informative than a timeout at another.
+        // The errors to report if time runs out. An error response (`answer`) wins, as it says more than a timeout.
         let (mut last, mut answer, mut permanent) = ("nothing was sent".to_owned(), None, None);
         loop {
             let now_ms = transport.now_ms();
@@ -301,7 +301,7 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    /// Records that a node reported draining. Later calls prefer other nodes, so none waits for this one's restart.
+    /// If the response says that its node is draining, later calls prefer other nodes instead of awaiting the restart.
     fn note_draining(&self, position: usize, headers: &HeaderMap) {
         if headers.contains_key("rakit-draining")
             && let Some(until_ms) = self.draining_until_ms.get(position)

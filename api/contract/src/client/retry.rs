@@ -1,7 +1,7 @@
 //! Chooses the next node to try, and the backoff before it.
 //!
-//! Invariant: a failed node is not retried before its backoff ends. Any other available node is tried at once; a
-//! draining node only if there is no other.
+//! Invariant: a failed node is not retried before its backoff ends. A node that is not in backoff is tried at once. A
+//! draining node is tried only if no other node is available.
 
 use super::ClientSettings;
 

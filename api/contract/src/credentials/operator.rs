@@ -9,7 +9,7 @@ use http::Method;
 pub enum OperatorRole {
     /// Reads health, metrics and status.
     Viewer,
-    /// Also takes backups, which hold the hashes of passwords.
+    /// May also take backups, which contain password hashes.
     Backup,
     /// May call every operation.
     Admin,
@@ -39,7 +39,7 @@ impl OperatorRole {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
-    /// The lowest role that may send a request that is not in the table of routes.
+    /// The role that a request needs if its path and method are not in the table of routes.
     pub fn needed_for(method: &Method, path: &str) -> Self {
         match path.strip_prefix("/api/v1/") {
             Some(call) if method == Method::PUT && call.starts_with("backup/") => Self::Backup,
@@ -57,7 +57,7 @@ mod tests {
     use crate::routes::{self, Access, Listener};
 
     #[test]
-    fn ops_requests_for_secrets_or_changes_need_more_than_the_viewer_role() {
+    fn viewer_role_cannot_read_secrets_or_make_changes() {
         for (method, path, role) in [
             (Method::GET, "/metrics", OperatorRole::Viewer),
             (Method::GET, "/api/v1/backup/7/objects/ab", OperatorRole::Backup),

@@ -98,7 +98,7 @@ pub struct BatchResult {
     /// Broken rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
-    /// With `Rakit-Check-Replays`: true if this is a replayed result whose form is not the current one.
+    /// True for a replayed result if the station's current form differs. Needs `Rakit-Check-Replays`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub superseded: bool,
     /// Why it was refused.
@@ -116,7 +116,7 @@ pub struct RawItem<'v> {
     pub pointer: String,
 }
 
-/// The form that an item reports or corrects.
+/// Identifies the form that a batch item creates or corrects.
 pub struct ItemTarget {
     /// The contest as written.
     pub contest: String,

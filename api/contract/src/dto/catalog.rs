@@ -27,7 +27,7 @@ pub struct BallotChoices {
 /// One ballot of a place.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BallotChoice {
-    /// ID for `/results` and `/contests`: the contest, or its election if the place has several.
+    /// ID for `/results` and `/contests`: a contest, or an election with several contests here.
     pub id: String,
     /// Its name.
     pub name: String,

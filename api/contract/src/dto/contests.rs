@@ -214,8 +214,8 @@ pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let mut contest = Contest::read(field)?;
     clean(field, "name", &mut contest.name);
     let (list, mut parties) = (field.get("options").optional(), Vec::<String>::new());
-    // Skip the cleaning if an option was invalid, because the positions then differ from those in the body. Also skip
-    // it for a list above the limit. The body is refused in both cases.
+    // An invalid option is left out of `contest.options`, which then does not line up with the JSON list. Skip the
+    // cleaning in that case, and also above `OPTIONS_MAX` options. The body is refused in both cases.
     if list.value().and_then(Value::as_array).is_none_or(|all| all.len() != contest.options.len())
         || contest.options.len() > OPTIONS_MAX
     {

@@ -19,7 +19,7 @@ use crate::error::{FieldError, Problem};
 
 const ERRORS_MAX: usize = 100;
 
-/// Defines a struct, and `parse` for the same JSON object.
+/// Defines a struct, and a `parse` function for JSON objects of the same shape.
 ///
 /// The struct's field names are the allowed keys. After `=>`, a field has its rule: a chain of [`BodyField`] methods.
 /// A field without a rule is allowed, and left to `build` or the caller.
@@ -103,7 +103,7 @@ impl Errors {
     }
 }
 
-/// A JSON pointer that is written out only for an error.
+/// A JSON pointer that is turned into a string only when an error needs it.
 #[derive(Clone, Copy)]
 enum Pointer<'a> {
     Root(&'a str),
@@ -203,7 +203,7 @@ impl<'a> BodyField<'a> {
     pub(super) fn count(&self, count_max: u32) -> Option<u32> {
         let count = self.value()?.as_u64().and_then(|count| u32::try_from(count).ok());
         let count = count.filter(|count| *count <= count_max);
-        // The message allocates, and a form has hundreds of counts.
+        // Build the message only on error: it allocates, and a form has hundreds of numbers.
         count.or_else(|| self.or_refuse(None, texts::not_in_range(0, count_max)))
     }
 
@@ -280,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn count_field_accepts_only_integers_from_zero_to_its_maximum() {
+    fn integer_field_accepts_only_zero_to_its_maximum() {
         let count = |value: &Value| parse(value, "/x", |field| field.count(99_999));
         for wrong in ["-1", "1.0", "1.5", "1e2", "\"1\"", "null", "100000", "18446744073709551616", "[]"] {
             let problem = count(&serde_json::from_str(wrong).expect("JSON")).expect_err(wrong);
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn field_errors_stop_at_the_limit() {
+    fn number_of_reported_field_errors_is_capped() {
         let list = json!(vec!["x"; 2 * ERRORS_MAX]);
         let problem = parse(&list, "", |list| Some(list.list(|item| item.count(1)))).expect_err("no counts");
         assert_eq!(problem.extra.errors.map(|errors| errors.len()), Some(ERRORS_MAX));

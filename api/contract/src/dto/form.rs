@@ -205,7 +205,7 @@ impl Form {
     }
 }
 
-/// Reads a form against the options of its contest. If the contest is unknown, any value stands for an empty form.
+/// Parses a form, using the options of its contest. If `contest` is `None`, any JSON value gives an empty form.
 pub(super) fn read(field: &BodyField<'_>, contest: Option<&Contest>) -> Option<form::Form> {
     match contest {
         Some(contest) => Form::read(field, contest),

@@ -96,7 +96,7 @@ body! {
 /// A new node's progress, sent in the `Rakit-Join` header of `POST /cluster/join`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum JoinStep {
-    /// The node has no data yet. It sends `Installed` once it has.
+    /// The node has not installed its certificates and data yet.
     Asking,
     /// The node's certificates and data are on its disk.
     Installed,

@@ -40,7 +40,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         13 => ballot_sums(form),
         14 => turnout_above_register(form),
         15 => votes_above_ballots(form),
-        // Omit the register's count of voters, which may have changed since the form was checked.
+        // Do not quote the number of voters in the master data: it may have changed since the form was checked.
         16 => format!(
             "DPT di formulir {} tidak sama dengan DPT di daftar pemilih.",
             number(form.registered.map(|registered| registered.total))

@@ -87,7 +87,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
             problem.extra.proposals = Some(proposals(subject));
             let missing = match (reason_missing, photo_missing) {
                 (true, true) => Some(texts::confirmation_needs_both()),
-                // Without a broken rule there is nothing to confirm: the correction itself needs the reason.
+                // No rule is broken, so the missing reason is for the correction, not for a confirmation.
                 (true, false) if flags.is_empty() => Some(texts::correction_needs_reason()),
                 (true, false) => Some(texts::confirmation_needs_reason()),
                 (false, true) => Some(texts::confirmation_needs_photo()),
@@ -119,7 +119,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     problem
 }
 
-/// The field error for a value that cannot be a correct copy of the paper.
+/// The field error for a value that cannot have been copied correctly from the paper form.
 fn form_error(problem: FormProblem, subject: Subject<'_>) -> FieldError {
     let (pointer, detail) = match problem {
         FormProblem::CountTooLarge { field, count_max } => (

@@ -2,7 +2,7 @@
 //! time of a single write, and 20 % of that of a batch (`docs/adr/0013-special-paths.md`).
 //!
 //! Invariant: the fast path never refuses. It returns `None` for anything wrong or unusual, such as an escape in a
-//! string, and the general parser then decides. Otherwise both give the same submission and canonical text.
+//! string, and the general parser then decides. If it accepts a body, its result equals the general parser's.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -22,7 +22,7 @@ use super::form::{Ballots, COUNT_MAX, People};
 use super::text::{parse_hex, parse_time};
 use crate::limits::BATCH_ITEMS_MAX;
 
-/// A struct that must be written as an object. serde would also take a list of its fields.
+/// Accepts `T` only as a JSON object. By default, serde would also accept an array of the field values.
 struct Object<T>(T);
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
@@ -65,7 +65,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Votes<'a> {
 }
 
 impl Votes<'_> {
-    /// `None` unless each option has one count.
+    /// The votes in the order of the options. `None` unless each option appears exactly once.
     fn by_position(&self, options: &Options) -> Option<Vec<u32>> {
         if self.0.iter().map(|(id, _)| *id).eq(options.iter().map(|option| option.id.as_str())) {
             return Some(self.0.iter().map(|(_, count)| *count).collect());
@@ -88,7 +88,7 @@ struct Turnout {
     total: Object<People>,
 }
 
-/// `deserialize_with` makes a key required although its value may be null.
+/// A form as sent. Every key must be present even if its value is null; `deserialize_with` makes serde enforce that.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct PlainForm<'a> {
@@ -273,7 +273,7 @@ impl<'a> PlainBody<'a> {
         Some((submission, canonical))
     }
 
-    /// Writes the other members around the text of the form, in key order.
+    /// The canonical JSON of the whole body, given the canonical JSON of its form.
     fn canonical(&self, form: &str) -> String {
         let mut text = String::with_capacity(form.len() + 256);
         text.push('{');

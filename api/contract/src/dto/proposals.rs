@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn repair_reason_names_the_kind_of_mistake_and_the_changed_counts() {
+    fn suggested_repair_explains_the_mistake_with_its_numbers() {
         let form = Form { votes: vec![897, 106, 27], invalid: Some(6), ..Form::default() };
         let explain = |slip, boxes: &[(Field, u32)]| {
             reason(&Repair { boxes: boxes.to_vec(), slip, rules: Vec::new() }, &form)

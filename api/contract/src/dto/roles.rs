@@ -36,7 +36,7 @@ pub enum DiskState {
     Plenty,
     /// No new attachments.
     NoUploads,
-    /// No client writes, if a majority is in this state.
+    /// Client writes fail once a majority is in this state.
     Scarce,
     /// No client data at all.
     Critical,

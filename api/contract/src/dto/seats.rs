@@ -22,7 +22,7 @@ body! {
         #[schema(value_type = sets::CouncilElectionId)]
         pub election: String =>
             parsed(|id| council(catalog, id), texts::council_unknown()),
-        /// The share of a council's votes that a party needs, in hundredths of a percent.
+        /// The vote share that a party needs to win seats, in hundredths of a percent.
         pub threshold_basis_points: u32 => count(WHOLE_BASIS_POINTS),
         /// Seats by contest. Empty turns the estimate off.
         pub seats: BTreeMap<String, u32> => with(|seats| constituencies(seats, election?)),

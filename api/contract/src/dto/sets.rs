@@ -146,7 +146,7 @@ mod tests {
         assert_eq!(listed, written, "{files:?}");
     }
 
-    /// These words are written by crates that depend on this one, so their sets cannot be derived.
+    /// These enums are listed by hand, because their values are defined in crates that depend on this one.
     #[test]
     fn openapi_enums_match_the_string_literals_in_dependent_crates() {
         check::<OptionKind>(&["api/site/src/search/candidates.rs"], "kind: if", ",");

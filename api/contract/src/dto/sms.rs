@@ -116,7 +116,7 @@ pub struct GatewayReport {
     pub rejected: u64,
     /// Messages that are not forms.
     pub unknown: u64,
-    /// Messages dropped at a limit.
+    /// Messages that a limit discarded.
     pub dropped: u64,
     /// Answers that were handed to the modem or provider.
     pub answered: u64,

@@ -44,7 +44,7 @@ body! {
             confirm: confirm.into_iter().fold(RuleSet::default(), RuleSet::with),
             reason,
             attachments,
-            // The nodes that hold the photos are filled in on the way to the leader.
+            // `holders` lists the nodes that store the photos. It is filled in later, on the way to the leader.
             holders: Vec::new(),
             observed_at,
             count_kind: count_kind.unwrap_or_default(),

@@ -1,6 +1,6 @@
 //! Compares a file of regions or stations with the cluster's master data.
 //!
-//! Invariant: only differences are sent, and a station keeps each value that the file does not name.
+//! Invariant: only differences are sent. If the file omits one of a station's values, the stored value is kept.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -96,7 +96,7 @@ impl Comparison {
                 RegionChild::Station(line) => self.station(line),
             }
         }
-        // A file that predates an amendment must not restore what the amendment closed.
+        // An old file must not bring back a station that was withdrawn or a region that was dissolved since.
         for child in &page.closed_children {
             self.region(&child.code, &child.name);
             if StationCode::parse(&child.code).and_then(|code| self.register.stations.remove(&code)).is_some()

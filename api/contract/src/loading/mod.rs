@@ -11,7 +11,7 @@ use table::{Column, Fault, Input, Shape, Table, cause};
 
 pub use comparison::{Change, Comparison};
 
-/// A file that lacks required columns needs this many matching ones before an error suggests a kind of table.
+/// The error for a wrong header suggests a kind of table only if at least this many columns match that kind.
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
 pub fn constituencies_shape() -> Shape {
@@ -40,7 +40,7 @@ pub fn candidates_shape() -> Shape {
     Shape { columns, skips_sums: true }
 }
 
-/// Opens a table. If its header does not fit, the fault also names the known table that fits best.
+/// Opens a table. If its header does not match `shape`, the error also names the kind of table that matches best.
 pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
     Table::open(input, shape).map_err(|mut fault| {
         let own = shape.fit(input);
@@ -75,7 +75,7 @@ pub fn open(input: &Input, shape: &Shape) -> Result<Table, Fault> {
     })
 }
 
-/// The fault of a row that repeats an earlier row's key with different values.
+/// The error for a row that has the same key as an earlier row, but different values.
 pub fn repeated(row: &table::Row, first_line: u64) -> Fault {
     row.fault(
         0,

@@ -48,7 +48,7 @@ pub fn stations_shape() -> Shape {
 pub(super) struct RegionRow {
     pub(super) line: u64,
     pub(super) name: String,
-    /// False if the name comes from a station's row. Such a name only creates a missing region.
+    /// Whether `name` replaces the name of a stored region. False if it comes from a station's row.
     pub(super) renames: bool,
 }
 
@@ -149,12 +149,12 @@ impl Register {
         Ok(())
     }
 
-    /// Adds a region that has no row in a file. It is created if missing. A stored region is renamed only if `renames`.
+    /// Adds a region without a table row. If the region is already stored, it is renamed only if `renames` is true.
     pub fn name_region(&mut self, code: RegionCode, name: String, renames: bool) {
         self.regions.insert(code, RegionRow { line: 0, name, renames });
     }
 
-    /// Adds a station that has no row in a file.
+    /// Adds a station without a table row.
     pub fn name_station(&mut self, code: StationCode, kind: Option<StationKind>) {
         self.stations.insert(code, StationRow { kind, ..StationRow::default() });
     }
@@ -189,7 +189,7 @@ pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault>
 
 fn optional_name(row: &Row, column: &str) -> Result<Option<String>, Fault> {
     let text = row.cell(column);
-    // Only punctuation counts as "unknown" here: a village may be called NA.
+    // Placeholders for "unknown" that contain letters are taken as names here: a village may be called NA.
     let absent = cell::is_unknown(text) && !text.contains(char::is_alphabetic);
     if absent { Ok(None) } else { row.name(column, NAME_BYTES_MAX).map(Some) }
 }

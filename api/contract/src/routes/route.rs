@@ -74,7 +74,7 @@ pub(crate) fn register<T: ToSchema>(schemas: &mut Vec<(String, RefOr<Schema>)>) 
 /// The body of a request or response.
 #[derive(Clone, Copy, Debug)]
 pub enum Content {
-    /// No body, or a body without a schema, which the route's description explains.
+    /// No schema: either there is no body, or the route's description explains it.
     Undescribed,
     Json(Register),
     /// `text/plain`.

@@ -150,8 +150,8 @@ pub(super) async fn create(posted: FormPost) -> Result<Response, Failure> {
     card::issue(&posted.visitor, &call).await
 }
 
-/// If the admin typed the scope as a place name, returns a page to pick among the matches and resubmit. `None` if the
-/// scope is a code.
+/// If the admin typed the scope as a place name, returns a page on which the admin picks one of the matching places.
+/// `None` if the scope is a region or station code.
 async fn choose_scope(posted: &FormPost, kept: &[&str]) -> Result<Option<Response>, Failure> {
     let (visitor, text) = (&posted.visitor, posted.text("lingkup"));
     if !text.contains(char::is_alphabetic) {

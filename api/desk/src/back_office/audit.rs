@@ -1,6 +1,6 @@
 //! Back office pages that show the audit log, and that look up one write by its log index or idempotency key.
 //!
-//! A page shows the newest lines first. An export covers a range of log indexes. Both say when they are truncated.
+//! A page shows the newest lines first. An export covers a range of log indexes. Both carry a note if truncated.
 
 use api_contract::dto::audit::{AuditLine, AuditPage};
 use api_contract::dto::changes::Changes;
@@ -52,8 +52,8 @@ async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLin
     Ok((records, false))
 }
 
-/// Reads the matching lines of `(floor, upto]`, newest first, until it has more than `wanted` or has read `WINDOWS_MAX`
-/// windows. The API reads only forwards, so this steps back in growing windows.
+/// Reads the matching lines in the index range `(floor, upto]`, newest first. The API reads only forwards, so this
+/// steps back in growing windows. It stops after `WINDOWS_MAX` windows, or once the number of lines exceeds `wanted`.
 ///
 /// Returns the lines, the index after which they begin, and whether a window was truncated.
 async fn newest_lines(

@@ -5,7 +5,7 @@
 use api_site::export::{Column, Sheet, Value};
 use qrcode::{Color, EcLevel, QrCode};
 
-/// Column headings that differ between pages (first) and exports (second). Programs rely on the export headings.
+/// Pairs of a column's heading on a page and its heading in an export. Programs rely on the export headings.
 const FILE_HEADINGS: [(&str, &str); 3] =
     [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 
@@ -42,7 +42,7 @@ pub(super) enum Block {
     Print,
     /// URLs of a form's photos.
     Pictures(Vec<String>),
-    /// A QR code: its side in modules, and the dark modules as an SVG path.
+    /// A QR code: its width in modules (squares), and the dark modules as an SVG path.
     QrCode {
         side: usize,
         path: String,

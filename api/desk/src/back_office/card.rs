@@ -14,7 +14,7 @@ use super::{sms_codes, urls};
 
 /// Makes a call that issues an activation code, and shows the card.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
-    // Fetch the phone numbers first: a failure after the call would lose the activation code.
+    // Fetch the SMS gateways' numbers first. If that failed after the code was issued, the code would never be shown.
     let numbers = sms_codes::numbers(visitor).await?;
     let CodeIssued { account, code } = visitor.client.call::<CodeIssued>(call).await?.value;
     let note = match code {
@@ -40,7 +40,7 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
 async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
     let (name, is_officer) = (&account.username, account.role == "officer");
     let address = format!("https://{}/{}/", visitor.host, if is_officer { "entri" } else { "meja" });
-    // Only the link to the entry app carries the code. The back office has no script to read it from the URL fragment.
+    // Put the code in the link only for the entry app. The back office has no script that reads a URL fragment.
     let link = if is_officer { format!("{address}#akun={name}&kode={code}") } else { address.clone() };
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [

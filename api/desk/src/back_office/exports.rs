@@ -16,7 +16,7 @@ use super::failure::Failure;
 use super::urls;
 use super::visitor::Visitor;
 
-/// Maximum rows per file. The API calls that fetch them are limited too, because a page may hold few rows or none.
+/// Maximum rows, and maximum API calls, per file. Calls need their own limit, because a call may return no rows.
 const ROWS_MAX: usize = 10_000;
 const CALLS_MAX: usize = 200;
 

@@ -19,7 +19,7 @@ use super::{contests, reading, recap};
 /// Maximum contests on the home page. The others are in the recapitulation reports.
 const CONTESTS_MAX: usize = 8;
 
-/// Maximum forms fetched per queue. A longer queue shows as `100+` unless `Progress` has its length.
+/// Maximum forms fetched per queue. A longer queue shows as `100+`, unless `Progress` gives the exact number.
 const COUNTED_MAX: usize = 100;
 
 /// A work queue: the forms that match one filter.
@@ -95,7 +95,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     let mut waiting = PendingWork::default();
     for contest in ballots.iter().take(CONTESTS_MAX) {
         let path = format!("/api/v1/results/{}/{region}", contest.id);
-        // Skip a region that is not loaded.
+        // Skip the contest on a 404, as when the region's master data is not loaded yet.
         let Some(results) = optional(visitor.client.read::<ResultsPage>(path).await)? else { continue };
         (node, index) = (results.node, results.index);
         let progress = results.value.progress;

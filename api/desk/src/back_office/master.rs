@@ -125,7 +125,7 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
     Ok((defined, issued))
 }
 
-/// Stores only what differs from the cluster's master data. A retry is therefore safe with new idempotency keys.
+/// Stores only the rows that differ from the cluster's master data, so a retry is safe even with new idempotency keys.
 async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<Defined, Failure> {
     let index =
         client.read::<Status>("/api/v1/status?consistency=linearizable").await?.index.unwrap_or_default();

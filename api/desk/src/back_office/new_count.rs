@@ -1,6 +1,8 @@
-//! The page for entering the form of a repeated or delayed vote. It also unmarks a form that was wrongly marked as one.
+//! The page for entering the form of an irregular count, such as a revote or a recount. It can also clear the mark of a
+//! form that was marked as irregular by mistake.
 //!
-//! Invariant: such a vote has a new paper form, so the boxes start empty. After an error the page keeps what was typed.
+//! Invariant: the boxes start empty, because an irregular count has a new paper form. After an error the page keeps
+//! what was typed.
 
 use api_contract::client::{Call, ClientError};
 use api_contract::words;
@@ -35,7 +37,7 @@ const CONFIRMATION: &str = "yakin";
 struct Attempt {
     key: uuid::Uuid,
     revision: u32,
-    /// Whether the page was first opened during a rehearsal. Its form must then never enter the real count.
+    /// Whether the page was first opened during a rehearsal. If so, the typed form must never enter the real count.
     is_rehearsal: bool,
     faults: Vec<(String, String)>,
     confirmation: Option<String>,

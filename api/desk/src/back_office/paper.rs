@@ -156,7 +156,7 @@ pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
     pointers.iter().map(name).collect()
 }
 
-/// Sets each box's error to the first fault that points to the box or to its section.
+/// Gives each box the first message in `faults` whose JSON pointer names that box or its section.
 pub(super) fn mark(groups: &mut [Group], faults: &[(String, String)]) {
     for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
         let own = |pointer: &str| {

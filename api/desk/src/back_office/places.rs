@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn station_scope_maps_to_its_village() {
+    fn region_of_a_station_is_its_village() {
         assert_eq!(["3175091001087", "3175091001", "0"].map(region_of), ["3175091001", "3175091001", "0"]);
     }
 }

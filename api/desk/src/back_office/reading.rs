@@ -1,6 +1,6 @@
 //! The second reading: a reviewer types the numbers from the photo into empty boxes, then gets the next form.
 //!
-//! Invariant: the page shows no count of the first reading. After an error it keeps what the reviewer typed.
+//! Invariant: the page never shows the numbers of the first reading. After an error it keeps what the reviewer typed.
 
 use api_contract::client::Call;
 use api_contract::dto::forms::{FormEntry, Forms};
@@ -25,10 +25,11 @@ use super::{paper, sums};
 
 /// Maximum list pages that are scanned for the next form.
 const LIST_PAGES_MAX: usize = 8;
-/// The field that confirms a reading that does not add up.
+/// The checkbox with which the reviewer confirms the typed numbers although their sums are wrong.
 const CONFIRMATION: &str = "yakin";
 
-/// Whether the account can review a listed form: it neither wrote nor reviewed this revision, and no photos are due.
+/// Whether the account can review a listed form. It cannot if it wrote or reviewed this revision, or if the form's
+/// photos have not arrived yet.
 pub(super) fn can_be_read(form: &FormEntry) -> bool {
     !form.seen && !form.rules.contains(&PHOTOS_FOLLOW.to_string())
 }
@@ -179,7 +180,7 @@ async fn next_address(visitor: &Visitor, contest: &str, station: &str, message: 
         let Some(cursor) = after else { break };
         let cursor = parameter("next", &cursor);
         let path = format!("/api/v1/tallies/{contest}?region={region}&state=reported&limit=20{cursor}");
-        // The reading is already stored. Ignore a list error, or the reviewer would think that the reading failed.
+        // Ignore an error: the reading is already stored, and an error page would suggest that it was not.
         let Ok(page) = visitor.client.read::<Forms>(path).await else { break };
         if let Some(form) = page.value.forms.iter().find(|form| can_be_read(form)) {
             return format!("/meja/formulir/{contest}/{}/baca?pesan={message}", form.station);

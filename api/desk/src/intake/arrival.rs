@@ -121,7 +121,7 @@ mod tests {
         }
     }
 
-    /// Receives a body with a slot of its own.
+    /// Receives a body into `memory`, using an upload slot from a new pool.
     async fn receive_into(memory: &mut Memory, body: Body) -> Result<u64, Problem> {
         let mut slot = super::super::slots::UploadSlots::new(1).take(tally::ids::AccountId(1)).unwrap();
         receive(body, &mut slot, memory).await

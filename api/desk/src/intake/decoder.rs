@@ -11,7 +11,7 @@ use api_http::limits::UPLOAD_TURN_MS_MAX;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::timeout;
 
-/// The same niceness as the public listener's threads.
+/// The `nice` value of decoder threads. The public listener's threads use the same value.
 const NICENESS: i32 = 10;
 /// Memory budget for all running decoders together. One image of the largest allowed size needs most of it.
 const MEMORY_BYTES_MAX: u32 = 512 * 1024 * 1024;
@@ -63,7 +63,7 @@ impl DecoderPermit {
             }
             let done = work();
             drop(self.0);
-            // The request may have been cancelled.
+            // Ignore a failed send: it only means that the request was cancelled.
             drop(reply.send(done));
         });
         if let Err(error) = started {

@@ -1,6 +1,6 @@
 //! Fuzz targets for uploads; see `api::fuzzing`.
 //!
-//! An accepted image must be accepted again, and an accepted document must be unchanged.
+//! A re-encoded image must itself pass the checks. An accepted PDF must be stored unchanged.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use api_contract::media::MediaType;
@@ -42,7 +42,7 @@ pub fn documents(data: &[u8]) {
                 .find(|(place, window)| *window == name && data.get(*place..).is_some_and(ends));
             assert!(plain.is_none_or(|(place, _)| data.get(place.wrapping_add(name.len())).is_some_and(
                 |next| {
-                    // Part of a longer name.
+                    // A match is allowed if it is only the start of a longer name.
                     !next.is_ascii_whitespace() && !b"/<>[]()%{}".contains(next)
                 }
             )));

@@ -42,13 +42,13 @@ const UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
 /// State shared by all uploads on a node.
 pub struct Intake {
     upload_slots: Arc<UploadSlots>,
-    /// Limits the uploads being checked or stored. A permit is taken after the body arrives, so slow phones hold none.
+    /// Limits the uploads being checked or stored. An upload whose body is still arriving needs no permit yet.
     processing: Semaphore,
     decoders: Decoders,
 }
 
 impl Intake {
-    /// Allows `uploads_max` concurrent uploads, but at least `UPLOADS_PROCESSED_MAX`.
+    /// `uploads_max` limits concurrent uploads. A value below `UPLOADS_PROCESSED_MAX` is raised to that constant.
     pub fn new(uploads_max: usize) -> Self {
         Self {
             upload_slots: UploadSlots::new(uploads_max.max(UPLOADS_PROCESSED_MAX)),

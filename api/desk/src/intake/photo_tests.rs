@@ -59,7 +59,7 @@ fn rewrite_applies_orientation_and_strips_exif() {
 }
 
 #[test]
-fn colour_and_grey_photos_of_odd_sizes_keep_their_pixels() {
+fn reencoding_preserves_photos_with_odd_dimensions() {
     for (width, height) in [(1, 1), (17, 3), (333, 251)] {
         let shade = |x: u32, y: u32| u8::try_from((x + y) / 4).unwrap();
         let colour = DynamicImage::from(RgbImage::from_fn(width, height, |x, y| Rgb([shade(x, y), 200, 40])));

@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn upload_above_the_shared_byte_budget_is_refused_until_another_ends() {
+    fn upload_is_refused_while_the_shared_byte_budget_is_exhausted() {
         let slots = UploadSlots::new(2);
         let [mut first, mut second] = [1, 2].map(|account| slots.take(AccountId(account)).unwrap());
         first.grow(u64::from(UPLOADS_BYTES_MAX) - 1).unwrap();

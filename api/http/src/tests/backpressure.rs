@@ -5,11 +5,11 @@ use futures_util::poll;
 use super::super::stream::TimeoutStream;
 use super::*;
 
-/// Upper bound on the 1 MB responses that fit in socket and server buffers.
+/// At most this many 1 MB responses fit in the buffers of the socket and the server.
 const HELD_MAX: u64 = 30;
 
 #[tokio::test]
-async fn server_answers_few_pipelined_requests_ahead_of_a_slow_client() {
+async fn responses_do_not_pile_up_for_a_slow_pipelining_client() {
     const REQUESTS: u64 = 100;
     let running = start(generous_limits(), Arc::new(Plain), Gate::default());
     let mut client = connect(&running).await;

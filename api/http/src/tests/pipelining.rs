@@ -18,7 +18,7 @@ async fn busy_connection_gets_all_responses_in_order() {
     }
     let large =
         format!("HTTP/1.1 200 OK\r\ncontent-length: 100000\r\nready: 1\r\n\r\n{}", "x".repeat(100_000));
-    // Much more than one read, with a request length that divides no buffer size.
+    // Send far more than one read can take. Pad each request, so that requests straddle the buffer boundaries.
     let small = SMALL.replace("Host: a", "Host: abc");
     let requests = format!("{}GET /large HTTP/1.1\r\nHost: a\r\n\r\n", small.repeat(700)).repeat(9);
     let answers = format!("{}{large}", SMALL_ANSWER.repeat(700)).repeat(9);

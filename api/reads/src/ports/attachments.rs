@@ -52,7 +52,7 @@ pub enum AttachmentError {
     /// The bucket sent wrong bytes, and there is no other copy.
     #[error("the attachment is damaged")]
     Damaged,
-    /// The bucket fails. A retry may succeed.
+    /// A request to the bucket failed. A retry may succeed.
     #[error("{0}")]
     Bucket(String),
     /// This node lacks disk space for more attachments.
@@ -118,8 +118,8 @@ pub trait Attachments: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>>;
     /// The attachment's CDN URL. `None` without a CDN, or if the bucket has no copy that may be served.
     fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>>;
-    /// Opens an attachment, fetching it from another node if it is missing here. Use [`super::StateView`] to check that
-    /// an accepted form refers to it.
+    /// Opens an attachment, fetching it from another node if it is missing here. To check that an accepted form refers
+    /// to the attachment, the caller must use [`super::StateView`].
     fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>>;
     /// Metadata of the given attachments, in order, fetched from another node if missing here. `None` for each that was
     /// not available in time.
@@ -133,7 +133,7 @@ pub trait Attachments: Send + Sync + 'static {
         after: Option<AttachmentId>,
         limit: usize,
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>>;
-    /// Finds lost attachments: asks all nodes about the next page of the attachments that accepted forms refer to.
+    /// Finds lost attachments. Takes the next page of attachments of accepted forms, and asks all nodes for copies.
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
     /// Stores a new scan result on this node. Also updates the verdict in the bucket if it differs.
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>>;

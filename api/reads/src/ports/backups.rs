@@ -19,7 +19,7 @@ pub struct OfferedBackup {
 /// Serves backups on the ops listener.
 pub trait Backups: Send + Sync + 'static {
     /// Offers a backup of the current state. Returns quickly: `None` means that it is still being prepared, so poll
-    /// again. Fails if no leader confirms the state, unless `may_be_stale`.
+    /// again. If `may_be_stale` is false, it fails when no leader confirms that the state is current.
     fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
     /// The backup with this id; `None` if it is not on offer.
     fn offered(&self, id: &str) -> Option<OfferedBackup>;

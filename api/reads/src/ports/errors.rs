@@ -41,7 +41,7 @@ pub enum SubmitError {
     /// Not stored: the write refers to an attachment that no node has.
     #[error("an attachment is unknown")]
     AttachmentUnknown,
-    /// Not stored: an attachment is not currently on a majority.
+    /// Not stored: the write refers to an attachment that fewer than a majority of the nodes have.
     #[error("an attachment is not on a majority")]
     AttachmentNotHeld,
     /// The write may or may not be stored. Retry with the same key to find out.

@@ -12,7 +12,7 @@ pub struct Freshness {
     /// The log index that the node has applied.
     pub index: u64,
     /// Upper bound on staleness in milliseconds: the time since a leader last confirmed its quorum. A confirmation
-    /// counts once this node has applied all writes before it. `-1` if there was none.
+    /// is used only after this node has applied all earlier writes. `-1` if there is no such confirmation yet.
     pub leader_age_ms: i64,
     /// This node's uptime when the values were read.
     pub at: Duration,

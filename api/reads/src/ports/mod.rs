@@ -128,7 +128,7 @@ pub trait Operations: Send + Sync + 'static {
         id: NodeId,
         forced_by: Option<String>,
     ) -> BoxFuture<'_, Result<(), OperationError>>;
-    /// Transfers leadership to the given voter, or to the best candidate.
+    /// Transfers leadership to the given voter. With `None`, the cluster chooses the voter.
     fn transfer(&self, to: Option<NodeId>) -> BoxFuture<'_, Result<NodeId, OperationError>>;
     /// Drains this node: keeps it from leading and fails its readiness check. Returns the leader.
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>>;

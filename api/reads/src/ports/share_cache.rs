@@ -1,5 +1,5 @@
-//! A node's cache of turnout and invalid-vote percentages. It is for regions with partial forms, where the stored sums
-//! cannot give them.
+//! A node's cache of turnout and invalid-vote percentages. In a region where some forms omit parts, these percentages
+//! cannot be computed from the stored sums.
 
 use std::collections::BTreeMap;
 

@@ -23,7 +23,7 @@ pub(super) fn code_number(code: &str) -> Option<u64> {
     digits.parse().ok().filter(|number: &u64| number.to_string() == digits)
 }
 
-/// The code of a constituency and its number: 3201 for `pdpr-3201`. A contest with another kind of identifier has none.
+/// A constituency's code, as text and as a number: 3201 for `pdpr-3201`. `None` if the contest's ID has another format.
 pub(super) fn code_of(contest: &Contest) -> Option<(&str, u64)> {
     let code = contest.id.as_str().strip_prefix(&contest.kind)?.strip_prefix('-')?;
     Some((code, code_number(code)?))
@@ -38,8 +38,8 @@ pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     }
 }
 
-/// For an election without parties, such as the DPD, returns the region's only constituency with Sirekap's candidate
-/// keys. A contest that has options is returned unchanged.
+/// For an election without parties, such as the DPD, returns the region's only constituency. Its option IDs are
+/// replaced by Sirekap's candidate keys. A contest that has options of its own is returned unchanged.
 pub(super) fn with_candidates<'c>(
     view: &dyn StateView,
     contest: &'c Contest,

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn pdf_paginates_rows_as_extractable_text() {
+    fn pdf_splits_a_long_table_into_numbered_pages() {
         let pages = |rows| pdf_text(&sheet(rows).bytes(Shape::Pdf).unwrap());
         let (few, text) = pages(3);
         assert_eq!(few, 1);

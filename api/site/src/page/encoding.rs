@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accept_encoding_excludes_zero_weights() {
+    fn encoding_with_q_zero_is_not_accepted() {
         let read = |header: &str| {
             let accepted = accepted([header.as_bytes()]);
             (accepted.gzip, accepted.brotli)

@@ -21,7 +21,7 @@ use self::encoding::Encoding;
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 /// [`POLICY`] plus the CDN as an image source. Photo URLs redirect there, and browsers check redirect targets too.
 static CDN_POLICY: OnceLock<String> = OnceLock::new();
-/// The policy of the pages that other sites may embed. They have no form.
+/// The policy of the pages that other sites may embed. These pages have no HTML form.
 const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
 /// Caches may serve results for 2 s, for 30 s more while revalidating, and for a day if no node responds.
 const RESULTS_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
@@ -56,8 +56,8 @@ pub enum Kind {
     Notice,
     /// An immutable file with a content hash in its URL. Holds the media type.
     Asset(&'static str),
-    /// This release's file, served for a URL with the hash of another release. It is cached only briefly, because other
-    /// nodes may run that release and have the right file.
+    /// A static file requested with another release's content hash. This node sends its own version. Caches keep that
+    /// only briefly, because another node may run the other release and have the right file.
     AssetOfNow(&'static str),
 }
 
@@ -141,7 +141,7 @@ impl Page {
         self.brotli.get_or_init(pack).as_ref()
     }
 
-    /// The Brotli variant. At the highest quality, which is slow, it is returned only if it is already built.
+    /// The Brotli variant, built on demand. The highest quality is too slow for that, so it is `None` until prebuilt.
     fn brotli_without_waiting(&self) -> Option<&Variant> {
         if self.brotli_quality == BROTLI_QUALITY_MAX { self.brotli.get()?.as_ref() } else { self.brotli() }
     }

@@ -1,8 +1,8 @@
 //! Coordinates rendering on a cache miss. Concurrent requests for the same page share one rendering.
 //!
-//! A page is cached only if no round started while it was rendered, because only then do the next round's dirty marks
-//! cover every later change. Waiting requests (in total and per address) and concurrent renderings are limited, so a
-//! flood of misses does not slow cache hits and barely slows other clients' misses.
+//! A page is not cached if a publisher round started during its rendering: that round may have consumed a dirty mark
+//! for the page, which would then stay stale. Waiting requests (in total and per address) and concurrent renderings are
+//! limited, so a flood of misses does not slow cache hits and barely slows other clients' misses.
 
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
@@ -120,7 +120,7 @@ impl Demand {
         self.waiting.take_all()
     }
 
-    /// Caches a page, or the fact that it does not exist, unless a new round has started since `round`.
+    /// Caches a page, or the fact that it does not exist. Does nothing if `round` is not the current round.
     pub(super) fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
         let mut pending = self.pending.lock();
         let Some(cached) = rendered else {
@@ -137,8 +137,8 @@ impl Demand {
     }
 }
 
-/// One request's membership in a shared rendering. The shared cell is removed once it has a result or its last waiter
-/// leaves, so later requests never get a stale page and cancelled requests leak nothing.
+/// One request's handle on a shared rendering. On drop, it removes the shared cell if the cell has a result, so that
+/// later requests get no stale page. The last waiter also removes it, so that cancelled requests leak nothing.
 struct Flight<'a> {
     demand: &'a Demand,
     path: &'a str,

@@ -23,7 +23,8 @@ const FOLLOWED_MAX: usize = 2_048;
 /// A region's state as an SSE event.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Event {
-    /// Log index of the region's last form change. For other changes, the index at which the change was detected.
+    /// The log index of the last change to a form in the region. After a change to stations or names, it is the index
+    /// at which that change was detected.
     pub id: u64,
     /// Log index of the newest view that had this state.
     pub seen_at: u64,

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn request_ids_count_up_under_a_random_prefix() {
+    fn request_id_is_a_random_prefix_plus_a_counter() {
         let (request_ids, others) = (RequestIds::new(), RequestIds::new());
         let number = |request_ids: &RequestIds| {
             let mut buffer = [0; Hyphenated::LENGTH];

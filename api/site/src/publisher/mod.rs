@@ -1,11 +1,11 @@
 //! The cache of rendered public pages, and the task that keeps it current.
 //!
 //! A cache hit touches only an atomic pointer, a map and reference counts: no lock, store, Raft or formatting. A cached
-//! page matches the state at the log index in its response headers. Several times a second, a round checks the pages
-//! whose data was marked dirty in this round or the previous one and renders them again, most popular first.
+//! page matches the state at the log index in its response headers. The task runs several rounds a second. Each round
+//! checks the pages marked dirty in that round or the one before, and renders the changed ones, most popular first.
 //!
 //! The top pages (nation and provinces) are always rendered. Any other page is rendered on demand and kept current
-//! while clients request it. Otherwise it is evicted at its next change, so an idle node does almost no rendering.
+//! while clients request it. Once they stop, it is evicted at its next change, so an idle node renders almost nothing.
 
 mod cache;
 mod demand;

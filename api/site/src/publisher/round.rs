@@ -1,9 +1,9 @@
 //! One publisher round: turns dirty marks into the next cache snapshot.
 //!
 //! The marks are taken after the view is pinned, so they cover every change in the view. A change is marked just before
-//! it becomes visible, so each mark is checked in two consecutive rounds. Pages with changed results are rendered
-//! before those with only an outdated poll interval. Pages left over when time runs out keep reporting their old log
-//! index and stay due in the next round.
+//! it becomes visible, so the view may still lack a marked change. The next round therefore checks each mark again.
+//! Pages with changed results are rendered before those with only an outdated poll interval. If time runs out, the
+//! remaining pages keep reporting their old log index and wait for the next round.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -71,8 +71,8 @@ impl Publisher {
         }
     }
 
-    /// Runs one round: renders the changed pages that are top pages or were read recently, evicts the other changed
-    /// ones, and publishes the result atomically.
+    /// Runs one round and publishes the result atomically. A changed page is rendered again if it is a top page or was
+    /// read recently. Otherwise it is evicted.
     ///
     /// # Errors
     /// Fails if the state cannot be read. The cached pages stay, and the next round retries.
@@ -118,7 +118,7 @@ fn run_round(
     let demanded = publisher.demand.begin_round();
     let view = publisher.queries.local()?;
     let dirty = publisher.queries.take_dirty();
-    // A change is marked before it is visible, so this view may lack it. Notify in the next round too.
+    // A change is marked before it becomes visible, so notify the watchers of master data in the next round too.
     if dirty == DirtyPages::All || state.before.all {
         publisher.master_data.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -240,8 +240,8 @@ impl Round<'_> {
             if time {
                 self.render(&mut pages, due)?;
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
-                // A page that the previous round checked was valid for that round's view. A page rendered on demand
-                // since then is known to be valid only for the view that it was rendered from.
+                // Record the last view for which the page was valid. That is the previous round's view if that round
+                // checked the page. For a page rendered on demand since, it is the view that it was rendered from.
                 let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
                 cached.fall_behind(if checked { current.moment } else { cached.moment });
             }
@@ -250,7 +250,7 @@ impl Round<'_> {
         Ok((Arc::new(pages), bytes))
     }
 
-    /// Whether a page last read in round `read` was read recently enough to be kept current.
+    /// Whether a page was requested recently enough to be kept current. `read` is the round of its last request.
     const fn is_warm(&self, read: u64) -> bool {
         read + WARM_ROUNDS >= self.number
     }

@@ -1,7 +1,7 @@
 //! A snapshot of the page cache at one log index.
 //!
-//! A published snapshot is immutable, except for each page's last-read round and its stale flag. Its size is limited;
-//! the least recently read pages are evicted first.
+//! A published snapshot is immutable, except that each page records when it was last read and whether it is stale. The
+//! snapshot's size is limited; the least recently read pages are evicted first.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};

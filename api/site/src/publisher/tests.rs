@@ -151,7 +151,7 @@ async fn encodings_have_equal_content_and_distinct_etags() {
 }
 
 #[tokio::test]
-async fn matching_etag_and_head_requests_get_no_body() {
+async fn body_is_omitted_for_head_and_for_a_matching_etag() {
     let fixture = rendered();
     let page = fixture.get("/ppwp/11").await;
     let again = fixture.send("GET", "/ppwp/11", &[("if-none-match", page.header("etag"))]).await;
@@ -223,7 +223,7 @@ async fn cancelled_requests_leak_no_pending_rendering() {
 }
 
 #[tokio::test]
-async fn round_refreshes_changed_pages_with_consistent_sums() {
+async fn changed_pages_have_consistent_sums_after_a_round() {
     let fixture = rendered();
     let paths =
         ["0", "11", "1101", "110101", "1101011001"].map(|code| format!("/api/v1/results/ppwp/{code}"));
@@ -271,7 +271,7 @@ async fn index_header_matches_body_after_a_mid_round_change() {
 }
 
 #[tokio::test]
-async fn outdated_page_reports_the_leader_age_of_its_view() {
+async fn outdated_page_reports_the_age_of_its_own_data() {
     let fixture = rendered();
     let age =
         async |path: &str| fixture.get(path).await.header("rakit-leader-age-ms").parse::<i64>().unwrap();
@@ -286,11 +286,11 @@ async fn outdated_page_reports_the_leader_age_of_its_view() {
 }
 
 #[tokio::test]
-async fn change_marked_before_it_is_visible_is_rendered() {
+async fn change_is_rendered_even_if_its_dirty_mark_comes_early() {
     let fixture = rendered();
     let code = station("1101011001002");
     fixture.publisher.round().unwrap();
-    // The mark is taken in a round that cannot see the change yet.
+    // This round consumes the dirty mark, but cannot see the change yet.
     fixture.country.mark_early(code);
     fixture.publisher.round().unwrap();
     fixture.country.report_unmarked(code, form([90, 30, 20]));
@@ -354,7 +354,7 @@ async fn quarantine_closes_event_streams() {
 }
 
 #[tokio::test]
-async fn fast_path_response_equals_the_front_response() {
+async fn fast_path_and_normal_path_send_the_same_response() {
     let fixture = rendered();
     let tag = fixture.get("/ppwp/0").await.header("etag").to_owned();
     let (gzip, known): (&[(&str, &str)], _) =

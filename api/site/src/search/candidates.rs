@@ -48,7 +48,7 @@ impl Candidates {
         Self { version: catalog.version(), ballots: ballots.collect() }
     }
 
-    /// Finds options by name. Names that contain all query words come first, then names that match them as prefixes.
+    /// Finds options by name. Each query word must start a word of the name. Names that match whole words come first.
     pub(super) fn find(&self, text: &str, limit: usize) -> Vec<OptionResult> {
         let mut query = words(text);
         query.truncate(WORDS_MAX);

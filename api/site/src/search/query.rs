@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn query_parses_as_code_or_names_with_station_number() {
+    fn query_parser_recognises_codes_and_names_and_station_numbers() {
         let read = |text: &str| {
             let query = Query::read(text);
             (query.words.join(" "), query.station, query.code)

@@ -4,9 +4,9 @@
 //! code. Among equal scores, each name appears once before any name repeats, so a mistyped query shows several possible
 //! names instead of many regions with the same name.
 //!
-//! A region is ranked if its own name matches one query word, or several joined ("kali deres"). Each word scores
-//! for its best match, in the region's own name or an ancestor's. Ancestor matches distinguish the many villages that
-//! share a name.
+//! A region is ranked if its own name matches one query word, or several words joined ("kali deres"). Each query word
+//! adds the score of its best match, in the region's own name or in an ancestor's name. The ancestors' names help to
+//! tell apart the many villages with the same name.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -112,7 +112,7 @@ impl Scores {
         }
     }
 
-    /// Records `points` for each of `places`, for the `length` query words starting at `first`.
+    /// Gives each of `places` the score `points` for the query words `first..first + length`.
     fn record(&mut self, places: &[u32], first: usize, length: usize, points: u32) {
         for place in places {
             if self.records >= RECORDS_MAX {
@@ -150,7 +150,7 @@ impl Scores {
             .iter()
             .zip(best)
             .map(|(word, points)| if points == 0 && Query::is_kind(word) { KIND } else { points });
-        // If a word matches both a region and its ancestor, prefer the region that has it in its own name.
+        // Add a bonus for matches in the region's own name, so that they beat equal matches in an ancestor's name.
         let own: u32 = own.iter().sum();
         let points = words.sum::<u32>() * 4 + own;
         // A query with a station number is looking for a village.

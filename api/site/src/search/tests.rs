@@ -56,7 +56,7 @@ fn search_matches_an_incomplete_last_word() {
 }
 
 #[test]
-fn stations_are_found_by_village_number_or_code() {
+fn station_is_found_by_code_or_by_village_and_number() {
     assert_eq!(first("kelurahan satu bali tps 2").as_deref(), Some("5101011001002"));
     assert_eq!(first("desa dua bali 003").as_deref(), Some("5101011002003"));
     assert_eq!(first("5101011001002").as_deref(), Some("5101011001002"));
@@ -73,7 +73,7 @@ fn equally_ranked_names_alternate_in_results() {
 }
 
 #[test]
-fn search_resolves_aliases_and_numbered_names() {
+fn search_finds_regions_by_alias_or_by_name_with_a_number() {
     let country = Country::new();
     let regions = [
         ("34", "DAERAH ISTIMEWA YOGYAKARTA"),

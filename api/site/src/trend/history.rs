@@ -51,7 +51,7 @@ fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
         election.summary().options.iter().for_each(|party| add(2, &party.id));
     }
     for contest in contests(view) {
-        // A moved region can change the top region of a contest, and so the series that it has.
+        // Hash the contest's top region too: it decides which series exist, and it can change when a region moves.
         add(5, &contest.region().to_string());
         for mark in &contest.status.disqualified {
             add(3, contest.id.as_str());
@@ -65,8 +65,8 @@ fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'
     view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
 }
 
-/// The subject of `contest`, which is the contest whose series count its forms. That is its election if the election
-/// sums votes by party, and otherwise `contest` itself.
+/// Series are kept per subject. If `contest` belongs to an election that sums votes by party, its subject is that
+/// election. Otherwise the subject is `contest` itself.
 pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
     party_election(view, &contest.id).map_or(contest, Election::summary)
 }
@@ -132,7 +132,7 @@ impl History {
     /// series.
     pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
         let is_ahead = self.is_unconfirmed && self.index > view.index();
-        // After a crash, the state may be behind the saved series until a leader has confirmed it.
+        // After a crash, the state may lag behind the saved series. Keep the series until a leader confirms the state.
         if is_ahead && view.confirmed().age_ms() < 0 {
             return Ok(());
         }
@@ -182,10 +182,11 @@ impl History {
         }
     }
 
-    /// Whether a retired contest has another top region than its series have. `basis` detects this for active contests.
+    /// Whether a retired contest's top region changed after its series were built. For active contests, `basis` detects
+    /// such a change.
     fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut last = None;
-        // A subject's first series is that of its top region. A full map may lack that series, so it is not checked.
+        // A subject's first key names its top region. At `SERIES_MAX` that series may be missing, so skip the check.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
                 && view
@@ -200,7 +201,7 @@ impl History {
 
     /// Whether the newest point of each series equals the stored sums of its region.
     pub(super) fn has_sums_of(&self, view: &dyn StateView) -> Result<bool, ReadError> {
-        // The stored sums include the votes of disqualified options, so compare votes only if there are none.
+        // Votes are compared only if no option is disqualified: the stored sums include such votes, the series do not.
         let counts_all = contests(view).all(|contest| contest.status.disqualified.is_empty());
         let nonzero = |votes: &[u64]| -> Vec<_> {
             votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0).collect()

@@ -58,7 +58,7 @@ impl Trends {
         queries: Arc<dyn Queries>,
         files: Arc<dyn DerivedFiles>,
     ) -> impl Future<Output = ()> {
-        // No request may read the feed from its start while the file is being loaded.
+        // Hold the permit while the saved series load. A request would otherwise read the feed from its start.
         let loading = Arc::clone(&self.reader).try_acquire_owned();
         async move {
             let (trends, disk) = (Arc::clone(&self), Arc::clone(&files));
@@ -72,7 +72,7 @@ impl Trends {
         let mut saved_at: Option<Instant> = None;
         loop {
             let reading = self.reader.acquire().await;
-            // A withheld state may be wrong, so discard the series that were computed from it.
+            // The state of a quarantined or removed node may be wrong, so discard the series computed from it.
             if queries.withheld() && *self.index.borrow() > 0 {
                 *self.history.lock() = History::default();
                 self.index.send_replace(0);

@@ -4,7 +4,7 @@ use tally::ids::LogTime;
 use tally::units::to_u64;
 use transparency::encoding::{put_varint, take_varint};
 
-/// A series that reaches this many points drops every second point.
+/// When a series reaches this many points, half of them are dropped at even spacing.
 const POINTS_MAX: usize = 64;
 /// Limit for a count in the saved file. No election comes near it, and sums of such counts cannot overflow.
 const COUNT_MAX: u64 = 1 << 46;
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn long_series_keeps_evenly_spaced_points_and_the_newest() {
+    fn long_series_is_thinned_evenly_without_losing_its_newest_point() {
         let mut series = Series::default();
         for time in 1..=100_001 {
             series.change(LogTime(time), None, Some(&[2, 1]));

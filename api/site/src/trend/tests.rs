@@ -24,7 +24,7 @@ impl DerivedFiles for Disk {
     }
 }
 
-/// A country with one form per element of `votes`, which gives that form's votes for the first option.
+/// A country with one form per element of `votes`. The element is that form's votes for the first option.
 fn country(votes: &[u32]) -> Arc<Country> {
     let country = Country::new();
     station_codes()
@@ -55,7 +55,7 @@ async fn line(trends: &Arc<Trends>, country: &Arc<Country>) -> Option<Vec<u64>> 
 }
 
 #[tokio::test(start_paused = true)]
-async fn series_are_saved_without_a_request_and_only_after_new_events() {
+async fn background_task_saves_series_only_after_new_events() {
     let country = country(&[100, 110]);
     let (_trends, disk) = started(&country, None);
     let mut saves = disk.0.subscribe();
@@ -68,7 +68,7 @@ async fn series_are_saved_without_a_request_and_only_after_new_events() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn start_reuses_saved_series_only_if_sums_match() {
+async fn saved_series_are_reused_only_if_they_match_the_stored_sums() {
     let current = country(&[100, 110, 120]);
     let mut damaged = file_of(&country(&[110, 100]));
     damaged[70] ^= 1;
@@ -87,7 +87,7 @@ async fn start_reuses_saved_series_only_if_sums_match() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn saved_series_ahead_of_the_state_are_served_once_the_state_catches_up() {
+async fn saved_series_are_not_served_until_the_node_catches_up() {
     let recovering = country(&[100]);
     recovering.leader_age_ms.store(-1, Ordering::Relaxed);
     let (trends, _disk) = started(&recovering, Some(file_of(&country(&[110, 100]))));
@@ -109,7 +109,7 @@ async fn quarantine_discards_the_series() {
 }
 
 #[test]
-fn file_matches_golden_bytes_and_is_refused_if_truncated_or_bit_flipped() {
+fn series_file_format_is_stable_and_detects_corruption() {
     let file = file_of(&country(&[100]));
     assert_eq!(tally::ids::hex(&file), include_str!("trends.hex").split_whitespace().collect::<String>());
     assert_eq!(History::decode(&file).unwrap().encode(), file);
@@ -120,9 +120,9 @@ fn file_matches_golden_bytes_and_is_refused_if_truncated_or_bit_flipped() {
     }
 }
 
-/// Restarts after every eighth entry of histories with amendments, rehearsals and elections.
+/// The random logs include amendments, rehearsals and elections. A restart is simulated after every eighth entry.
 #[test]
-fn series_resumed_after_restarts_equal_series_read_from_the_whole_feed() {
+fn restarts_do_not_change_the_series() {
     let mut points = 0;
     for seed in 0..64_u32 {
         let block = |number: u32| Sha256::digest([seed, number].map(u32::to_be_bytes).concat());

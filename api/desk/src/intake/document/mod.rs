@@ -81,8 +81,8 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
     let packed = scan_raw_names(bytes)?;
     let mut scan = TokenScan::default();
     scan.document(bytes)?;
-    // If the two counts differ, an object stream is hidden in a comment, string or other stream. Some viewers would
-    // still find it.
+    // The raw scan and the token scan each count the object streams. If they disagree, an object stream is hidden in a
+    // comment, string or other stream, where some viewers would still find it.
     if scan.packed != packed {
         return Err(DocumentFault::Opaque);
     }
@@ -126,7 +126,7 @@ impl TokenScan {
 
     fn document(&mut self, bytes: &[u8]) -> Result<(), DocumentFault> {
         let mut tokens = Tokens::of(bytes);
-        // The names in the current object. Those before a stream include its filters.
+        // The PDF names seen so far in the current object. When a stream starts, they include the stream's filters.
         let mut names: Vec<Vec<u8>> = Vec::new();
         while let Some(token) = tokens.next() {
             self.token(&token)?;
@@ -259,7 +259,7 @@ fn unpacked(stream: &lopdf::Stream, before: u64) -> Result<u64, DocumentFault> {
     }
     let left = UNPACKED_BYTES_MAX - before;
     let mut unpacking = ZlibDecoder::new(stream.content.as_slice()).take(left);
-    // A corrupt stream counts with the bytes decoded before the error, since a viewer shows those.
+    // Ignore a decoding error, but count the bytes decoded before it, because a viewer would show them.
     drop(io::copy(&mut unpacking, &mut io::sink()));
     if unpacking.limit() == 0 { Err(DocumentFault::Excessive) } else { Ok(left - unpacking.limit()) }
 }

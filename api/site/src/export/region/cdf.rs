@@ -1,7 +1,7 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Votes equal those of `/results` for the same view. Two counts that form a ratio, such as turnout and registered
-//! voters, are summed over the same forms or else omitted. Facts without a field, such as held forms, go into `Notes`.
+//! Votes equal those of `/results` for the same view. The two sides of a ratio, such as turnout and registered voters,
+//! are summed over the same forms or else omitted. Facts that the format lacks, such as held forms, go into `Notes`.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ const NEVER: &str = "1970-01-01T00:00:00Z";
 struct Unit<'a> {
     code: &'a str,
     name: &'a str,
-    /// The format's unit type, and our own name if the format has none.
+    /// The unit's type in the NIST format, plus Rakit's own name for it if the format has no matching type.
     kind: (&'static str, Option<&'static str>),
     progress: Option<&'a Progress>,
     totals: Option<&'a Totals>,
@@ -87,7 +87,7 @@ pub(super) fn report(
             notes.extend(line.count_kind.as_ref().map(|_| format!("{}.", line.label())));
         }
     }
-    // Held forms are excluded from the sums.
+    // A held form is not in the sums, so it makes the results incomplete.
     let complete = progress.stations > 0 && progress.reported == progress.stations && progress.held == 0;
     let village = page.region.level == Level::Village.name();
     let mut report = json!({

@@ -32,7 +32,7 @@ pub struct ExportFile {
 /// Why no file was returned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Failure {
-    /// The region does not exist, or does not hold the contest.
+    /// The region does not exist, or the contest does not take place there.
     Missing,
     /// More stations than a workbook may have.
     TooManyStations,
@@ -40,7 +40,7 @@ pub enum Failure {
     Crowded,
     /// Too many exports are in progress.
     Overloaded,
-    /// Files still being downloaded use up the disk budget.
+    /// The disk budget is used up by files that clients are still downloading.
     Unread,
     /// The file is still being generated; a retry will find it.
     NotYet,

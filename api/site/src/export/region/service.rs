@@ -69,7 +69,7 @@ impl CachedExport {
 /// Receives the outcome of a running generation.
 type JobReceiver = watch::Receiver<Option<Result<CachedExport, Failure>>>;
 
-/// The cache entry of one export request.
+/// The cache entry for one contest, region and format.
 struct Entry {
     order: Order,
     epoch: u64,
@@ -93,7 +93,7 @@ impl Entry {
     /// Collects a finished generation and drops an expired file.
     fn settle(&mut self, now: Instant) {
         if let Some(next) = &self.next {
-            // The task may have ended without a result. Check that first: once the sender is gone, the value is final.
+            // Check whether the task has ended before reading its result. The other order could miss a late result.
             let gone = next.has_changed().is_err();
             let outcome = next.borrow().clone();
             if gone || outcome.is_some() {
@@ -199,8 +199,8 @@ impl Default for Exports {
 }
 
 impl Exports {
-    /// Returns a current file if one is ready in time, or else the newest that has reached `wanted.index`. `begin` is
-    /// called once per generation, not once per waiting request.
+    /// Returns a current file if one is ready in time. Otherwise returns the newest file, if its log index is at least
+    /// `wanted.index`. `begin` is called once per generated file, not once per waiting request.
     pub async fn get(
         &self,
         requested: Order,
@@ -215,7 +215,7 @@ impl Exports {
             };
             match outcome_of(next, until).await {
                 Ok(file) if wanted.met_by(&file) => return Ok(file),
-                // That generation started before the wanted state. Loop to start a newer one.
+                // This file is older than `wanted`. Loop to generate a newer one.
                 Ok(_) => {}
                 Err(failure) => return older.ok_or(failure),
             }

@@ -33,7 +33,7 @@ pub(super) struct Village {
 }
 
 impl Villages {
-    /// Begins at a region that holds the contest.
+    /// Starts at a region in which the contest takes place.
     pub(super) fn below(
         view: Arc<dyn StateView>,
         contest: Arc<Contest>,

@@ -63,7 +63,7 @@ fn export_file_names_are_parsed_strictly() {
 }
 
 #[test]
-fn csv_station_rows_sum_to_the_region_totals() {
+fn station_rows_in_csv_add_up_to_the_region_totals() {
     let country = country();
     let bytes = file(&country, "0", Format::Csv, false);
     assert!(bytes.windows(2).any(|pair| pair == b"\r\n"));
@@ -89,7 +89,7 @@ fn csv_station_rows_sum_to_the_region_totals() {
 }
 
 #[test]
-fn all_table_formats_read_back_the_same_numbers() {
+fn all_table_formats_contain_the_same_numbers() {
     let country = country();
     let shape = api_contract::loading::boxes::shape(&source(&country, RegionCode::NATION).contest.options);
     let read = |format| -> Vec<(String, Vec<Option<u32>>)> {
@@ -152,7 +152,7 @@ fn region_without_forms_still_exports() {
 }
 
 #[test]
-fn xlsx_is_a_zip_and_pdf_lists_candidates_and_regions() {
+fn region_is_exported_as_xlsx_and_as_readable_pdf() {
     let country = country();
     assert!(file(&country, "0", Format::Xlsx, false).starts_with(b"PK"));
     let (_, text) = pdf_text(&file(&country, "0", Format::Pdf, false));
@@ -210,7 +210,7 @@ fn pdf_has_every_option_of_a_long_ballot() {
 }
 
 #[test]
-fn cdf_child_counts_sum_to_the_region_count() {
+fn nist_export_has_child_votes_that_sum_to_the_total() {
     let report: Value = serde_json::from_slice(&file(&country(), "0", Format::Cdf, false)).unwrap();
     assert_eq!(report["@type"], "ElectionResults.ElectionReport");
     assert_eq!(report["Status"], "unofficial-partial");

@@ -130,7 +130,7 @@ impl StationsWriter {
                 records.flush().map_err(failed)
             }
             Body::Json { head, .. } => {
-                // The object's end is written after its stations.
+                // Leave the JSON object open; its closing brace follows the stations.
                 out.extend_from_slice(head.strip_suffix('}').unwrap_or(head).as_bytes());
                 out.extend_from_slice(b",\"stations\":[");
                 Ok(())
@@ -181,7 +181,7 @@ impl StationsWriter {
     }
 
     fn end(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
-        // The replacement is a placeholder; nothing is written after this.
+        // Move the body out of `self`. The CSV body left in its place is never used.
         match std::mem::replace(&mut self.body, Body::Csv(Columns::Programs)) {
             Body::Csv(_) => {}
             Body::Json { .. } => out.extend_from_slice(b"\n]}\n"),

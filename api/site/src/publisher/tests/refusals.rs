@@ -48,7 +48,7 @@ fn refused(response: &FrontResponse, status: u16, code: &str) {
 }
 
 #[tokio::test]
-async fn waiting_renders_are_limited_per_address() {
+async fn requests_waiting_for_rendering_are_limited_per_address() {
     let fixture = rendered();
     let busy = fixture.publisher.demand.occupy();
     let waiting = fixture.wait_from(1, SHARE).await;

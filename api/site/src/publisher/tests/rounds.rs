@@ -26,7 +26,7 @@ impl Fixture {
 }
 
 #[tokio::test(start_paused = true)]
-async fn changed_results_render_before_poll_interval_updates() {
+async fn pages_with_new_results_are_rendered_first() {
     const OTHER: &str = "/api/v1/results/ppwp/12";
     let fixture = rendered();
     fixture.publisher.round().unwrap();
@@ -88,7 +88,7 @@ async fn deferred_page_index_never_decreases() {
 }
 
 #[tokio::test]
-async fn change_evicts_unread_pages_except_top_pages() {
+async fn idle_page_is_evicted_on_change_unless_it_is_a_top_page() {
     let fixture = rendered();
     let top = fixture.publisher.kept().0;
     let form_page = format!("/tps/{CHANGED}");
@@ -110,7 +110,7 @@ async fn change_evicts_unread_pages_except_top_pages() {
 }
 
 #[tokio::test]
-async fn shrink_evicts_least_recently_read_pages_first() {
+async fn full_cache_evicts_the_least_recently_read_pages() {
     let fixture = rendered();
     fixture.publisher.round().unwrap();
     fixture.get("/ppwp/73").await;

@@ -7,7 +7,7 @@ use super::locale::say;
 use super::situation::{Situation, Tone};
 use super::standing::lag;
 
-/// A member that lags by more log entries raises an alarm, as in `rakit status`.
+/// An alarm is raised if a member lags by more than this many log entries, as in `rakit status`.
 pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
 
 pub(super) struct Alarm {
@@ -101,7 +101,7 @@ fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation)
     let causes =
         cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
     for (line, cause) in cluster.not_ready.iter().zip(causes).filter(|_| !memory.is_planned(id, *now)) {
-        // Skip the causes that `of_members` or the sentence at the top of the console already report.
+        // Skip a cause that is already shown, either by `of_members` or in the sentence at the top of the console.
         if ["draining:", "disk:"].iter().any(|check| line.starts_with(check))
             || line.starts_with("leader:") && !advice::has_majority(cluster)
         {

@@ -16,7 +16,7 @@ use crate::web::datetime::elapsed_ms;
 const SAMPLE_MS: u64 = 5_000;
 pub(super) const WINDOW_MS: u64 = 300_000;
 const EVENTS_MAX: usize = 30;
-/// A rollout that sends no report for this many milliseconds may have died, so outages count as unplanned again.
+/// After this many milliseconds without a report, a rollout may have died, so a node outage counts as unplanned.
 const ROLLOUT_SILENCE_MS_MAX: u64 = 300_000;
 
 /// Counters that only grow.
@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn outage_is_planned_only_for_the_current_rollout_node() {
+    fn outage_is_unplanned_unless_the_rollout_is_at_that_node() {
         let (history, mut cluster) = (History::default(), cluster_status());
         let mut observe = |at_s: u64, reachable| {
             cluster.nodes[2].reachable = reachable;
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn samples_are_rates_and_stay_within_the_window() {
+    fn history_keeps_only_recent_samples_of_the_rates() {
         let history = History::default();
         for second in 1..2_000 {
             let counters = || Counters { forms: 10 * second, writes: second, write_us: 2_500 * second };

@@ -95,7 +95,7 @@ async fn slow_export_is_served_while_forms_keep_arriving() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn fast_export_is_regenerated_after_a_form_or_expiry() {
+async fn quick_export_is_regenerated_when_outdated() {
     let node = Node::new(1, 1);
     for index in 1..4 {
         node.form();
