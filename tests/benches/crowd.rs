@@ -98,7 +98,7 @@ struct StatusLineCounter {
 }
 
 impl StatusLineCounter {
-    /// Counts the occurrences of `text` that end within `bytes`. The first byte of `text` must be unique in `text`.
+    /// Counts the occurrences of `self.text` that end within `bytes`. The text's first byte must not recur in the text.
     fn count(&mut self, bytes: &[u8]) -> usize {
         let mut begins = 0;
         for byte in bytes {

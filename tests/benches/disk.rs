@@ -63,7 +63,7 @@ impl JournaledDisk {
 
 impl Drop for JournaledDisk {
     fn drop(&mut self) {
-        // Lazy, because the last cluster may still be closing its files.
+        // Unmount lazily, because the last cluster may still be closing its files.
         drop(Command::new("umount").arg("--lazy").arg(self.path()).status());
     }
 }

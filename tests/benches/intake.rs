@@ -131,7 +131,7 @@ impl Setup {
         [nodes, of(self.clamd.pid()), of(self.store.as_ref().and_then(Seaweed::pid))].map(number)
     }
 
-    /// The officer's client for this turn's node, in round-robin order.
+    /// The officer's client for one node. `turn` selects the node in round-robin order.
     fn at(&self, officer: &Officer, turn: usize) -> Officer {
         officer.at(&self.cluster.nodes()[turn % self.cluster.nodes().len()].officer)
     }

@@ -69,7 +69,7 @@ async fn one<W: Writer>(writer: &mut W, deadline: Instant) -> Sample {
     sample
 }
 
-/// The percentile `share` (0 to 1) of the values, or 0 if there are none.
+/// A percentile of the values, or 0 if there are none. `share` ranges from 0 to 1.
 pub(crate) fn percentile(values: &mut [u32], share: f64) -> u32 {
     values.sort_unstable();
     let last = u32::try_from(values.len().saturating_sub(1)).unwrap_or(u32::MAX);

@@ -102,7 +102,7 @@ async fn fill(cluster: &Cluster) {
     reviewer.step(&stations[0], "reviews", &review).await.expect_status(200);
     let reason = json!({"reason": "rapat pleno"});
     certifier.step(&stations[0], "certifications", &reason).await.expect_status(200);
-    // Other stations are not certified: two correct a 41 misread as 91, one confirms a broken rule, one is partial.
+    // The other forms stay uncertified. Two are corrected from 91 to 41 votes, one breaks rules, and one is partial.
     let mut corrected = form::body(&form::of_votes([41, 60, 40], 5));
     for station in &stations[1..3] {
         admin.put(station, 0, &form::body(&form::of_votes([91, 60, 40], 5))).await.expect_status(201);

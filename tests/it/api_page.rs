@@ -74,7 +74,8 @@ fn agrees(output: &str, answer: &str) -> bool {
     actual.is_empty() == documented.is_empty() && documented.iter().all(present)
 }
 
-/// Reads until the example ends, or until a stream has sent `streamed`. Returns false if the shell exits first.
+/// Reads until the example ends. For an event stream, reads until the output matches the documented answer `streamed`.
+/// Returns false if the shell exits first.
 async fn read(
     lines: &mut Lines<BufReader<ChildStdout>>,
     output: &mut String,

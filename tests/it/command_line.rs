@@ -100,7 +100,7 @@ fn fingerprint(folder: &Path) -> Vec<(std::path::PathBuf, u64)> {
 }
 
 #[tokio::test]
-async fn serve_refuses_foreign_data_missing_data_and_a_port_in_use() {
+async fn node_refuses_to_start_without_its_own_data_or_port() {
     let mut cluster = Cluster::empty().await;
     let other = Cluster::empty().await;
     let node = cluster.nodes()[0].clone();

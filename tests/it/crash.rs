@@ -1,5 +1,5 @@
-//! Short runs of kills and power losses under load; `make chaos` runs them for longer. Also tests the checkers: nodes
-//! that skip flushes must fail.
+//! Short runs of kills and power losses under load; `make chaos` runs them for longer. Also tests the checkers: a run
+//! must fail if its nodes skip flushes.
 
 use kit::command::CommandOutput;
 use tests::program::chaos;
@@ -34,7 +34,7 @@ async fn leader_with_a_hung_disk_loses_leadership() {
 }
 
 #[tokio::test]
-async fn restart_after_a_failed_flush_trusts_only_the_disk() {
+async fn acknowledged_data_survives_a_failed_flush() {
     // One round keeps the Raft log in RocksDB, the other in segment files.
     let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await;
     if !skipped(&ended) {

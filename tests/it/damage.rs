@@ -116,7 +116,8 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
     cluster.restart(damaged).await;
     let index = report(&cluster, leader, 10..19).await;
     cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
-    // Wait until `SYNCED` is updated, within 20 ms of a flush. Until then, only the leader can detect a truncated log.
+    // The node needs `SYNCED` to detect a truncated log without the leader. Wait for its update, 20 ms after a flush at
+    // the latest.
     let mark = || fs::read(directory.join("data/SYNCED")).unwrap();
     let earlier = mark();
     report(&cluster, leader, 19..20).await;
@@ -156,7 +157,7 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
 }
 
 #[tokio::test]
-async fn log_segments_survive_kills_and_a_missing_one_is_named() {
+async fn node_restarts_from_its_segments_unless_one_is_missing() {
     let mut cluster = Cluster::with_register_at(1).await;
     report(&cluster, 0, 0..5).await;
     cluster.raise_level_fully().await;

@@ -110,7 +110,7 @@ async fn demo_with_faults_loses_no_form_and_marks_its_responses() {
 }
 
 #[tokio::test]
-async fn demo_lists_its_nodes_and_stops_restarted_ones_too() {
+async fn demo_stops_all_its_nodes_including_restarted_ones() {
     let folder = tempfile::tempdir().unwrap();
     let (dir, port) = (folder.path().join("demo"), kit::ports::free(3).unwrap().to_string());
     let mut demo = Command::new(path_of("rakit"));

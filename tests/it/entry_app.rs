@@ -126,7 +126,7 @@ async fn every_app_screen_is_accessible() {
 }
 
 #[tokio::test]
-async fn app_works_in_limited_browsers_or_explains_why_not() {
+async fn limited_browser_gets_a_working_app_or_an_explanation() {
     play("odd-phones").await;
 }
 

@@ -24,8 +24,8 @@ fn files(directory: &Path) -> BTreeMap<PathBuf, (u64, std::time::SystemTime)> {
     files_below(directory).into_iter().map(entry).collect()
 }
 
-/// Flips a bit in stored forms that neither startup nor writes to other stations read. Returns the file and the report
-/// of `rakit fsck`.
+/// Flips a bit in a block of stored forms. A node reads that block neither at startup nor when other stations report.
+/// Returns the damaged file and the report of `rakit fsck`.
 async fn damage(data: &Path) -> (PathBuf, Value) {
     let state = fs::read_to_string(data.join("CURRENT")).unwrap();
     let tables = files(&data.join(state.split(' ').next().unwrap()));

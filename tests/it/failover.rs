@@ -16,7 +16,7 @@ use uuid::Uuid;
 const WRITERS: usize = 4;
 /// Items in one batch.
 const BATCH: usize = 10;
-/// Acknowledged items after which the leader is killed: in the middle of the first half.
+/// The leader is killed once this many items are acknowledged, which is a quarter of all items.
 const KILL_AFTER: u64 = 60;
 
 /// A form that no other station has.

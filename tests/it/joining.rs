@@ -25,7 +25,7 @@ async fn role(cluster: &Cluster, id: u64) -> Option<String> {
 }
 
 #[tokio::test]
-async fn node_joins_votes_rejoins_and_leaves() {
+async fn node_can_join_become_a_voter_rejoin_and_leave() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let invitation = cluster.folder().join("invitation.json");

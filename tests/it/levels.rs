@@ -36,7 +36,7 @@ async fn levels(node: &Node) -> Option<(u64, u64)> {
 }
 
 #[tokio::test]
-async fn new_cluster_signs_imported_forms_without_a_level_command() {
+async fn new_cluster_signs_its_log_by_default() {
     let cluster = Cluster::with_register().await;
     let (table, stations) = (cluster.folder().join("forms.csv"), stations());
     let rows = format!("{};10;5;1\n{};20;6;2\n", stations[0], stations[1]);
@@ -82,7 +82,7 @@ async fn older_level_is_reported_and_survives_a_restart() {
 }
 
 #[tokio::test]
-async fn founding_needs_the_first_node_and_a_majority_and_skips_lower_levels() {
+async fn cluster_is_founded_once_the_first_node_has_a_majority() {
     let (_folder, nodes) = init(3).await;
     let _second = nodes[1].start().unwrap();
     let url = format!("{}/readyz/officer?verbose", nodes[1].ops);
@@ -115,7 +115,7 @@ async fn founding_plan_of_an_older_release_starts_at_level_1() {
 }
 
 #[tokio::test]
-async fn init_with_settings_takes_a_level_and_refuses_unknown_ones() {
+async fn init_accepts_only_known_feature_levels() {
     let (folder, nodes) = init(1).await;
     let (data, settings, password) =
         (nodes[0].dir.join("data"), nodes[0].settings(), folder.path().join("password"));

@@ -93,7 +93,7 @@ async fn drained_node(cluster: &Cluster) -> usize {
 }
 
 #[tokio::test]
-async fn drain_finds_a_node_by_its_id_through_any_listener() {
+async fn drain_finds_its_node_among_the_given_listeners() {
     let cluster = Cluster::empty().await;
     cluster.all_ready().await;
     let id = cluster.nodes()[2].id.to_string();
@@ -132,7 +132,7 @@ async fn aborted_rollout_leaves_no_node_drained() {
     for signal in [Signal::INT, Signal::TERM] {
         let interrupted = rollout("3600", "state.json").spawn().unwrap();
         let node = drained_node(&cluster).await;
-        // Two concurrent rollouts could stop two nodes.
+        // A second rollout is refused, because two at once could stop two nodes.
         let mut another = rollout("0", "state.json");
         let refused = run(another.args(["--patience", "1"])).await.expect_code(PRECONDITION);
         assert!(refused.stderr.contains("another rollout"), "{refused:?}");
@@ -232,7 +232,7 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     assert!(
         levels["members"].as_array().unwrap().iter().all(|member| member["newest"] == levels["possible"])
     );
-    // An offline node's earlier report does not count: it may return with another release.
+    // An offline node blocks the raise even if it supported the level before: it may return with another release.
     let away = (cluster.leader().await + 1) % 3;
     cluster.kill(away).await;
     let refused = cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(PRECONDITION);

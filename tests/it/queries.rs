@@ -55,7 +55,7 @@ async fn export_fails_over_to_a_live_node() {
 }
 
 #[tokio::test]
-async fn accounts_command_creates_changes_resets_and_signs_out() {
+async fn accounts_can_be_created_changed_reset_and_signed_out() {
     let cluster = Cluster::with_register().await;
     let typed = async |words: &[&str]| cluster.rakit_json(&[&["accounts"], words].concat()).await;
     let made =

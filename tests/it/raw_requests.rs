@@ -15,7 +15,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::task::JoinHandle;
 
-/// The node allows 10 s for headers and 30 s for a body (`docs/start/limits.md`). These add slack for a busy machine.
+/// The node allows 10 s for headers and 30 s for a body (`docs/start/limits.md`). The tests add slack for a busy host.
 const HEAD_PATIENCE: Duration = Duration::from_secs(25);
 const BODY_PATIENCE: Duration = Duration::from_secs(50);
 /// Deadline for a normal request while slow clients are connected.
@@ -312,7 +312,7 @@ async fn every_kind_of_response_has_security_headers() {
 }
 
 #[tokio::test]
-async fn fast_path_honours_host_if_match_and_each_accept_encoding_line() {
+async fn fast_path_validates_and_honours_request_headers() {
     let cluster = Cluster::with_register().await;
     let address = cluster.nodes()[0].public.trim_start_matches("http://").trim_end_matches('/').to_owned();
     let ask = async |lines: &str| {

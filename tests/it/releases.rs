@@ -92,7 +92,7 @@ async fn older_release_refuses_a_raised_level_and_changes_nothing() {
 
 /// Releases use different RocksDB compaction styles, so each must be able to open the other's SST files.
 #[tokio::test]
-async fn each_release_continues_a_state_that_the_other_one_compacted() {
+async fn each_release_opens_data_compacted_by_the_other() {
     /// More SST files than either release allows before it compacts.
     const FLUSHES: usize = 14;
     for release in releases::with_programs() {

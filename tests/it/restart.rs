@@ -39,8 +39,8 @@ async fn data_and_idempotency_keys_survive_killing_all_nodes() {
         }
         assert_eq!(after["totals"]["votes"]["100025"], json!(600), "{after}");
     }
-    // A new term appends entries, some of which advance log time. So compare hashes between nodes, not before and
-    // after.
+    // A restart changes the state hash, because the new term's entries can advance log time. So compare hashes only
+    // between nodes.
     let (index_now, _) = cluster.equal_state().await;
     assert!(index_now >= hash_index);
 

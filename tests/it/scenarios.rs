@@ -172,7 +172,7 @@ async fn interrupted_rollout_resumes_or_rolls_back() {
 }
 
 #[tokio::test]
-async fn mixed_releases_have_equal_state_and_a_difference_is_caught() {
+async fn nodes_of_different_releases_reach_the_same_state() {
     const STATE: &str = "one index, one state (P6)";
     let other = releases::newest().program();
     let other = other.to_str().unwrap();

@@ -95,8 +95,8 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
-    // No route returns the SMS key, so search the Raft log. The key follows its command's tag byte (32), and the right
-    // candidate is the one that derives the app's secret.
+    // No route returns the SMS key, so search the Raft log. The key follows its command's tag byte (32). Try each such
+    // position until the bytes there derive the app's secret.
     let numbers =
         [own["account"].as_u64().unwrap(), 0, own["expires_day"].as_u64().unwrap()].map(u64::to_be_bytes);
     let gives_secret = |key: &&[u8]| {

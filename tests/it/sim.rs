@@ -28,8 +28,8 @@ async fn promises_hold_for_a_dozen_seeds() {
     assert!(ended.stdout.contains("12 runs"), "{ended:?}");
 }
 
-/// Seeds that found bugs: proposals retried without a pause while there was no leader, and a follower's reported time
-/// since it heard from the leader omitted the wait for its own disk.
+/// These seeds found two bugs. Without a leader, proposals were retried with no pause. And when a follower reported the
+/// time since it had heard from the leader, it left out the wait for its own disk.
 #[tokio::test]
 async fn regression_seeds_pass() {
     for seed in ["1", "10030"] {

@@ -91,8 +91,8 @@ async fn went_on(folder: &Path, recorded: &Value) {
     let (_processes, served) = (serve(&nodes).await, &nodes[0]);
     let http = client::trusting(&fs::read(folder.join("authority/ca.pem")).unwrap());
     answers_as(served, &http, recorded, &MOMENT).await;
-    // Test writing with a complaint, which needs no sign-in. Sign-ins fail until the fixture's old log time has caught
-    // up with the clock.
+    // Use a complaint as the test write, because it needs no sign-in. Sign-ins fail until the fixture's old log time
+    // has caught up with the clock.
     let path = format!("/api/v1/stations/{}/complaints", country::stations()[1]);
     let complaint = json!({"contest": country::CONTEST, "revision": 2, "kind": "wrong_number",
         "field": "/votes/100026", "read": 61, "text": "60 terbaca 61"});
@@ -107,7 +107,7 @@ async fn went_on(folder: &Path, recorded: &Value) {
     .await;
 }
 
-/// Creates a CA for an existing cluster whose key is lost, as `rakit ca init` does for a new one.
+/// Creates a CA for an existing cluster that has lost its CA key. `rakit ca init` does the same for a new cluster.
 async fn authorise(directory: &Path, cluster: &str) {
     fs::create_dir(directory).unwrap();
     let settings = directory.join("settings");

@@ -54,7 +54,7 @@ async fn connect(address: &str, authority: &Path, identity: Option<&Identity>, s
 }
 
 fn refused(ended: &CommandOutput) -> bool {
-    // TLS 1.3 tells a client that its certificate is not accepted only after its own handshake is done.
+    // Look for an alert: in TLS 1.3, the server rejects a client's certificate only after the client's handshake ends.
     ended.code != 124 && ended.stderr.contains("alert")
 }
 

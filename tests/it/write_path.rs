@@ -75,7 +75,7 @@ async fn form_is_stored_once_and_a_correction_adds_a_revision() {
 }
 
 #[tokio::test]
-async fn rule_violations_are_confirmed_held_or_refused() {
+async fn form_that_breaks_a_rule_is_handled_by_severity() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(1).await;
     let good = form::of_votes([80, 70, 50], 3);

@@ -115,7 +115,7 @@ impl Cluster {
 
     /// Waits until the first account exists and every node knows a leader.
     async fn founded(&mut self) {
-        // The first node removes this plan once it has carried it out. A sign-in would show in the audit log.
+        // The first node removes this file after the founding. Poll it, because a sign-in would show in the audit log.
         let plan = self.nodes[0].dir.join("data/founding.json");
         for node in 0..self.nodes.len() {
             wait::until(&format!("a leader at node {node}"), async || {
@@ -232,7 +232,7 @@ impl Cluster {
         self.start_as(node, &path_of("rakit"));
     }
 
-    /// Starts it with another binary, such as an earlier release.
+    /// Like `start`, with another binary, such as an earlier release.
     pub fn start_as(&mut self, node: usize, program: &Path) {
         self.processes[node] =
             Node { program: program.to_owned(), ..self.nodes[node].clone() }.start().unwrap();
@@ -244,7 +244,7 @@ impl Cluster {
         Node::empty(&path_of("rakit"), &self.folder().join(name), ports, &guest).unwrap().without_waiting()
     }
 
-    /// Invites one node through `file`, with more flags.
+    /// Runs `rakit node invite` with extra `flags`. The invitation is written to `file`.
     pub async fn invite(&self, file: &Path, flags: &[&str]) -> Invitation {
         let mut invite = command();
         invite.args(["--json", "node", "invite", "--cluster"]).arg(self.file_path()).args(flags);
@@ -272,8 +272,8 @@ impl Cluster {
         .await;
     }
 
-    /// Waits until all nodes have signed a checkpoint and totals of `entries`. The log's files then stay the same until
-    /// the next form.
+    /// Waits until all nodes have signed the checkpoint and the totals at the log size `entries`. The log's files then
+    /// stay the same until the next form.
     pub async fn signed_by_all(&self, entries: usize) {
         for node in 0..self.nodes.len() {
             for path in ["/log/checkpoint", "/log/totals"] {
@@ -289,7 +289,7 @@ impl Cluster {
         wait::until(&format!("a segment at node {node}"), async || first.exists().then_some(())).await;
     }
 
-    /// Stops a node as planned, and waits until it is gone.
+    /// Stops a node with SIGTERM and waits until it is gone.
     pub async fn terminate(&self, node: usize) {
         let pid = self.pid(node).expect("the node runs");
         process::signal(pid, Signal::TERM);
@@ -367,7 +367,7 @@ pub async fn serve(nodes: &[Node]) -> Vec<Process> {
     processes
 }
 
-/// Waits until such a node is ready.
+/// Waits until a node that belongs to no `Cluster` is ready.
 pub async fn ready(node: &Node) {
     let http = client::trusting(&[]);
     wait::until(&format!("{} to be ready", node.ops), async || {

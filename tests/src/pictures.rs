@@ -40,7 +40,7 @@ pub fn photo(number: u32, sides: (u32, u32)) -> Vec<u8> {
     bytes
 }
 
-/// The same picture in another format.
+/// The result of `picture`, encoded in `format`.
 pub fn as_format(number: u32, sides: (u32, u32), format: ImageFormat) -> Vec<u8> {
     let mut bytes = Cursor::new(Vec::new());
     DynamicImage::from(picture(number, sides)).write_to(&mut bytes, format).expect("a picture");

@@ -33,8 +33,8 @@ pub fn all() -> Vec<Release> {
     releases.release
 }
 
-/// The releases whose programs tests run, oldest first: the newest one, or all of them if `RAKIT_RELEASES` is `all`.
-/// `make chaos` sets that, because each release takes minutes to build.
+/// The releases that tests may run, oldest first. By default that is only the newest one, because each takes minutes to
+/// build. `RAKIT_RELEASES=all` selects all of them, and `make chaos` sets it.
 pub fn with_programs() -> Vec<Release> {
     if std::env::var_os("RAKIT_RELEASES").is_some_and(|which| which == "all") {
         all()

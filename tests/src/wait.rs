@@ -17,8 +17,8 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
     poll(patience, ask).await.unwrap_or_else(|| panic!("waited {} s in vain for: {what}", patience.as_secs()))
 }
 
-/// Waits until the signed note at `url` has `signers` signatures and, if given, the size `entries`. It waits for all
-/// signers, because a note can disappear again until the last node has announced its key.
+/// Waits until the note at `url` has `signers` signatures. If `entries` is given, the note's log size must equal it.
+/// A quorum is not enough, because a note can disappear again until the last node has announced its key.
 pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
     until(&format!("all signatures in {url}"), async || {
         let note = client::send(http.get(url)).await.ok()?.text;

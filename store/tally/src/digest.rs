@@ -17,8 +17,8 @@ pub fn form_digest(form: &Form, contest: &Contest) -> FormDigest {
     FormDigest(Sha256::digest(canonical_json(form, contest).as_bytes()).into())
 }
 
-/// The form as canonical JSON. Votes beyond the contest's options have no name and are left out; an accepted
-/// form has none.
+/// The form as canonical JSON. If the form has more vote counts than the contest has options, the extra counts are left
+/// out. An accepted form has no extra counts.
 pub fn canonical_json(form: &Form, contest: &Contest) -> String {
     // Enough for three digits in every box and identifiers of nine bytes.
     let mut json = String::with_capacity(16 * form.votes.len() + 512);

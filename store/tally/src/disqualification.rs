@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn disqualified_list_candidate_votes_go_to_party() {
+    fn votes_of_disqualified_candidate_go_to_the_party() {
         assert_eq!(counted(&["Ani"]), [0, 21, 300, 4_000, 50_000]);
     }
 
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn disqualified_candidate_without_list_has_void_votes() {
+    fn votes_of_disqualified_candidate_without_party_are_void() {
         assert_eq!(counted(&["Cici"]), [1, 20, 300, 4_000, 0]);
     }
 }

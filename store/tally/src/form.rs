@@ -94,8 +94,8 @@ impl Form {
         .filter_map(|(missing, field)| missing.then_some(field))
     }
 
-    /// The form's known lines of male, female and total, each with the `Field` of its male box. The next two field
-    /// numbers are the female and total boxes.
+    /// The form's known lines that count people. Each comes with the `Field` of its male box. The female box and the
+    /// total box have the next two field numbers.
     pub fn people_rows(&self) -> impl Iterator<Item = (Field, People)> + use<> {
         [
             (Field(0), self.registered),

@@ -11,12 +11,12 @@ impl LogState {
             && !ledger.master_data.clearing()
     }
 
-    /// Whether this log records the ledger's history. A log that does not must not be extended or signed.
+    /// Whether this log records the ledger's history. Only then may it be extended or signed.
     pub fn belongs_to(&self, ledger: &Ledger) -> bool {
         self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
     }
 
-    /// Whether it holds every event of the ledger's history.
+    /// Whether this log holds every event of the ledger's history.
     pub fn is_current(&self, ledger: &Ledger) -> bool {
         self.complete && self.belongs_to(ledger)
     }

@@ -1,4 +1,4 @@
-//! A summary of each village's forms, which R25 and R26 compare a new form with.
+//! A summary of each village's forms. R25 and R26 compare a new form with this summary.
 //!
 //! Invariant: a village's row has exactly one entry per current form of its stations, sorted by station number. A
 //! report or correction updates it in the same decision.
@@ -9,11 +9,11 @@ use crate::form::Form;
 use crate::ids::FormDigest;
 use crate::region::StationCode;
 
-/// Most options for which a summary keeps the votes. The limit keeps the village's row small, because every form
-/// rewrites it.
+/// A summary omits the votes of a form with more options than this. The village's row must stay small, because every
+/// form rewrites it.
 pub const COMPARED_OPTIONS_MAX: usize = 16;
 
-/// Fewest known boxes, including votes, of a form that is compared as a whole (R26).
+/// R26 compares only forms with at least this many known boxes, including those for votes.
 const KNOWN_FIELDS_MIN: usize = 4;
 /// R26 compares only forms with more votes than this. Smaller forms can be equal by chance.
 const COMPARED_TOTAL_MIN: u32 = 50;
@@ -23,7 +23,7 @@ const COMPARED_TOTAL_MIN: u32 = 50;
 pub struct NeighbourForm {
     /// The station's own three digits.
     pub station: u16,
-    /// First 8 bytes of the form's digest, if the form is large enough to be compared as a whole.
+    /// First 8 bytes of the form's digest. `None` if the form has too few boxes or votes for R26 to compare it.
     pub likeness: Option<u64>,
     /// Votes by option; none where the contest has too many options.
     pub votes: Vec<u32>,

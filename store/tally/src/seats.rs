@@ -15,7 +15,7 @@ pub const SEATS_MAX: u32 = 100;
 /// 100 %, in hundredths of a percent.
 pub const WHOLE_BASIS_POINTS: u32 = 10_000;
 
-/// The seats of an election. Estimates are shown only while it has constituencies.
+/// The seats of an election. Seat estimates are shown only while the plan lists at least one constituency.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SeatPlan {
     pub election: ContestId,
@@ -70,7 +70,7 @@ impl Quotient {
 pub struct Allocation {
     /// The quotients that win a seat, largest first.
     pub winners: Vec<Quotient>,
-    /// The largest quotients that win no seat. They are all equal. If `winners` leaves seats open, they tie for those.
+    /// The largest quotients that win no seat, all equal. They tie for any seats that `winners` leaves open.
     pub runners_up: Vec<Quotient>,
 }
 
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn quotients_compare_exactly_and_ties_win_no_seat() {
+    fn seat_stays_open_only_on_an_exact_tie() {
         assert_eq!(parties(&allocate(&[100, 301], 2).winners), [(1, 1), (1, 3)]);
         let tie = allocate(&[100, 300], 2);
         assert_eq!(parties(&tie.winners), [(1, 1)]);

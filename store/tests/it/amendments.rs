@@ -96,7 +96,7 @@ fn is_of_a_form(key: &RowKey) -> bool {
     )
 }
 
-/// Valid votes as a reader of the change feed adds them up.
+/// The sum of valid votes, computed from the change feed alone.
 fn valid_by_feed(view: &store::View<store::MemoryEngine>) -> u64 {
     let changes =
         view.changes(0, usize::MAX).unwrap().changes.into_iter().filter(|change| change.contest == ppwp());

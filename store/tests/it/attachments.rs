@@ -86,7 +86,7 @@ fn check_lifecycle<D: Disk>(disk: &D) {
     ids.sort_unstable();
     assert_eq!(all(&files), ids);
     assert_eq!(check_totals(&files).bytes, long(lengths.iter().sum()));
-    // Storing the same bytes again keeps one copy and renews it.
+    // Storing the same bytes again keeps one copy and updates its `stored_at`.
     assert_eq!(put(&files, &contents[3], 9).unwrap().stored_at, LogTime(9));
     assert!(!files.remove_unwanted(ids[0], LogTime(5)).unwrap());
     assert_eq!(check_totals(&files).count, 6);
@@ -181,8 +181,8 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
 
 type FailingDisk = StepDisk<MemoryDisk>;
 
-/// Runs an operation on a disk that stops at each step in turn, unsynced writes included. Then crashes the disk and
-/// checks it. Returns the number of steps.
+/// Runs an operation once for each of its disk steps, including unsynced writes, and makes the disk fail at that step.
+/// After each run, simulates a crash and checks the files. Returns the number of steps.
 fn stop_at_every_step(
     prepare: impl Fn(&MemoryDisk),
     action: impl Fn(&AttachmentFiles<FailingDisk>) -> Result<(), StoreError>,

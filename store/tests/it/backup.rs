@@ -291,7 +291,7 @@ fn survivor_with_log_gap_recovers_from_state_only() {
 }
 
 #[test]
-fn log_reports_file_deleted_while_it_is_open() {
+fn open_log_detects_that_its_files_were_deleted() {
     for (segment_bytes, deleted) in [(None, "log"), (Some(4_096), "segments"), (None, "IDENTITY")] {
         let place = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(place.path());
@@ -300,7 +300,7 @@ fn log_reports_file_deleted_while_it_is_open() {
         log.use_segments().unwrap();
         append(&log, &entries(1, &founding()));
         assert_eq!(log.missing_file().unwrap(), None);
-        // The open database may create a file while its directory is removed.
+        // Retry, because the open database may create a file while its directory is being removed.
         assert!((0..10).any(|_| disk.remove_tree(deleted).is_ok()));
         assert!(log.missing_file().unwrap().unwrap().starts_with(deleted));
     }

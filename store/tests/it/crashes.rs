@@ -51,7 +51,7 @@ fn at_every_step(
 }
 
 #[test]
-fn interrupted_creation_never_opens_as_partial_data() {
+fn half_created_data_directory_is_never_opened() {
     let steps = at_every_step(
         MemoryDisk::new,
         |disk| create_on(disk, &IDENTITY, driven()).map(drop),

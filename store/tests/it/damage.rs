@@ -188,7 +188,7 @@ fn kind(path: &Path) -> String {
 /// Whether this damage may go unnoticed because it hits nothing needed. All data must then be intact.
 fn may_be_harmless(kind: &str, damage: Damage) -> bool {
     match kind {
-        // The file has two marks. One damaged mark must be tolerated, because a power loss can tear a write too.
+        // The file has two marks. A power loss can tear the write of one, so one damaged mark must be tolerated.
         "SYNCED" => !matches!(damage, Damage::Cut(0) | Damage::Remove),
         // A crash can tear the last record of a manifest. The previous state, or the log, is then used.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),

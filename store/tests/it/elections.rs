@@ -135,7 +135,7 @@ proptest! {
 }
 
 #[test]
-fn catalog_resolves_party_and_election_id_collisions() {
+fn catalog_resolves_id_collisions_of_parties_and_elections() {
     let (_, (_log, machine)) = founded();
     let define = |index, contest| run(&machine, index, Command::DefineContest(contest));
     let mut renumbered = contest(1);
@@ -151,7 +151,7 @@ fn catalog_resolves_party_and_election_id_collisions() {
 }
 
 #[test]
-fn catalog_reports_removal_of_sums_that_were_never_added() {
+fn catalog_refuses_to_subtract_sums_that_it_never_added() {
     let (_, (_log, machine)) = founded();
     run(&machine, 5, Command::DefineContest(contest(0)));
     let mut catalog = machine.view().catalog().clone();
@@ -175,7 +175,7 @@ fn catalog_is_read_again_from_the_rows_after_an_underflow() {
     machine.flush().unwrap();
     drop((log, machine));
 
-    // After a restart no cache has the row. Change it in the database, so that it exceeds the catalog's two forms.
+    // Restart, so that no cache has the row of sums. Then make the stored row claim five forms; the catalog has two.
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let (contest, nation) = (id("pdpr-1"), RegionCode::NATION);
     let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();

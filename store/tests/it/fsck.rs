@@ -181,7 +181,7 @@ fn fsck_and_scrub_find_flipped_bit_in_row() {
 }
 
 #[test]
-fn scrub_stopped_at_a_pause_reports_interruption() {
+fn scrub_can_be_interrupted_at_a_pause() {
     let (_disk, (log, machine)) = memory();
     fill(&log, &machine);
     machine.flush().unwrap();

@@ -224,10 +224,10 @@ fn power_loss_drops_only_unacknowledged_writes() {
 }
 
 #[test]
-fn log_reopens_after_vote_changes_within_one_term() {
+fn log_reopens_after_two_raft_votes_in_one_term() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, driven()).unwrap();
-    // `SYNCED` records the first vote durably at once, but not the second, which is for another node in the same term.
+    // Two Raft votes for different nodes in one term. `SYNCED` records the first durably at once, but not the second.
     let votes = [Vote { term: 5, node: 2, committed: false }, Vote { term: 5, node: 1, committed: true }];
     for vote in votes {
         log.save_vote(vote, Box::new(drop)).unwrap();
@@ -281,7 +281,7 @@ fn failed_flush_is_fatal_and_stops_acknowledgements() {
 }
 
 #[test]
-fn restart_makes_group_durable_after_failed_flush() {
+fn entries_of_a_failed_flush_are_durable_after_a_restart() {
     let disk = MemoryDisk::new();
     let options = || Options { fatal: Arc::new(|_| ()), ..driven() };
     let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();

@@ -230,7 +230,7 @@ fn change_feed_page_never_splits_an_index() {
 }
 
 #[test]
-fn changed_regions_are_reported_dirty_once() {
+fn machine_reports_each_changed_region_once() {
     let (_disk, (_log, machine)) = memory();
     assert_eq!(machine.take_dirty(), Dirty::All, "all of it after opening");
     apply(&machine, 1, &founding());

@@ -99,7 +99,7 @@ fn full_write_buffer_is_flushed_before_the_next_round() {
 }
 
 #[test]
-fn failed_flush_stops_applying_and_is_not_retried() {
+fn failed_flush_stops_the_machine_without_a_retry() {
     let (disk, (_log, machine)) = founded();
     disk.database("state-000001").unwrap().fail_next_sync();
     assert!(machine.flush().is_err() && machine.flush().is_err());
@@ -108,7 +108,7 @@ fn failed_flush_stops_applying_and_is_not_retried() {
 }
 
 #[test]
-fn flush_during_applying_stores_the_state_of_one_index() {
+fn concurrent_flush_stores_a_consistent_state() {
     let (_disk, (_log, machine)) = rocks();
     apply(&machine, 1, &founding());
     std::thread::scope(|scope| {

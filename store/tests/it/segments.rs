@@ -129,7 +129,7 @@ fn recycled_segments_never_return_old_entries() {
 }
 
 #[test]
-fn full_disk_limits_spare_segments() {
+fn few_spare_segments_are_kept_on_a_full_disk() {
     let (disk, log) = filled(0);
     disk.set_space(Space { free_bytes: 1 << 20, total_bytes: 1 << 40 });
     append(&log, ENTRIES..100);

@@ -13,7 +13,7 @@ fn wire(manifest: &Manifest) -> Manifest {
     Manifest::decode(&manifest.encode()).unwrap()
 }
 
-/// `closes` says whether the disk detects that a replaced database has no readers left, so that it can be removed.
+/// Set `closes` for a disk that detects when a replaced database has no readers left. Only then is it removed.
 fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
     apply(source, 1, &founding());
     apply(source, 5, &reports(4));
@@ -97,7 +97,7 @@ fn interrupted_snapshot_transfer_resumes_at_its_offset() {
 }
 
 #[test]
-fn received_bytes_are_flushed_in_steps_and_fetched_again_after_a_failed_flush() {
+fn received_file_is_fetched_again_after_a_failed_flush() {
     const MIB: u64 = 1024 * 1024;
     let (_disk, (_log, source)) = founded();
     let mut manifest = source.build_snapshot().unwrap().manifest().clone();
@@ -193,7 +193,7 @@ fn retention_keeps_the_two_newest_snapshots_and_any_in_use() {
 }
 
 #[test]
-fn snapshot_through_reuses_the_newest_snapshot_if_it_includes_the_entry() {
+fn newest_snapshot_is_reused_if_it_includes_the_requested_entry() {
     let (_disk, (_log, machine)) = founded();
     let first = machine.build_snapshot().unwrap();
     apply(&machine, 5, &reports(4));

@@ -56,7 +56,7 @@ impl Steps {
         steps
     }
 
-    /// Lets `more` further steps succeed, then crashes. A disk that has already crashed works again until then.
+    /// Lets `more` further steps succeed, then crashes. This also revives a disk that has already crashed.
     pub(crate) fn arm(&self, more: u64) {
         let limit = self.taken.load(Ordering::SeqCst).saturating_add(more);
         self.limit.store(limit, Ordering::SeqCst);

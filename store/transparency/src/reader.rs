@@ -166,7 +166,8 @@ fn entries_before<Q: StateQueries + ?Sized>(
     Ok(low * WIDTH + to_u64(within))
 }
 
-/// Whether this state's log had the statement's origin and tree at its index. Does not check the keys or the totals.
+/// Whether this state's log had the same origin and tree as the statement, at the statement's index. Does not check the
+/// keys or the totals.
 pub fn has_history<Q: StateQueries + ?Sized>(state: &Q, statement: &Statement) -> Result<bool, Q::Error> {
     let Some(log) = state.log()?.filter(|log| log.name.origin() == statement.origin) else {
         return Ok(false);

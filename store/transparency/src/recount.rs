@@ -79,7 +79,7 @@ impl LastForm {
 
 type Forms = BTreeMap<ContestId, BTreeMap<StationCode, LastForm>>;
 
-/// One table row for each station of a region that has a form.
+/// One table row for each of the region's stations that have a form.
 fn rows(forms: &Forms, contest: ContestId, region: RegionCode) -> Vec<TableRow> {
     let Some(((first, last), forms)) = region.station_range().zip(forms.get(&contest)) else {
         return Vec::new();

@@ -47,8 +47,8 @@ pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     note
 }
 
-/// Chooses among the witnesses' last checkpoints that cover a log index: most cosignatures first, then the newest. With
-/// a name, only that witness's checkpoint is considered.
+/// Chooses a checkpoint that covers a log index, among each witness's last one. Prefers the most cosignatures, then the
+/// newest. If `name` is given, only that witness's checkpoint is considered.
 pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Option<Note> {
     let all =
         || signatures.witnesses.iter().filter_map(|witness| Some((witness, witness.cosigned.as_ref()?)));

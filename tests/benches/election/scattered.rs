@@ -61,7 +61,7 @@ pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count:
         places = site.below(places).await.concat();
     }
     places.sort_by_cached_key(|_| Uuid::new_v4());
-    // Assume one ballot fewer per village, because Jakarta and the stations abroad have fewer ballots.
+    // Expect only `BALLOTS - 1` forms from each village, because Jakarta and the stations abroad have fewer ballots.
     places.truncate(count / (BALLOTS - 1));
     let villages = site.below(places).await;
     let read = villages.iter().map(|stations| of_village(site, stations, kind));

@@ -23,7 +23,7 @@ async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
 }
 
 #[tokio::test]
-async fn backup_skips_a_removed_node_and_takes_stale_state_only_with_allow_stale() {
+async fn backup_refuses_stale_state_unless_it_is_allowed() {
     let cluster = Cluster::with_register().await;
     let dir = cluster.folder().join("backups");
     cluster.rakit(&["node", "remove", "1", "--force", "--name", "rakit"]).await.expect_code(0);
@@ -75,7 +75,7 @@ async fn backup_tolerates_a_lost_and_found_folder_and_a_damaged_manifest() {
 }
 
 #[tokio::test]
-async fn restore_copies_the_given_settings_file_and_warns_without_one() {
+async fn restored_nodes_get_the_settings_of_the_given_file() {
     let cluster = Cluster::single().await;
     let [backups, plain, new] = ["backups", "plain", "new"].map(|name| cluster.folder().join(name));
     take(&backups, &cluster, &[0], &[]).await.expect_code(0);

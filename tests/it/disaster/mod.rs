@@ -58,7 +58,7 @@ fn flip(file: &Path) {
     flip_bits(file, file.metadata().unwrap().len() / 2, 0x10);
 }
 
-/// The stations among `receipts` whose form a node shows.
+/// The stations in `receipts` for which the node at `public` shows a form.
 async fn shown(http: &reqwest::Client, public: &str, receipts: &[Receipt]) -> Vec<String> {
     let mut found = Vec::new();
     for (station, _) in receipts {
@@ -156,7 +156,7 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
         flip(&file);
         let name = file.strip_prefix(kept).unwrap();
         let found = verify(kept).await;
-        // Damage to an object that only the first backup used does not affect the newest backup, so skip it.
+        // Skip objects that only the first backup uses: damage to them does not affect the newest backup.
         let belongs = found.code != 0 || !name.starts_with("objects");
         if belongs {
             let refused = restore(kept, &target, 20_000).await.expect_code(1);
@@ -285,7 +285,7 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 }
 
 #[tokio::test]
-async fn deleted_log_stops_a_node_and_its_state_can_be_recovered() {
+async fn node_can_be_recovered_after_its_log_is_deleted() {
     let cluster = Cluster::with_register().await;
     // Wait for the segments first. A node that is still creating its first segment would stop with a disk error.
     for node in 0..3 {

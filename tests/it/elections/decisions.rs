@@ -25,7 +25,7 @@ async fn verify(cluster: &Cluster, site: &str) -> kit::command::CommandOutput {
 }
 
 #[tokio::test]
-async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade() {
+async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
     let release = releases::newest();
     let mut cluster = Cluster::empty_at(8).await;
     cluster.terminate(2).await;
@@ -77,7 +77,7 @@ async fn seats_follow_a_repeated_vote_and_a_disqualification_across_an_upgrade()
 }
 
 #[tokio::test]
-async fn disqualification_is_local_to_its_constituency_and_verifiable() {
+async fn disqualification_affects_only_its_own_constituency() {
     let cluster = counted().await;
     for (words, named) in [
         ("pdpr --number 2", "--region"),
@@ -132,7 +132,7 @@ async fn disqualification_is_local_to_its_constituency_and_verifiable() {
 }
 
 #[tokio::test]
-async fn seat_estimate_keeps_a_replaced_constituency_and_warns_of_a_retired_one() {
+async fn seat_estimate_handles_replaced_and_retired_constituencies() {
     let cluster = counted().await;
     let table = std::fs::read_to_string(example("dapil.csv")).unwrap();
     let import = async |text: &str| {

@@ -151,7 +151,7 @@ async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
 }
 
 #[tokio::test]
-async fn amendments_move_a_district_and_replace_a_contest_with_forms() {
+async fn districts_and_contests_can_be_amended_after_forms_arrive() {
     let cluster = Cluster::single_with_register().await;
     let table = format!("{HEADER}\n{}\n", row("3101011002007", [100, 50, 30], 180, 5));
     load(&cluster, "tallies", &table, &[]).await.expect_code(0);

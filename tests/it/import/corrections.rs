@@ -13,7 +13,7 @@ async fn votes(cluster: &Cluster) -> Value {
 }
 
 #[tokio::test]
-async fn broken_file_stores_nothing_wherever_its_fault_is() {
+async fn file_with_one_malformed_line_imports_nothing() {
     let cluster = Cluster::single_with_register().await;
     let sound = format!("{HEADER}3101011001001;10;5;1\n");
     for (last, words) in [

@@ -57,7 +57,7 @@ async fn invalid_row_rejects_the_whole_file() {
 }
 
 #[tokio::test]
-async fn password_file_with_a_bom_matches_passwords_stored_with_or_without_it() {
+async fn password_file_may_start_with_a_byte_order_mark() {
     let cluster = Cluster::single_with_register().await;
     let account = |name: &str, password: &str| json!({ "username": name, "password": password, "role": "super_admin", "scope": "0" });
     let accounts =

@@ -46,7 +46,7 @@ async fn names_are_normalised_alike_from_table_file_and_api() {
 }
 
 #[tokio::test]
-async fn totals_of_an_earlier_election_are_validated_and_added_to_stored_ones() {
+async fn imports_of_an_earlier_election_are_validated_and_summed() {
     let cluster = Cluster::single_with_register().await;
     load(&cluster, "regions", "kode,nama\n3171,Selatan\n", &[]).await.expect_code(0);
     let import = async |rows: &str, more: &[&str]| {

@@ -65,7 +65,7 @@ async fn revote_replaces_all_numbers_and_stays_marked() {
 }
 
 #[tokio::test]
-async fn duplicate_csv_row_counts_as_unchanged_only_if_its_form_was_stored() {
+async fn duplicate_of_a_refused_row_is_not_counted_as_unchanged() {
     let cluster = Cluster::single_with_register().await;
     let rows = format!("{STATION},5,4,2\n3101011001777,5,4,2\n").repeat(2);
     let summary = load(&cluster, "tallies", &format!("{VOTES}\n{rows}"), &[]).await.expect_code(1).json();

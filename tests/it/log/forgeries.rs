@@ -1,4 +1,4 @@
-//! `rakit verify results` must detect sites that have a genuine log but show wrong numbers, and accept honest sites.
+//! `rakit verify results` must accept honest sites, and reject sites that have a genuine log but show wrong numbers.
 
 use std::fs;
 

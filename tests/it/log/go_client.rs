@@ -42,7 +42,7 @@ impl GoClient {
     }
 }
 
-/// Waits until a node serves a checkpoint of `entries`, and returns it.
+/// Waits until a node serves a checkpoint whose log size is `entries`, and returns it.
 pub(super) async fn checkpoint_of(cluster: &Cluster, node: usize, entries: usize) -> String {
     wait::until(&format!("a checkpoint of {entries} entries at node {node}"), async || {
         let answer = cluster.public(node, "/log/checkpoint").await;
@@ -51,7 +51,7 @@ pub(super) async fn checkpoint_of(cluster: &Cluster, node: usize, entries: usize
     .await
 }
 
-/// Writes the revision after `revision` for each station.
+/// Writes a new form for each station. `revision` is the stations' current revision, or 0 for a first report.
 pub(super) async fn write(officer: &Officer, stations: &[String], revision: u32) {
     let body = form::body(&form::of_votes([90 + revision, 50, 30], 4));
     for some in stations.chunks(16) {

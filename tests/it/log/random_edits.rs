@@ -40,7 +40,7 @@ fn numbers(value: &Value, pointer: &str) -> Vec<String> {
 }
 
 /// Changes one number and returns its JSON pointer. Skips counters that are not results. Also skips a village's
-/// registered voters: its stations' rows do not show theirs, so the verifier cannot check the sum.
+/// registered voters: the page omits that number for each station, so the verifier cannot check the sum.
 fn change_number(file: &mut Value, random: &mut Random) -> String {
     let is_village = file["region"]["level"] == "village";
     let mut pointers = numbers(file, "");

@@ -30,7 +30,7 @@ pub(super) struct SampleSite {
     pub(super) earlier_page: String,
 }
 
-/// Swaps the first two presidential ballot numbers. Adds a mayoral contest with too many options for a column each.
+/// Swaps the first two presidential ballot numbers. Adds a mayoral contest with more options than a page has columns.
 async fn amend_ballots(cluster: &Cluster) {
     let (mut swapped, file) = (contests_json(), cluster.folder().join("kontes.json"));
     swapped["contests"][0]["options"][0]["order"] = json!(2);

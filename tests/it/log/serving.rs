@@ -80,8 +80,8 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     cut.pop();
     // `read` and `rejected` count the matching lines in the node's log, over all starts so far.
     for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
-        // Stop cleanly before testing the mislabelled tree. After a kill, the node replays the Raft log and may reach
-        // an older checkpoint that this tree does match.
+        // The mislabelled tree needs a clean stop. After a kill, the node replays the Raft log and may pass an older
+        // checkpoint that matches the tree, so it would not reject the tree.
         if rejected == 0 {
             cluster.kill(0).await;
         } else {

@@ -110,7 +110,7 @@ async fn changed_totals_are_listed(version: &Path) {
     assert_eq!(differences, expected);
     drop(village);
 
-    // A page cannot escape the comparison by naming another index.
+    // Verification also fails if a page claims an earlier or later log index.
     let earlier = Tampered::json(page("0"), |page| page["as_of"]["index"] = json!(0));
     results(text(version), &[]).await.expect_code(FAILED_CHECK);
     drop(earlier);

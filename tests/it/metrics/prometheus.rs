@@ -122,7 +122,7 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
         if expression.starts_with("ALERTS") {
             continue;
         }
-        // Rates need a second scrape.
+        // Wait for a result, because a rate needs two scrapes.
         let what = format!("panel \"{title}\" to show anything: {expression}");
         wait::until(&what, async || prometheus.query(&cluster, expression).await).await;
     }

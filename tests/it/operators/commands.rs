@@ -36,7 +36,7 @@ async fn commands_find_the_cluster_that_init_made() {
     assert_eq!(line["fields"]["filter"], "info,api=debug");
     place.rakit("log --filter api=loud").await.expect_code(2);
 
-    // Each command signs in, and hashing the password takes long enough to show in the profile.
+    // Give the profiler work to see: each command signs in, so the node hashes a password.
     let work = async {
         loop {
             place.ok("accounts list").await;
@@ -94,7 +94,7 @@ async fn remote_operator_is_limited_to_the_role_in_the_certificate() {
 }
 
 #[tokio::test]
-async fn wrong_ca_error_gives_the_remedy_and_name_constraints_reject_foreign_hosts() {
+async fn clients_reject_a_wrong_ca_and_foreign_host_names() {
     let place = Workplace::init(1).await;
     let _node = place.serve("").await;
     place.ok("ca init --dir other --cluster lain").await;
@@ -103,7 +103,7 @@ async fn wrong_ca_error_gives_the_remedy_and_name_constraints_reject_foreign_hos
     let wrong = place.rakit(&format!("accounts list {flags} --ca other/ca.pem")).await.expect_code(4);
     assert!(wrong.stderr.contains("current ca.pem as --ca"), "{wrong:?}");
 
-    // A phone keeps its original CA certificate. The name constraints in it must reject a later foreign host.
+    // A phone keeps its original CA certificate. Its name constraints must reject a foreign host that is added later.
     place.shell("cp c/ca/ca.pem phone.pem").await.expect_code(0);
     place.ok("ca issue --dir c/ca --node 2 --host bank.example --out bank").await;
     place.ok("ca issue --dir c/ca --node 3 --host 10.0.0.3 --out inner").await;

@@ -6,7 +6,7 @@ use tokio::net::TcpStream;
 use super::Workplace;
 
 #[tokio::test]
-async fn host_header_is_checked_and_early_refusals_reach_curl() {
+async fn bad_host_header_or_refused_body_gets_an_error_response() {
     let place = Workplace::init(1).await;
     let _node = place.serve("").await;
     tests::wait::until("the first page", async || {

@@ -19,7 +19,7 @@ async fn refusal(cluster: &Cluster, words: &[&str]) -> [String; 2] {
 }
 
 #[tokio::test]
-async fn refusals_of_the_api_the_leader_and_readiness_follow_the_locale() {
+async fn refusals_are_printed_in_the_language_of_the_locale() {
     let cluster = Cluster::with_register().await;
     let body = json!({"form": form::of_votes([30, 20, 10], 0)});
     cluster.admin(0).await.put(&stations()[0], 0, &body).await.expect_status(201);

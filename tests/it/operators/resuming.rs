@@ -30,7 +30,7 @@ async fn killed_at(guest: &Node, invitation: &Path, file: &str) {
 }
 
 #[tokio::test]
-async fn killed_join_resumes_and_an_abandoned_one_is_replaced() {
+async fn node_can_join_after_its_earlier_attempts_were_killed() {
     let cluster = Cluster::empty().await;
     let guest = cluster.guest("guest", false);
     let abandoned = cluster.folder().join("abandoned.json");

@@ -77,7 +77,7 @@ async fn public_pages_are_served_with_expired_certificates() {
 }
 
 #[tokio::test]
-async fn config_check_finds_a_moved_node_and_a_missing_chain() {
+async fn config_check_detects_wrong_addresses_and_incomplete_certificate_chains() {
     let place = Workplace::init(3).await;
     let check = "config check c/node-1/rakit.toml";
     assert!(place.rakit(check).await.expect_code(0).stderr.contains("from this machine only"));
@@ -123,7 +123,7 @@ async fn node_reports_a_misspelt_variable_and_survives_sighup() {
 }
 
 #[tokio::test]
-async fn new_cluster_reports_that_it_waits_for_node_1_and_answers_503() {
+async fn new_cluster_answers_503_while_it_waits_for_node_1() {
     let workplace = Workplace::init(3).await;
     let mut serve = workplace.command("serve --config c/node-2/rakit.toml");
     let _node = serve.stderr(std::process::Stdio::null()).kill_on_drop(true).spawn().unwrap();

@@ -43,7 +43,7 @@ async fn config_check_tries_the_bucket_and_shows_no_credential() {
 }
 
 #[tokio::test]
-async fn move_is_refused_without_a_bucket_or_below_its_level() {
+async fn move_to_a_bucket_needs_bucket_settings_and_level_9() {
     let store = object_store().await;
     for (settings, level, cause) in
         [(Vec::new(), None, "bucket.url is not set"), (store.settings(), Some(8), "level 9")]
@@ -115,7 +115,7 @@ async fn new_leader_resumes_the_scrub() {
 }
 
 #[tokio::test]
-async fn photo_request_is_redirected_to_the_cdn_only_if_it_asks_for_an_image() {
+async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
     let store = object_store().await;
     let cdn = store.address_of("2029");
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_CDN_URL", &cdn)]).await;

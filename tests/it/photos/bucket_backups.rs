@@ -49,7 +49,8 @@ async fn assert_restores(world: &World, store: &Seaweed, photos: &[Value]) {
     }
 }
 
-/// The key of a backup's largest object. It is found through a second backup into a directory, which has the same file.
+/// The key of a large object of a bucket backup. Takes a second backup into a directory, and picks the largest file
+/// that both backups have.
 async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> String {
     let address =
         store.address_of(&format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap()));
@@ -75,7 +76,7 @@ async fn cluster_with_photos_is_restored_from_the_bucket_alone() {
 }
 
 #[tokio::test]
-async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
+async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
     // Large enough for a multipart upload with two parts.
@@ -106,7 +107,7 @@ async fn bucket_backups_share_files_and_restore_the_nodes_photos() {
 }
 
 #[tokio::test]
-async fn damaged_bucket_backup_stops_a_prune_until_the_next_backup_repairs_it() {
+async fn damaged_bucket_backup_is_detected_and_repaired_by_the_next() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
     back_up(&world, &store, BACKUPS).await.expect_code(0);
@@ -126,7 +127,7 @@ async fn damaged_bucket_backup_stops_a_prune_until_the_next_backup_repairs_it() 
 }
 
 #[tokio::test]
-async fn backup_to_a_locked_or_dead_store_fails_and_keeps_the_earlier_one() {
+async fn failed_bucket_backup_leaves_the_earlier_backup_intact() {
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     assert!(verify(&store).await.expect_code(5).stderr.contains(BACKUPS));
     let first = back_up(&world, &store, BACKUPS).await.expect_code(0).json();

@@ -41,7 +41,7 @@ async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
     let mut photos = vec![named_photo(&officer, 0).await, upload_photo(&officer, 1).await];
 
     store.signal(Signal::STOP).unwrap();
-    // While the store hangs, only the node that uploaded the photo knows that it is stored, and accepts the form.
+    // While the store hangs, only the node that uploaded the photo accepts its form. The others cannot check the photo.
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([name(&photos[1])]);
     let other = officer.at(&world.cluster.nodes()[1].officer);

@@ -65,7 +65,7 @@ impl World {
         Some(self.cluster.ops(node, "/api/v1/attachments/storage").await?.json())
     }
 
-    /// The status of a download from a node's public listener. Panics if it has the wrong bytes.
+    /// Downloads an attachment from a node's public listener, and returns the HTTP status. Panics on wrong bytes.
     async fn download(&self, public: &str, uploaded: &Value) -> u16 {
         let url = format!("{public}/api/v1/attachments/{}?consistency=linearizable", name(uploaded));
         let response = self.cluster.http().get(url).send().await.unwrap();

@@ -43,11 +43,11 @@ fn page() -> String {
     format!("/{CONTEST}/0")
 }
 
-/// The proxy's source address at the officer listener. It differs from the tests' address, since they also connect
-/// directly.
+/// The proxy's source address at the officer listener. The tests also connect to that listener directly, so the proxy
+/// needs an address of its own.
 const OWN: &str = "127.0.0.9";
 
-/// Three nodes that know their proxies and show the nation's page.
+/// Three nodes that trust the proxy's addresses and serve the nation's page.
 pub(crate) async fn nodes() -> Cluster {
     nodes_at(None).await
 }

@@ -26,7 +26,7 @@ const CONCURRENT: usize = 50;
 /// The number of clients that read while a node is killed, and how many answers each must get after the kill.
 const READERS: usize = 2;
 const ANSWERS_AFTER: usize = 40;
-/// A cached page gets this old only while the nodes are down: their `stale-while-revalidate` for data is 15 s.
+/// An age that a cached page reaches only while all nodes are down. It exceeds the 15 s of `stale-while-revalidate`.
 const OUTLIVED_S: u64 = 18;
 /// Browsers' `Accept-Encoding` values that include Brotli.
 const ENCODINGS: [&str; 4] =
@@ -43,7 +43,7 @@ pub(super) async fn page_is_fetched_once(http: &Client, proxy: &Proxy) {
         let answer = send(request.header("Accept-Encoding", words)).await.expect("an answer");
         asked.insert(answer.expect_status(200).header("request-id").to_owned());
     }
-    // Proxy clocks have a resolution of one second, and one more fetch revalidates the stale copy.
+    // Allow two extra fetches: one because proxy clocks count whole seconds, and one to revalidate the stale copy.
     let most = began.elapsed().as_secs() + 2;
     let asked = u64::try_from(asked.len()).expect("fewer than requests");
     assert!(asked <= most, "{asked} answers of nodes for {REQUESTS} requests, at most {most} expected");
@@ -102,7 +102,7 @@ async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
     }
 }
 
-/// The log's files pass unchanged. Tiles are cached, checkpoints are renewed, and the public side takes no cosignature.
+/// The proxy passes the log's files unchanged. It caches tiles, refreshes checkpoints and refuses posted cosignatures.
 pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
     let http = cluster.http();
     let entries = async |count: &str| {
@@ -152,7 +152,7 @@ pub(super) async fn officers_reach_nodes(cluster: &Cluster, proxy: &Proxy) {
     }
 }
 
-/// The proxy passes on the client's address, by which nodes count failed logins.
+/// The proxy forwards the client's address, so that nodes count failed logins for each client.
 pub(super) async fn clients_are_limited_separately(cluster: &Cluster, proxy: &Proxy) {
     let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
     let stranger = trusting_from(&authority, IpAddr::from([127, 0, 0, 5]));

@@ -27,7 +27,7 @@ const NUMBER: &str = "3";
 /// The node that answered each officer's last form; empty before the first.
 type Served = RefCell<[String; OFFICERS]>;
 
-/// Passes peers' connections on to a node. Aborting it cuts the node off from its leader.
+/// Relays peers' connections to a node. Aborting the returned task cuts the node off from its leader.
 async fn relay(from: String, to: String) -> JoinHandle<()> {
     let listener = TcpListener::bind(from).await.unwrap();
     tokio::spawn(async move {
@@ -87,7 +87,7 @@ async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
     }
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // The node binds later, so the proxy may get the same free port range. It uses the first ports; take the last.
+    // The proxy may get this port range too, since the node binds late. A proxy uses the first ports, so take the last.
     let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));
@@ -110,7 +110,8 @@ async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
         node_command(&cluster, &["resume", NUMBER]).await;
 
         until_used(true).await;
-        // Transfer leadership first: losing its inbound connections does not isolate a leader.
+        // Make node 1 the leader first. Aborting the relay cuts only inbound connections, so it cannot isolate a
+        // leader.
         node_command(&cluster, &["transfer", "1"]).await;
         link.abort();
         drop(link.await);

@@ -123,7 +123,7 @@ const WORDS: [(&str, &[&str]); 8] = [
     ("CandidateContest.VoteVariation", &["majority", "n-of-m", "other", "plurality", "proportional"]),
 ];
 
-/// Text fields whose names end like references.
+/// Fields that are not references, although their names look like it.
 const NO_REFERENCES: [&str; 2] = ["@id", "VendorApplicationId"];
 const WHOLE_NUMBERS: [&str; 12] = [
     "BallotsCast",
@@ -221,7 +221,7 @@ impl Validator {
     }
 }
 
-/// Whether a text equals `wanted`, ignoring the values of digits.
+/// Whether a text matches the pattern `wanted`, in which `0` stands for any digit.
 fn shaped(value: &Value, wanted: &str) -> bool {
     let shape = |letter: char| if letter.is_ascii_digit() { '0' } else { letter };
     value.as_str().is_some_and(|text| text.chars().map(shape).eq(wanted.chars()))

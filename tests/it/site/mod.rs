@@ -42,7 +42,7 @@ fn form_of(place: u32) -> Value {
     form::of_votes(votes, place % 6)
 }
 
-/// A form that is held, because its options' votes add up to 50 more than its number of valid votes.
+/// A form that is put on hold, because the sum of its options' votes exceeds its valid votes by 50.
 fn held_form() -> Value {
     form::with(&form::of_votes([41, 99, 60], 5), "/votes/100025", 91)
 }

@@ -1,7 +1,7 @@
 //! The public site in real browsers. `tests/browser/cases/site-*.mjs` plays the readers; this module prepares the data.
 //!
-//! Invariant: the nation has every province and regency under its real name, stations that reported and others that did not, a
-//! form with a photo and a history, one that is flagged and one that is held.
+//! Invariant: the nation has every province and regency under its real name. Only some stations have reported. One form
+//! has a photo and a history, one is flagged, and one is held.
 
 use std::path::Path;
 
@@ -139,7 +139,7 @@ async fn result_page_is_small_and_refreshes_itself() {
 }
 
 #[tokio::test]
-async fn kiosk_resets_prints_and_works_offline() {
+async fn kiosk_can_reset_print_and_work_offline() {
     play(None, "site-kiosk").await;
 }
 

@@ -118,7 +118,7 @@ fn line(data: &Value, code: &Value, version: Option<u64>) -> Line {
 #[derive(Default)]
 pub(super) struct Versions {
     seen: BTreeMap<(String, u64), Vec<u64>>,
-    /// Number of repeated observations.
+    /// How often a region or station was seen again at the same version.
     pub(super) again: usize,
 }
 

@@ -35,7 +35,7 @@ async fn console_shows_lost_nodes_and_a_rollout_within_five_polls() {
 }
 
 #[tokio::test]
-async fn demo_tour_works_from_its_output_alone() {
+async fn visitor_can_follow_the_tour_that_the_demo_prints() {
     let folder = tempfile::tempdir().unwrap();
     let demo = Demo::played(folder.path(), &[]).await;
     let officers: Vec<&Value> =

@@ -34,7 +34,7 @@ async fn settled_report(cluster: &Cluster, received: u64) -> Value {
 }
 
 #[tokio::test]
-async fn modem_gateway_stores_a_typed_form_and_answers_an_unknown_sender_once() {
+async fn gateway_receives_and_answers_sms_through_a_modem() {
     let (cluster, station) = (sms::cluster(1).await, &stations()[0]);
     let text = typed(&cluster, station).await;
     let mut modem = Modem::start(cluster.folder());

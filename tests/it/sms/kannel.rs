@@ -88,7 +88,7 @@ impl Kannel {
 }
 
 #[tokio::test]
-async fn kannel_delivers_after_a_gateway_restart_and_passes_ucs2_and_multipart_sms() {
+async fn gateway_receives_and_answers_sms_through_kannel() {
     let (cluster, stations) = (sms::cluster(1).await, stations());
     let mut kannel = Kannel::start(cluster.folder()).await;
     let (listen, send_url) = (kannel.listen.clone(), kannel.send_url.clone());

@@ -24,7 +24,7 @@ async fn define(cluster: &Cluster, accounts: &[Value]) {
 }
 
 #[tokio::test]
-async fn offline_phone_sends_by_sms_and_gets_the_same_receipt_online() {
+async fn form_sent_by_sms_gets_the_same_receipt_once_online() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = cluster(vec![scanner.setting()], None).await;
     sms::add_gateway_account(&cluster).await;

@@ -134,7 +134,7 @@ fn every_metric_is_documented() {
 }
 
 #[test]
-fn unsafe_code_is_named_in_the_architecture() {
+fn architecture_page_lists_every_file_with_unsafe_code() {
     let files = project_files();
     let architecture = text_of(&files, "ARCHITECTURE.md");
     // The patterns are joined at run time, so that this file does not match them.

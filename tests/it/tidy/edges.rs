@@ -146,7 +146,7 @@ fn packages() -> Vec<Value> {
     metadata["packages"].as_array().expect("a list of packages").clone()
 }
 
-/// Names of the dependencies of a package; development ones only when asked for.
+/// The names of a package's dependencies. Includes dev-dependencies if `development` is set.
 fn dependencies(package: &Value, development: bool) -> Vec<String> {
     package["dependencies"]
         .as_array()

@@ -36,8 +36,8 @@ impl Clamd {
         Self::start_in(&std::env::temp_dir(), &eicar()).await
     }
 
-    /// Like [`Clamd::start`], below `parent` and for files that contain `virus`. Fails with `NotFound` if `clamd` is not
-    /// installed.
+    /// Like [`Clamd::start`], in a folder below `parent`. The scanner detects files that contain `virus`. Fails with
+    /// `NotFound` if `clamd` is not installed.
     pub async fn start_in(parent: &Path, virus: &[u8]) -> io::Result<Self> {
         if !Path::new(PROGRAM).exists() {
             return Err(io::Error::new(
@@ -110,7 +110,7 @@ impl Clamd {
     pub fn has_client(&self) -> bool {
         let socket = self.socket().display().to_string();
         let table = fs::read_to_string("/proc/net/unix").unwrap_or_default();
-        // One line is the listening socket. A connection waiting to be accepted has the same path.
+        // The listening socket has one line. A connection adds a line with the same path, even before it is accepted.
         table.lines().filter(|line| line.ends_with(&socket)).count() > 1
     }
 

@@ -18,8 +18,8 @@ pub struct Invitation {
 }
 
 impl Invitation {
-    /// Invites a node with the CA in `authority`, and waits for `file`. `invite` is `rakit --json node invite` with
-    /// the flags that name the cluster.
+    /// Runs `invite` with the CA in `authority`, and waits until it has written `file`. `invite` must be
+    /// `rakit --json node invite` with the flags that name the cluster.
     pub async fn open(mut invite: Command, authority: &Path, file: &Path) -> io::Result<Self> {
         let mut child = invite.arg("--ca-dir").arg(authority).arg("--out").arg(file).spawn()?;
         poll(PATIENCE, async || (file.exists() || !matches!(child.try_wait(), Ok(None))).then_some(())).await;

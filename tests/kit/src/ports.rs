@@ -27,7 +27,7 @@ fn reserve(first_port: u16) -> bool {
             .is_ok()
 }
 
-/// The first port of a range for `nodes` nodes that is free now, and that no other process has reserved.
+/// Finds a free port range for `nodes` nodes, and returns its first port. Skips ports that another process reserved.
 pub fn free(nodes: u16) -> io::Result<u16> {
     let step = nodes * PER_NODE;
     let ranges = (RANGE.end - RANGE.start) / step;

@@ -29,7 +29,7 @@ const DAMM: &str = "0317598642 7092154863 4206871359 1750983426 6123045978 \
 pub struct Sheet {
     /// The one-time code.
     pub code: String,
-    /// The 16 digits of the printed code.
+    /// The 16-digit code for SMS.
     pub sms_code: String,
 }
 

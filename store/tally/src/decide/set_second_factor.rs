@@ -1,5 +1,5 @@
-//! `SetSecondFactor`: removes the caller's second factor, or sets one after the gateway has checked a code made with
-//! it.
+//! `SetSecondFactor`: sets or removes the caller's second factor. Before a factor is set, the gateway has checked a
+//! code made with it.
 
 use crate::account::{Account, SECRET_BYTES_MAX, SECRET_BYTES_MIN, SecondFactor};
 use crate::audit::AuditEvent;

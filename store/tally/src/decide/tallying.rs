@@ -94,7 +94,7 @@ pub(super) fn check_reason_text(reason: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Details of a step that are only stored in its event.
+/// The details that are stored only in a step's event.
 #[derive(Default)]
 pub(super) struct Remarks {
     pub(super) confirm: RuleSet,
@@ -161,7 +161,7 @@ pub(super) fn write(
     let outcome = request::tallied(contest, station, &event);
     let change = Change { contest, station, event: sequence };
     for attachment in &event.attachments {
-        // The row keeps pointing to the first event that named the attachment.
+        // Keep an existing attachment row: it must point to the first event that named the attachment.
         if case.rows.attachment(*attachment)?.is_none() {
             draft.put(RowKey::Attachment(*attachment), Row::Attachment(change));
         }

@@ -92,7 +92,7 @@ impl Catalog {
         mut contests: Vec<Arc<Contest>>,
         region: impl Fn(RegionCode) -> Result<Option<Region>, E>,
     ) -> Result<(), E> {
-        // Add in log order. If two contests overlap, every node then makes the earlier one the constituency.
+        // Add in log order, so that all nodes agree: of two overlapping contests, the earlier one joins the election.
         contests.sort_by_key(|contest| (contest.index, contest.id));
         for contest in contests {
             self.version = self.version.max(contest.index).max(contest.status.index);

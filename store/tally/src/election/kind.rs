@@ -1,11 +1,11 @@
-//! The kinds of contests that form elections.
+//! The kinds of contests that are grouped into elections.
 
 use crate::region::Level;
 
 /// A kind of contest that is held in many constituencies at once.
 #[derive(Debug, Eq, PartialEq)]
 pub struct Kind {
-    /// The value of `Contest::kind` for this kind. It is also the identifier of the election that such contests form.
+    /// The value of `Contest::kind` in contests of this kind. It is also the identifier of their election.
     pub id: &'static str,
     /// Its name in Indonesian.
     pub name: &'static str,

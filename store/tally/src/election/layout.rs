@@ -24,7 +24,7 @@ pub struct Constituency {
 }
 
 impl Constituency {
-    /// Sums votes by option into votes by party. Parties that joined the election later are left off the end.
+    /// Adds up the options' votes for each party. The list omits parties that joined the election after this contest.
     pub fn by_party(&self, votes: impl IntoIterator<Item = u64>) -> Vec<u64> {
         let mut sums = vec![0_u64; self.party_count];
         for (party, count) in self.parties.iter().zip(votes) {
@@ -124,8 +124,8 @@ impl Layout {
         parties
     }
 
-    /// The position of a party; adds the party if it is new. Ballot number and name must both match, because the public
-    /// would notice a party listed twice, but not two parties merged by mistake.
+    /// The position of a party; adds the party if it is new. A known party must match in both ballot number and name.
+    /// This is the safer error: the public would notice a party listed twice, but not two parties merged by mistake.
     fn party(&mut self, line: &ContestOption) -> usize {
         let parties = &mut self.summary.options;
         let same = |party: &ContestOption| party.order == line.order && same_name(&party.name, &line.name);

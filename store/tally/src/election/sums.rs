@@ -84,7 +84,7 @@ impl Election {
         self.layout.constituencies_in(region)
     }
 
-    /// The contest of a region that has exactly one constituency.
+    /// The contest of the region's only constituency; `None` if the region has none or several.
     pub fn only_contest_in(&self, region: RegionCode) -> Option<&Arc<Contest>> {
         match self.constituencies_in(region) {
             [only] => Some(&only.contest),
@@ -92,7 +92,7 @@ impl Election {
         }
     }
 
-    /// The stations of a region that take part.
+    /// Counts the region's stations that take part in this election.
     pub fn coverage(&self, region: &Region) -> Coverage {
         match self.layout.containing(region.code) {
             Some(_) => Coverage::of(region),

@@ -48,7 +48,7 @@ impl Recorder {
         if choice < 0x50 {
             let rare = rare_command(&self.world).filter(|_| choice < 0x10);
             let (principal, command) = rare.or_else(|| later_command(script, &self.world))?;
-            // Two items in one entry test that the first command's events shift the second's feed position.
+            // Put a report in the same entry: the command's events must shift the report's position in the feed.
             self.entry(principal, [item(command), item(report(script, ppwp())?)].into());
             return Some(());
         }

@@ -61,7 +61,7 @@ pub(super) fn next(script: &mut Script<'_>, world: &World) -> Option<Step> {
         key: RequestKey([key % 48; 16]),
         fingerprint: Fingerprint([kind.wrapping_add(key / 48); 16]),
     });
-    // Occasionally long enough for sessions to expire.
+    // The wait before a `Mark` is sometimes long enough for sessions to expire.
     let wait_ms = if matches!(command, Command::Mark) { u64::from(key) * 600_000 } else { 0 };
     Some(Step { principal, request, command, twice: who >= 0xf0, retried: key % 4 == 1, wait_ms })
 }

@@ -22,7 +22,7 @@ use crate::ids::hex;
 pub const LOG_LEVEL: u32 = 7;
 /// The feature level from which changes of witnesses and keys enter the audit log.
 pub const AUDITED_LEVEL: u32 = 9;
-/// Most older events that one command backfills into the log. A larger batch would delay other writes.
+/// Maximum number of old events that one command backfills into the log. A larger batch would delay other writes.
 pub const BACKFILL_EVENTS_MAX: usize = 1_000;
 /// Most registered witnesses.
 pub const WITNESSES_MAX: usize = 32;

@@ -123,7 +123,7 @@ impl Signatures {
 /// A command about the log. Only nodes and operators send these. An outdated command changes nothing.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum LogCommand {
-    /// Starts a log if this history has none, and adds the oldest events that it lacks.
+    /// Starts a log if this history has none, and appends the oldest events that the log lacks.
     Extend,
     /// Sets the list of voters.
     SetSigners(Vec<NodeId>),
@@ -134,7 +134,7 @@ pub enum LogCommand {
         /// See [`Signatures::generation`].
         generation: u64,
         kind: CheckpointKind,
-        /// Whether an unknown checkpoint becomes the draft. Only the leader opens drafts.
+        /// Whether the checkpoint becomes the draft if it is newer than the stored ones. Only the leader sets this.
         opens: bool,
         /// The checkpoint with the new signatures.
         checkpoint: SignedText,

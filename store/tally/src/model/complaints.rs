@@ -1,7 +1,7 @@
 //! Invariants of complaints.
 //!
-//! Invariant: the complaints about a form are numbered from 1 to their count without gaps and stay within the limits.
-//! The open count equals the number without an answer.
+//! Invariant: a form's complaints are numbered from 1 without gaps, and their counts stay within the limits per form.
+//! The count of open complaints equals the number of unanswered ones.
 
 use crate::complaint::{COMPLAINTS_MAX, COMPLAINTS_OPEN_MAX, Complaints};
 use crate::ids::ContestId;
@@ -11,13 +11,13 @@ use crate::row::{Row, RowKey};
 use super::history;
 use super::source::Source;
 
-/// Whether the stored count includes a complaint of that number.
+/// Whether `number` lies between 1 and the form's stored count of complaints.
 pub(super) fn is_counted<S: Source>(rows: &S, contest: ContestId, station: StationCode, number: u32) -> bool {
     let counts = rows.row(&RowKey::Complaints(station, contest));
     matches!(counts.as_deref(), Some(Row::Complaints(counts)) if (1..=counts.all).contains(&number))
 }
 
-/// Whether all counted complaints exist and the open count is right.
+/// Whether every complaint up to the stored count exists, and the count of open complaints is right.
 pub(super) fn all_exist<S: Source>(
     rows: &S,
     contest: ContestId,

@@ -16,7 +16,7 @@ pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCo
     Some((tally.revision, tally.events))
 }
 
-/// Whether an event is a copy of the event that the feed names. Moving a station copies its history to the new code.
+/// Whether `event` is a copy of the one that `in_feed` points to. Moving a station copies its history to the new code.
 pub(super) fn is_copy<S: Source>(rows: &S, own: Change, event: &Event, in_feed: Change) -> bool {
     let original = rows.row(&RowKey::Event(own.contest, in_feed.station, own.event));
     in_feed == Change { station: in_feed.station, ..own }

@@ -47,7 +47,7 @@ pub struct Check<'a, S: Source> {
     accounts: u64,
     super_admins: u64,
     requests: u64,
-    /// Number of forms minus the number listed in neighbourhood rows.
+    /// The number of forms, minus the number of entries in the village summaries.
     unlisted_forms: isize,
     /// The next expected sequence number of the request queue; `None` once a gap was found.
     queue_next: Option<u64>,
@@ -256,7 +256,8 @@ impl<'a, S: Source> Check<'a, S> {
     /// Checks that the change feed lists an event at its log position, and that the form's event count includes it.
     fn event(&mut self, listed: Change, event: &Event) {
         let Change { contest, station, event: sequence } = listed;
-        // Rehearsal forms are removed one by one, so a feed entry or photo shared with another form may be gone.
+        // A rehearsal's forms are removed one by one. Removing another form may have deleted a feed entry or photo that
+        // this form shares.
         let clearing = self.ledger.master_data.clearing();
         let change = self.rows.row(&RowKey::Change(event.index, event.item));
         let in_feed = if let Some(Row::Change(change)) = change.as_deref() { Some(*change) } else { None };

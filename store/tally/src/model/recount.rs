@@ -1,7 +1,7 @@
 //! Recomputes all sums from the forms and stations.
 //!
-//! Invariant: shares no code with the incremental sums, so a bug goes unnoticed only if both have it. A station's
-//! regions are found as text prefixes of its code, and counts by plain addition.
+//! Invariant: this module shares no code with the incremental sums, so a bug goes unnoticed only if both have it. It
+//! finds a station's regions as text prefixes of the station's code, and sums by plain addition.
 
 use alloc::collections::BTreeMap;
 use alloc::string::ToString;

@@ -49,7 +49,7 @@ pub(super) fn changes<Q: StateQueries + ?Sized>(
                 return ControlFlow::Continue(());
             };
             let begins_another = found.last().is_some_and(|(last, _)| *last != index);
-            // The page is full and a new index begins, so it can end here.
+            // End a full page only where a new log index begins.
             if begins_another && found.len() >= limit {
                 cut = found.last().map(|(last, _)| *last);
                 return ControlFlow::Break(());

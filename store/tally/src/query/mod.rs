@@ -103,7 +103,7 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Region(region))?, Region))
     }
 
-    /// The regions right below that are not dissolved, by code.
+    /// The child regions that are not dissolved, by code.
     fn regions_below(&self, region: RegionCode) -> Result<Vec<Region>, Self::Error> {
         let Some((first, last)) = region.children() else { return Ok(Vec::new()) };
         collect(self, &RowKey::Region(first), &RowKey::Region(last), NO_LIMIT, |_, row| {
@@ -197,7 +197,7 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Aggregate(*contest, region))?, Aggregate))
     }
 
-    /// The sums of the regions right below, by code; regions without forms are left out.
+    /// The sums of the child regions, by code; regions without forms are left out.
     fn aggregates_below(
         &self,
         contest: &ContestId,
@@ -298,8 +298,8 @@ pub trait StateQueries {
         changes::changes(self, after, limit)
     }
 
-    /// Open complaints of a region after a cursor, by station and contest. Adds all open complaints of one form after
-    /// another, until the page has at least `limit` complaints.
+    /// Open complaints of a region after a cursor, by station and contest. The page ends once it has at least `limit`
+    /// complaints. A form's complaints are never split across pages.
     fn open_complaints(
         &self,
         region: RegionCode,

@@ -1,9 +1,9 @@
-//! How often one digit was read for another.
+//! How often each digit was misread as each other digit.
 //!
 //! The counts are measured: 625 numbers of the presidential count of February 2024 that differed in one digit from the
 //! value shown some weeks later.
 
-/// By digit read, then by digit written on paper.
+/// Indexed first by the digit that was read, then by the digit on paper.
 const READ_FOR: [[u8; 10]; 10] = [
     [0, 10, 3, 4, 3, 4, 4, 3, 7, 1],
     [0, 0, 6, 0, 2, 0, 1, 3, 0, 0],

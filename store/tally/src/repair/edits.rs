@@ -14,7 +14,7 @@ use crate::form::{Field, Form, People};
 /// A kind of error in copying the paper into the form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Slip {
-    /// One digit was read for another.
+    /// One digit was misread as another.
     Misread {
         /// The digit on the form.
         read: u8,
@@ -104,7 +104,7 @@ impl Votes {
     }
 }
 
-/// Every error in the named boxes that could have produced the form. No box exceeds `count_max`.
+/// One edit for each error in the `named` boxes that could have produced the form. Digit edits respect `count_max`.
 pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec<Edit> {
     let votes = Votes { sum: form.votes_sum(), valid: form.valid.map(u64::from) };
     let one_digit = form.boxes().filter(|(field, _)| named.contains(field)).flat_map(|(field, count)| {
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn one_digit_edits_replace_remove_or_insert() {
+    fn edits_replace_remove_or_insert_one_digit() {
         let counts: Vec<u32> = one_digit(Field::VALID, 41).iter().map(|edit| edit.boxes[0].1).collect();
         assert!([91, 40, 4, 1, 141, 401, 410].iter().all(|count| counts.contains(count)), "{counts:?}");
         // "01" has a leading zero, so it is not proposed.

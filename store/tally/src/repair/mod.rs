@@ -35,16 +35,16 @@ pub struct Repair {
     pub rules: Vec<RuleId>,
 }
 
-/// Repairs of a form, likeliest first: by the number of sums fixed, then by the frequency of the error (for a misread
-/// digit, of that pair of digits), then by box. At most [`REPAIRS_MAX`].
+/// At most [`REPAIRS_MAX`] repairs of a form, likeliest first. They are sorted by the number of sums fixed, then by the
+/// frequency of the error, then by box. For a misread digit, the frequency is that of its pair of digits.
 pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair> {
     // A mere note is no reason to doubt the numbers.
     let is_serious = |flag: &&Flag| flag.severity > Severity::Note;
     let broken = |flags: &[Flag]| flags.iter().filter(is_serious).map(|flag| flag.rule).collect::<RuleSet>();
     let mut flags = rules::check(form, contest, station);
     let before = broken(&flags);
-    // One rule may check several rows or columns of the form. A repair must not break one that is consistent, even if
-    // the rule is broken elsewhere.
+    // One rule may check several rows or columns of the form. A repair must not break a consistent row or column, even
+    // if the rule is already broken elsewhere.
     let places = |flags: &[Flag]| -> BTreeSet<(RuleId, Field)> {
         flags
             .iter()
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn repair_fixing_most_sums_ranks_first() {
+    fn repair_that_fixes_the_most_sums_comes_first() {
         // The valid votes were misread. That breaks R07 and R08, and only this box fixes both.
         let form = Form { valid: Some(241), ..whole_form() };
         let found = repairs(&form, &contest(), &station());

@@ -11,8 +11,8 @@ use super::input::{Finding, RuleInput, finding};
 /// A change of an option's votes by more than this needs approval.
 const VOTES_CHANGE_MAX: u32 = 50;
 
-/// R27: the correction changes the leading option, changes any option by more than fifty votes, or follows a
-/// certification or an unapproved correction.
+/// R27: a correction is large if it changes which option has the most votes, or changes an option by over fifty votes.
+/// Any correction is large if the form was certified, or if an earlier correction still awaits approval.
 pub(super) fn large_change(input: &RuleInput<'_>) -> Option<Finding> {
     let before = input.circumstances.before?;
     let (old, new) = (&before.form.votes, &input.form.votes);

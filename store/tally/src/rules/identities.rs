@@ -5,7 +5,7 @@ use crate::form::{Field, Form, People};
 
 use super::input::{Finding, RuleInput, finding};
 
-/// If the options' votes and the valid votes differ by this or more, R07 holds the form instead of asking to confirm.
+/// R07 puts a form on hold if its options' votes and valid votes differ by this or more. Less needs a confirmation.
 const VOTES_DIFFERENCE_HELD: u64 = 50;
 
 /// The boxes with the votes of all options.
@@ -88,7 +88,7 @@ mod tests {
     use crate::tests::fixtures::{published, serious_flags, serious_flags_of, whole_form};
 
     #[test]
-    fn r07_needs_confirmation_for_small_difference_and_holds_form_for_large_one() {
+    fn r07_severity_depends_on_the_size_of_the_difference() {
         // Station 1101022018003: the votes add up to 210, but the form has 220 valid votes.
         let row = [203, 4, 3, 231, 107, 124, 222, 103, 119, 0, 0, 0, 2, 1, 1, 224, 104, 120, 220, 4, 224];
         assert_eq!(serious_flags(row), [(7, Confirm, [22, 256, 257, 258].into())]);

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn r15_holds_more_votes_than_ballots() {
+    fn r15_holds_form_with_more_votes_than_ballots() {
         // Station 1101022011006: 260 votes, but only 259 papers (253 listed voters and 6 spares).
         let row = [228, 28, 3, 253, 134, 119, 253, 134, 119, 0, 0, 0, 7, 3, 4, 260, 137, 123, 259, 1, 260];
         assert_eq!(serious_flags(row), [(15, Hold, [2, 24].into())]);
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn r17_holds_voter_list_above_300() {
+    fn r17_holds_form_with_over_300_listed_voters() {
         // Station 5104042004002 has 302 listed voters.
         let row = [4, 172, 73, 302, 157, 145, 256, 136, 120, 6, 5, 1, 0, 0, 0, 262, 141, 121, 249, 13, 262];
         assert_eq!(serious_flags(row), [(17, Hold, [2].into())]);
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn r17_holds_vote_sum_above_station_size() {
+    fn r17_holds_form_with_more_votes_than_a_station_allows() {
         // Station 1174052004013: the options add up to 437 votes, but the form has 218 valid votes.
         let row = [146, 69, 222, 290, 135, 155, 218, 103, 115, 3, 2, 1, 0, 0, 0, 221, 105, 116, 218, 3, 221];
         let votes = [256, 257, 258];

@@ -1,5 +1,5 @@
-//! R16: the voter list total on the form equals the register's. A small difference is only a note. A large one holds
-//! the form, because it suggests another station's form.
+//! R16: the voter list total on the form equals the register's. A small difference is only a note. A large one puts
+//! the form on hold, because the form may belong to another station.
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::flag::Severity;
@@ -40,7 +40,7 @@ mod tests {
     }
 
     #[test]
-    fn r16_notes_small_difference_from_register_and_holds_form_for_large_one() {
+    fn r16_severity_depends_on_the_difference_from_the_register() {
         assert_eq!(found(293), None);
         assert_eq!(found(294), Some(Note));
         // 293 is 1.503 times 195, and 1.495 times 196.

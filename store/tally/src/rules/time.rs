@@ -46,7 +46,7 @@ mod tests {
     }
 
     #[test]
-    fn r28_flags_form_from_before_poll_end() {
+    fn r28_flags_form_received_before_the_polls_close() {
         assert!(noted(POLL_END - 1, None));
         assert!(!noted(POLL_END, None));
         assert!(noted(POLL_END, Some(MIDNIGHT - 1)));

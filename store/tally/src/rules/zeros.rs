@@ -1,11 +1,11 @@
-//! R21: holds a form that contains only zeros. Such a form was either not filled in or not read.
+//! R21: a form that contains only zeros is put on hold. Such a form was either not filled in or not read.
 
 use crate::flag::Severity;
 use crate::form::Field;
 
 use super::input::{Finding, RuleInput, finding};
 
-/// R21: all known boxes are zero, or no vote was counted although voters voted.
+/// R21: all known boxes are zero, or the total of votes is zero although the turnout is not.
 pub(super) fn all_zeros(input: &RuleInput<'_>) -> Option<Finding> {
     let form = input.form;
     if form.boxes().all(|(_, count)| count == 0) {
@@ -32,7 +32,7 @@ mod tests {
     }
 
     #[test]
-    fn r21_holds_turnout_without_votes() {
+    fn r21_holds_form_with_turnout_but_no_votes() {
         // Station 1101042014003: 211 voters voted and the options have votes, but valid, invalid and total are zero.
         let row = [183, 18, 5, 250, 118, 132, 209, 91, 118, 1, 0, 1, 1, 1, 0, 211, 92, 119, 0, 0, 0];
         let votes = [22, 256, 257, 258];

@@ -116,7 +116,7 @@ pub struct Event {
     pub index: u64,
     /// Raft term.
     pub term: u64,
-    /// Position within the log entry, from 0. Both items and the events of amendments take a position.
+    /// Position within the log entry, from 0. Each item takes one position; an amendment's events can take more.
     pub item: u16,
     /// Node that proposed it, as the receipt says.
     pub node: NodeId,

@@ -67,7 +67,7 @@ fn last_event(world: &World) -> AuditEvent {
 }
 
 #[test]
-fn activation_code_opens_one_session_and_allows_retry() {
+fn activation_code_gives_one_session_even_if_retried() {
     let mut world = World::new();
     world.accept(ADMIN, define(with_code("kpps-1", HERE)));
     world.accept(Principal::System, activate(50, 1));
@@ -184,7 +184,7 @@ fn admin_manages_only_officers_reviewers_and_certifiers_in_scope() {
 }
 
 #[test]
-fn province_super_admin_cannot_take_over_foreign_account() {
+fn super_admin_cannot_take_over_account_of_another_province() {
     let mut world = World::new();
     world.accept(ADMIN, define(account_definition("petugas-12", Role::Officer, "12")));
     let stolen = define(account_definition("petugas-12", Role::Officer, "11"));
@@ -224,7 +224,7 @@ fn audit_log_records_actor_and_change() {
 }
 
 #[test]
-fn system_can_audit_rejected_requests_but_accounts_cannot() {
+fn only_the_system_adds_rejected_requests_to_the_audit_log() {
     let mut world = World::new();
     let seen = Observation {
         sighting: RejectionKind::SignInFailed,

@@ -147,7 +147,7 @@ fn moved_station_counts_once_and_keeps_history() {
 }
 
 #[test]
-fn register_change_reevaluates_r16_but_keeps_manual_decisions() {
+fn r16_is_evaluated_again_when_the_register_changes() {
     let voter_list = whole().form.registered.unwrap().total;
     let mut world = World::new();
     register(&mut world, 0);

@@ -108,7 +108,7 @@ fn complaints_are_audited_without_their_text() {
 }
 
 #[test]
-fn open_and_total_complaints_per_form_are_limited() {
+fn form_accepts_a_limited_number_of_complaints() {
     let mut world = reported();
     for number in 1..=COMPLAINTS_OPEN_MAX {
         assert_eq!(receipt(world.accept(PUBLIC, complaint_of(HERE, 1))).number, number);

@@ -91,7 +91,7 @@ fn correction_replaces_sums_and_keeps_history() {
 }
 
 #[test]
-fn correction_reevaluates_hold_by_rule() {
+fn correction_can_lift_or_cause_an_automatic_hold() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, held(100)));
     assert_eq!((world.tally(HERE).state, world.votes("0")), (TallyState::Held, 0));
@@ -128,7 +128,7 @@ fn manual_hold_lasts_until_release() {
 }
 
 #[test]
-fn releasing_form_held_by_rule_keeps_its_flags() {
+fn form_keeps_its_flags_when_an_automatic_hold_is_released() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, held(100)));
     world.accept(CERTIFIER, release_of(HERE, 1));
@@ -155,7 +155,7 @@ fn item_sees_effects_of_earlier_items_in_entry() {
 }
 
 #[test]
-fn damaged_sums_stop_the_decision_instead_of_wrapping() {
+fn underflow_of_damaged_sums_fails_the_decision() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, form(150)));
     let key = RowKey::Aggregate(ppwp(), RegionCode::NATION);

@@ -52,7 +52,7 @@ fn counted_form_accepts_late_attachments_once() {
 }
 
 #[test]
-fn late_attachment_of_another_station_holds_form() {
+fn form_is_held_if_another_station_has_its_late_attachment() {
     let mut world = at_level(5);
     for code in [FIRST, OTHER] {
         world.accept(ADMIN, report_of(code, ahead()));

@@ -92,7 +92,7 @@ fn matching_third_reading_settles_dispute() {
 }
 
 #[test]
-fn unmatched_third_reading_keeps_dispute_open() {
+fn dispute_stays_open_if_third_reading_matches_neither() {
     let mut world = reported();
     review(&mut world, 0, 207);
     assert_eq!(review(&mut world, 1, 203).0, TallyState::Disputed);
@@ -242,7 +242,7 @@ fn contest_can_require_reason_for_corrections() {
 }
 
 #[test]
-fn attachment_of_another_station_holds_form() {
+fn form_is_held_if_another_station_has_its_attachment() {
     let mut world = World::new();
     let photo = Vec::from([crate::ids::AttachmentId([5; 32])]);
     let with_photo = |votes| Submission { attachments: photo.clone(), ..submission_of(votes) };
@@ -269,7 +269,7 @@ fn attachment_of_another_station_holds_form() {
 }
 
 #[test]
-fn certify_and_hold_reject_blank_reason() {
+fn blank_reason_is_refused_for_certification_and_hold() {
     let mut world = reported();
     let (contest, station) = (ppwp(), super::world::station(HERE));
     let reason = alloc::string::String::from("  ");

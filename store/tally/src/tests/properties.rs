@@ -146,7 +146,7 @@ proptest! {
         let corrected = last.len();
         last.extend(new.into_iter().take(corrected));
         let directly = reported(&last.into_iter().collect::<Vec<_>>());
-        // Flags differ, because R27 compares a correction with the form before it.
+        // Ignore the flags. They differ, because R27 compares a correction with the form before it.
         prop_assert_eq!(unflagged(sums(&world)), unflagged(sums(&directly)));
     }
 
@@ -182,7 +182,7 @@ proptest! {
     }
 
     #[test]
-    fn confirmed_form_is_refused_only_out_of_bounds(form in wild_form()) {
+    fn confirmed_form_is_refused_only_if_out_of_bounds(form in wild_form()) {
         let mut world = World::new();
         let in_bounds = form.boxes().all(|(_, count)| count <= 999) && form.votes.len() == 3;
         let outcome = world.ask(ADMIN, report_of(STATIONS[0], confirmed(form)));
@@ -200,7 +200,7 @@ proptest! {
     }
 
     #[test]
-    fn request_expires_only_past_age_and_count_limits(
+    fn request_expires_only_when_both_retention_limits_are_exceeded(
         // With a larger value, expiry would reach queue rows that this test never wrote.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
@@ -219,7 +219,7 @@ proptest! {
             let key = RowKey::Request(AccountId::SYSTEM, RequestKey([place + 1; 16]));
             let kept = world.model.rows().contains_key(&key);
             prop_assert!(kept || may_go);
-            // Each mark forgets up to four requests, so four marks are enough for all ten.
+            // Each `Mark` removes up to four expired requests, so four of them are enough for all ten requests.
             prop_assert!(marks < 4 || !kept || !may_go);
         }
     }

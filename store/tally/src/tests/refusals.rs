@@ -23,7 +23,7 @@ fn rules(numbers: &[u8]) -> RuleSet {
     numbers.iter().filter_map(|number| RuleId::new(*number)).collect()
 }
 
-/// A form that breaks R07: its options add up to `missing` fewer than its valid votes.
+/// A form that breaks R07: its options' votes fall short of its valid votes by `missing`.
 fn missing(missing: u32) -> Submission {
     let mut form = fixtures::whole_form();
     form.votes[0] -= missing;
@@ -31,7 +31,7 @@ fn missing(missing: u32) -> Submission {
 }
 
 #[test]
-fn unfounded_cluster_accepts_only_found_and_mark() {
+fn cluster_refuses_ordinary_commands_until_it_is_founded() {
     let mut world = World::empty();
     let define = Command::DefineRegions([region_definition("11")].into());
     assert_eq!(world.refusal(Principal::Operator, define), Refusal::LevelTooLow { level: 0 });
@@ -111,7 +111,7 @@ fn only_certifiers_and_super_admins_hold_and_release() {
 }
 
 #[test]
-fn not_found_takes_precedence_over_forbidden() {
+fn existence_of_station_and_contest_is_checked_before_rights() {
     let mut world = World::new();
     let unknown = "1101012001777";
     assert_eq!(world.refusal(AUDITOR, report_of(unknown, whole())), Refusal::StationUnknown);
@@ -146,7 +146,7 @@ fn wrong_revision_is_refused_as_stale() {
 }
 
 #[test]
-fn stale_revision_takes_precedence_over_invalid_state() {
+fn revision_is_checked_before_the_state_of_the_form() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
     let state = |state| Refusal::InvalidState { state, current_revision: 1 };
@@ -246,7 +246,7 @@ fn broken_rule_requires_confirmation_with_reason() {
 }
 
 #[test]
-fn hold_flag_needs_no_confirmation_but_confirm_flag_on_same_form_does() {
+fn held_form_still_needs_confirmation_of_milder_flags() {
     let mut world = World::new();
     let mut both = missing(60);
     both.form.disabled.as_mut().unwrap().total = 4;

@@ -76,7 +76,7 @@ fn known_request_key_replays_even_after_session_is_closed() {
 }
 
 #[test]
-fn reused_key_with_other_fingerprint_is_mismatch() {
+fn key_reused_for_a_different_request_is_refused() {
     let mut world = World::new();
     world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     let before = without_log_time(&world.model);
@@ -175,7 +175,7 @@ fn newest_million_requests_are_kept_beyond_age_limit() {
 }
 
 #[test]
-fn replay_expires_no_requests() {
+fn replay_does_not_remove_expired_requests() {
     let mut world = aged(REQUESTS_KEPT_MIN, REQUEST_AGE_MS_MIN);
     let item = Item { request: Some(request(1, 1)), command: Command::AllocateNode };
     assert!(world.entry(Principal::Operator, [item].into())[0].replay);

@@ -119,8 +119,8 @@ fn table() -> String {
     table
 }
 
-/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public. "set
-/// password" offers a wrong old password, which is forbidden. No account may send "open session".
+/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public.
+/// The command "set password" is forbidden because its old password is wrong. No account may send "open session".
 const TABLE: &str = "\
 mark                               - - - - - - x x ! -
 found                              - - - - - - x x ! -
@@ -172,7 +172,7 @@ fn rights_match_expected_table() {
 }
 
 #[test]
-fn kept_credential_does_not_allow_account_takeover() {
+fn account_cannot_be_taken_over_by_keeping_its_credential() {
     let mut world = World::new();
     let callers = callers(&mut world);
     for (name, principal) in callers

@@ -29,7 +29,7 @@ fn session_of_another_account_is_unauthenticated() {
 }
 
 #[test]
-fn session_expires_at_lifetime_in_log_time() {
+fn session_lifetime_is_measured_in_log_time() {
     let mut world = World::new();
     let command = open_session(20, 2, "petugas");
     let Outcome::SessionOpened { expires_at, .. } = world.accept(Principal::System, command) else {

@@ -44,7 +44,7 @@ fn officer_sets_sms_key_once_from_level_9() {
 }
 
 #[test]
-fn sms_and_online_report_share_request_key() {
+fn report_sent_by_sms_and_online_is_stored_once() {
     let mut world = at_level(SMS_LEVEL);
     let first = world.submit(BY_SMS, Some(request(1, 1)), report_of(FIRST, whole()));
     let again = world.submit(OFFICER, Some(request(1, 1)), report_of(FIRST, whole()));
@@ -65,7 +65,7 @@ fn officer_may_send_partial_form_only_by_sms() {
 }
 
 #[test]
-fn sms_principal_must_be_officer_and_can_only_submit_forms() {
+fn sms_principal_may_only_submit_forms_as_an_officer() {
     let mut world = at_level(SMS_LEVEL);
     assert_eq!(world.refusal(by_sms(ADMIN), report_of(FIRST, whole())), Refusal::Forbidden);
     for command in [hold_of(FIRST, 1), Command::SetSecondFactor(None), Command::CloseSession] {

@@ -130,7 +130,7 @@ fn tile_rejects_non_canonical_paths() {
 }
 
 #[test]
-fn bundle_round_trips_only_at_exact_width() {
+fn bundle_decodes_only_with_the_right_number_of_entries() {
     let (mut bundle, written) = (Vec::new(), [b"ab".as_slice(), b"", b"c"]);
     for entry in written {
         append_entry(&mut bundle, entry).unwrap();

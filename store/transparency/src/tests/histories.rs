@@ -129,7 +129,7 @@ fn backfill_adds_older_forms_in_log_order() {
 }
 
 #[test]
-fn has_history_rejects_statements_of_another_fork_index_or_origin() {
+fn statement_with_wrong_tree_index_or_origin_is_rejected() {
     let mut world = World::new(4);
     world.raise();
     world.complete();
@@ -151,7 +151,7 @@ fn has_history_rejects_statements_of_another_fork_index_or_origin() {
 }
 
 #[test]
-fn tampered_event_fails_proof_and_state_check() {
+fn tampered_event_is_detected_by_proof_and_invariants() {
     let mut world = World::new(2);
     world.raise();
     world.complete();
@@ -170,7 +170,7 @@ fn tampered_event_fails_proof_and_state_check() {
 }
 
 #[test]
-fn new_epoch_starts_log_naming_its_predecessor() {
+fn log_of_a_new_epoch_names_the_previous_log() {
     let mut world = World::new(4);
     world.raise();
     world.complete();

@@ -20,8 +20,8 @@ use crate::checkpoint::Statement;
 use crate::reader::form_at;
 use crate::witnesses::with_cosignatures;
 
-/// A step takes whole districts until it has this many changed villages. Tests have only eight villages, so they use a
-/// lower limit.
+/// Changed villages to recompute in one step. A step never splits a district, so it may exceed this. Tests have only
+/// eight villages, so they use a lower number.
 const STEP_VILLAGES: usize = if cfg!(test) { 3 } else { 128 };
 
 type Village = (ContestId, RegionCode);
@@ -189,8 +189,8 @@ pub struct SignedTotals {
 }
 
 impl SignedTotals {
-    /// The proof for a station; `None` if it had no form at the checkpoint, or if `state` is older than the checkpoint
-    /// or belongs to another log.
+    /// The proof for a station; `None` if it had no form at the checkpoint. Also `None` if `state` is older than the
+    /// checkpoint or belongs to another log.
     pub fn proof<Q: StateQueries + ?Sized>(
         &self,
         state: &Q,

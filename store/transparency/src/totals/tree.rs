@@ -24,7 +24,7 @@ pub(super) fn contest_leaf(contest: ContestId, nation: &Hash) -> Hash {
     leaf_hash(&[&[u8::try_from(id.len()).unwrap_or(u8::MAX)], id, nation].concat())
 }
 
-/// The table of a district, from the rows of its stations in order.
+/// Builds a district's table, one row for each village, from the sorted rows of its stations.
 pub(crate) fn villages(stations: &[TableRow]) -> Vec<TableRow> {
     let village = |row: &TableRow| StationCode::new(row.code).map_or(0, |station| station.village().number());
     let tables = stations.chunk_by(|left, right| village(left) == village(right));
