@@ -4,7 +4,7 @@ use api_contract::routes::PublicCall;
 
 use super::health;
 
-/// Marks the response to a request that had a valid session, or has opened one.
+/// Exempts a response from pacing: its request had a valid session, opened one, or could not be checked.
 #[derive(Clone, Copy)]
 pub(super) struct Authenticated;
 

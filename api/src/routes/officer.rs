@@ -9,7 +9,7 @@ use axum::Router;
 use axum::extract::{MatchedPath, Request, State};
 use axum::http::Method;
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Response};
 use tally::audit::RejectionKind;
 use tally::command::{Command, Item};
 
@@ -71,7 +71,12 @@ async fn authenticated(
                 request.extensions_mut().insert(caller);
                 next.run(request)
             };
-            let mut response = with_session(&state, request, run).await?;
+            let mut response = match with_session(&state, request, run).await {
+                Ok(response) => response,
+                Err(problem) if problem.code == Code::Unauthenticated => return Err(problem),
+                // This node cannot check sessions. An officer needs that answer at once, to fail over.
+                Err(problem) => problem.into_response(),
+            };
             response.extensions_mut().insert(access::Authenticated);
             Ok(response)
         }

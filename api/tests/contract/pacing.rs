@@ -1,5 +1,8 @@
 //! The `officer` listener throttles only clients that have no valid session.
 
+use std::sync::atomic::Ordering;
+
+use api_reads::ports::ReadError;
 use tokio::time::Instant;
 
 use super::world::{STATION, World, raw};
@@ -21,5 +24,24 @@ async fn refused_writes_are_throttled_only_for_clients_without_session() {
             }
             assert_eq!(!began.elapsed().is_zero(), paced, "{method} {status}");
         }
+    }
+}
+
+#[tokio::test]
+async fn node_without_leader_refuses_an_officer_without_delay() {
+    let world = World::new().await;
+    let form = format!("/api/v1/tallies/ppwp/{STATION}");
+    let bearer = format!("Bearer {}", world.token("petugas").await);
+    let headers = [("authorization", &*bearer), ("content-type", "application/json")];
+    world.node.leader_age_ms.store(-1, Ordering::Relaxed);
+    *world.node.read_fault.lock().unwrap() = Some(ReadError::NoLeader);
+    tokio::time::pause();
+    let began = Instant::now();
+    for (method, path) in [("PUT", &*form), ("POST", "/api/v1/batches")] {
+        // Twice the pacer's burst.
+        for _ in 0..200 {
+            assert_eq!(raw(&world.officer, method, path, &headers, "{".into()).await.status, 503);
+        }
+        assert!(began.elapsed().is_zero(), "{method}");
     }
 }
