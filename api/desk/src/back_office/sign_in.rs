@@ -71,7 +71,7 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
         let notice = Notice::error("Halaman ini sudah lama terbuka. Isi sekali lagi.");
         return Ok(render_sign_in(&desk, Some(notice), &headers, uuid::Uuid::new_v4()));
     }
-    let filled = |text: &str| (!text.trim().is_empty()).then(|| text.to_owned());
+    let filled = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     let body = SignInBody {
         username: text("akun").to_owned(),
         password: filled(typed("sandi")),
