@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::BytesMut;
 use http::{HeaderMap, HeaderValue};
-use tally::ids::NodeId;
+use tally::ids::{NodeId, unhex};
 
 use super::wire::{Reader, WireError, Writer};
 use crate::dial::PeerIdentity;
@@ -157,8 +157,10 @@ impl Envelope {
     }
 
     pub(crate) fn from_header(value: &HeaderValue) -> Result<Self, IdentityError> {
-        let bytes = unhex(value.as_bytes()).ok_or(IdentityError::Missing)?;
-        Self::read(Reader::new(bytes.freeze())).map_err(|_| IdentityError::Missing)
+        const DIGITS_MAX: usize = 512;
+        let digits = Some(value.as_bytes()).filter(|digits| digits.len() <= DIGITS_MAX);
+        let bytes = digits.and_then(unhex).ok_or(IdentityError::Missing)?;
+        Self::read(Reader::new(bytes.into())).map_err(|_| IdentityError::Missing)
     }
 
     fn read(mut reader: Reader) -> Result<Self, WireError> {
@@ -178,21 +180,6 @@ impl Envelope {
         reader.end()?;
         Ok(envelope)
     }
-}
-
-fn unhex(digits: &[u8]) -> Option<BytesMut> {
-    let (pairs, rest) = digits.as_chunks::<2>();
-    if !rest.is_empty() || pairs.len() > 256 {
-        return None;
-    }
-    pairs
-        .iter()
-        .map(|[high, low]| {
-            let high = char::from(*high).to_digit(16)?;
-            let low = char::from(*low).to_digit(16)?;
-            u8::try_from(high.checked_mul(16)?.checked_add(low)?).ok()
-        })
-        .collect()
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tally::ids::{AttachmentId, LogTime, hex};
+use tally::ids::{AttachmentId, LogTime, hex, parse_hex};
 
 pub use crate::records::{
     AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
@@ -64,14 +64,7 @@ pub(crate) fn path_of(id: AttachmentId) -> String {
 
 /// Parses an attachment's id from its file name, or from the last part of its key in a bucket.
 pub fn parse_name(name: &str) -> Option<AttachmentId> {
-    let mut id = AttachmentId::default();
-    if name.len() != id.0.len() * 2 {
-        return None;
-    }
-    for (byte, digits) in id.0.iter_mut().zip(name.as_bytes().chunks(2)) {
-        *byte = u8::from_str_radix(std::str::from_utf8(digits).ok()?, 16).ok()?;
-    }
-    (hex(&id.0) == name).then_some(id)
+    parse_hex(name).map(AttachmentId)
 }
 
 struct Shared<F> {

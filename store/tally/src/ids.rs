@@ -1,6 +1,7 @@
 //! Identifiers. Each has its own type, so they cannot be mixed up.
 
 use alloc::string::String;
+use alloc::vec::Vec;
 use core::cmp::Ordering;
 use core::fmt;
 
@@ -136,4 +137,17 @@ pub fn hex(bytes: &[u8]) -> String {
         ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'];
     let digit = |nibble: u8| DIGITS.get(usize::from(nibble)).copied().unwrap_or('0');
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 0x0f)]).collect()
+}
+
+/// Reads hexadecimal digits of either case. `None` for an odd number of digits, or for any other character.
+pub fn unhex(digits: &[u8]) -> Option<Vec<u8>> {
+    let (pairs, []) = digits.as_chunks::<2>() else { return None };
+    let nibble = |digit: u8| char::from(digit).to_digit(16);
+    pairs.iter().map(|&[high, low]| u8::try_from((nibble(high)? << 4) | nibble(low)?).ok()).collect()
+}
+
+/// Reads what [`hex`] writes for `N` bytes: lower case only, so that an identifier has one spelling.
+pub fn parse_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
+    let fits = text.len() == N.checked_mul(2)? && !text.bytes().any(|digit| digit.is_ascii_uppercase());
+    fits.then(|| unhex(text.as_bytes())?.try_into().ok())?
 }

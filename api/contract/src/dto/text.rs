@@ -2,6 +2,7 @@
 
 use tally::calendar::{Day, Zone};
 use tally::ids::LogTime;
+pub use tally::ids::parse_hex;
 use tally::region::StationCode;
 use tally::station::{Station, StationKind};
 
@@ -35,23 +36,6 @@ pub fn parse_day(text: &str) -> Option<Day> {
     let date: jiff::civil::Date = text.parse().ok().filter(|_| text.len() == 10)?;
     let since = date.since(jiff::civil::Date::constant(1970, 1, 1)).ok()?;
     u32::try_from(since.get_days()).ok().map(Day)
-}
-
-/// Reads hexadecimal digits of exactly `N` bytes, lower case.
-pub fn parse_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    if text.len() != 2 * N {
-        return None;
-    }
-    let nibble = |digit: &u8| match digit {
-        b'0'..=b'9' => Some(digit - b'0'),
-        b'a'..=b'f' => Some(digit - b'a' + 10),
-        _ => None,
-    };
-    let mut bytes = [0; N];
-    for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks_exact(2)) {
-        *byte = nibble(pair.first()?)? * 16 + nibble(pair.last()?)?;
-    }
-    Some(bytes)
 }
 
 /// A station's display name: its custom name, or its kind and number.

@@ -184,7 +184,8 @@ fn signed_revocation_list(
     let (year, month, day) = date_in(jiff::Span::new().years(LIST_YEARS))?;
     let next_update = rcgen::date_time_ymd(year, month, day);
     let entry = |serial: &String| {
-        let bytes = unhex(serial).ok_or_else(|| Failure::failed(format!("{REVOKED}: {serial}")))?;
+        let bytes = tally::ids::unhex(serial.as_bytes())
+            .ok_or_else(|| Failure::failed(format!("{REVOKED}: {serial}")))?;
         Ok(RevokedCertParams {
             serial_number: SerialNumber::from(bytes),
             revocation_time: this_update,
@@ -202,11 +203,4 @@ fn signed_revocation_list(
     };
     let list = parameters.signed_by(issuer).map_err(|error| certificate_error(&error))?;
     list.pem().map_err(|error| certificate_error(&error))
-}
-
-fn unhex(text: &str) -> Option<Vec<u8>> {
-    let digits = text.as_bytes();
-    let (pairs, rest) = digits.as_chunks::<2>();
-    let byte = |pair: &[u8; 2]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    if rest.is_empty() { pairs.iter().map(byte).collect() } else { None }
 }
