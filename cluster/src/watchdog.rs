@@ -106,7 +106,7 @@ impl<E: Engine> Watchdog<E> {
                 tracing::warn!(unsynced_ms, "log writes are stalled; this node stops sending heartbeats");
             }
             Step::Exit => {
-                tracing::error!(unsynced_ms, "a write waited too long for the disk; this node ends");
+                tracing::error!(unsynced_ms, "a log write timed out; this node exits, check its disk");
                 if !simulation::end_current() {
                     self.node.log().fail("a flush hangs");
                 }

@@ -159,7 +159,12 @@ fn strangers(authority: &[u8]) -> Vec<Client> {
 }
 
 /// Sends sign-ins at a fixed rate, each on a new connection.
-async fn storm(rakit: &Rakit, accounts: &[(String, String)], per_second: u32, seconds: u64) -> Sample {
+async fn sign_in_burst(
+    rakit: &Rakit,
+    accounts: &[(String, String)],
+    per_second: u32,
+    seconds: u64,
+) -> Sample {
     let clients = strangers(rakit.authority());
     let nodes = rakit.cluster.nodes();
     let arrivals = Arrivals::new(per_second, seconds);
@@ -193,9 +198,9 @@ pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report:
     report_latency(part, &format!("{WRITES} forms a second, nothing else"), &mut quiet, report);
     let (mut writes, mut sign_ins) = tokio::join!(
         forms(rakit, WRITES, 20, asked.seconds),
-        storm(rakit, &accounts, asked.sign_ins, asked.seconds),
+        sign_in_burst(rakit, &accounts, asked.sign_ins, asked.seconds),
     );
-    report_latency(part, &format!("{WRITES} forms a second, beside the storm"), &mut writes, report);
+    report_latency(part, &format!("{WRITES} forms a second, during the sign-ins"), &mut writes, report);
     let what = format!("{} due a second for {seconds} s from {ADDRESSES} addresses", asked.sign_ins);
     report_latency(part, &what, &mut sign_ins, report);
     let mut micros = Vec::new();

@@ -31,9 +31,9 @@ async fn rollout_to_another_release_and_back_fails_no_request() {
         let before = &release.version;
         let (ran, expected) = (ran[1].as_str().unwrap(), format!("{before}, {here}, {before}, {here}"));
         assert!(ran.starts_with(&expected), "{ran}: {recorded}");
-        for judge in ["maintenance", "rounds", "linearizability", "acknowledged"] {
+        for checker in ["maintenance", "rounds", "linearizability", "acknowledged"] {
             let verdicts = recorded["verdicts"].as_array().unwrap();
-            assert!(verdicts.iter().any(|verdict| verdict["judge"] == judge), "{judge}: {recorded}");
+            assert!(verdicts.iter().any(|verdict| verdict["judge"] == checker), "{checker}: {recorded}");
         }
     }
 }

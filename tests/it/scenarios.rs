@@ -11,8 +11,9 @@ async fn members_change_under_load_and_invalid_changes_are_refused() {
 
 #[tokio::test]
 async fn interrupted_snapshot_transfer_resumes() {
-    // `--unjudged` skips the latency checks, which are meaningful only on an idle machine.
-    let ended = chaos(&["snapshot", "--megabytes", "16", "--cuts", "3", "--unjudged"]).await.expect_code(0);
+    // `--no-latency-limits` skips the latency checks, which are meaningful only on an idle machine.
+    let ended =
+        chaos(&["snapshot", "--megabytes", "16", "--cuts", "3", "--no-latency-limits"]).await.expect_code(0);
     assert!(ended.stdout.contains("with 3 cuts"), "{ended:?}");
 }
 
@@ -55,8 +56,9 @@ async fn checkers_catch_bugs_injected_into_the_transparency_log() {
 async fn promises_hold_under_mixed_faults() {
     let place = tempfile::tempdir().unwrap();
     let report = place.path().join("report");
-    // `--unjudged` skips the latency checks. `make chaos` runs them, on an idle machine.
-    let arguments = ["live", "mixed", "--seconds", "12", "--unjudged", "--report", report.to_str().unwrap()];
+    // `--no-latency-limits` skips the latency checks. `make chaos` runs them, on an idle machine.
+    let arguments =
+        ["live", "mixed", "--seconds", "12", "--no-latency-limits", "--report", report.to_str().unwrap()];
     let ended = chaos(&arguments).await.expect_code(0);
     assert!(ended.stdout.contains("kept   writes and linearizable reads have an order"), "{ended:?}");
     for promise in [
@@ -80,33 +82,33 @@ async fn promises_hold_under_mixed_faults() {
 
 #[tokio::test]
 async fn checkers_catch_bugs_injected_into_photos() {
-    for plant in ["blind-scanner", "lost-photo"] {
-        let arguments = ["live", "hand-overs", "--seconds", "8", "--unjudged", "--plant", plant];
+    for bug in ["blind-scanner", "lost-photo"] {
+        let arguments = ["live", "hand-overs", "--seconds", "8", "--no-latency-limits", "--inject", bug];
         let ended = chaos(&arguments).await.expect_code(1);
         assert!(ended.stderr.contains("VIOLATION: a photo is where its form says"), "{ended:?}");
     }
 }
 
 /// An injected bug, the report line of the promise it breaks, and the checker's expected text.
-type PlantCase = (&'static str, &'static str, &'static str);
+type InjectedBug = (&'static str, &'static str, &'static str);
 
 /// Injects each bug. The right checker must detect it, and no other promise may break.
-async fn notices(scenario: &str, planted: &[PlantCase]) {
-    notices_with(&[scenario], planted).await;
+async fn notices(scenario: &str, bugs: &[InjectedBug]) {
+    notices_with(&[scenario], bugs).await;
 }
 
 /// [`notices`] for a scenario with extra arguments.
-async fn notices_with(scenario: &[&str], planted: &[PlantCase]) {
-    let mut arguments = [&["live"][..], scenario, &["--seconds", "6", "--unjudged"]].concat();
-    arguments.extend(planted.iter().flat_map(|(plant, ..)| ["--plant", plant]));
+async fn notices_with(scenario: &[&str], bugs: &[InjectedBug]) {
+    let mut arguments = [&["live"][..], scenario, &["--seconds", "6", "--no-latency-limits"]].concat();
+    arguments.extend(bugs.iter().flat_map(|(bug, ..)| ["--inject", bug]));
     let ended = chaos(&arguments).await.expect_code(1);
-    for (plant, promise, words) in planted {
+    for (bug, promise, words) in bugs {
         let promise = format!("BROKEN {promise}");
         let noticed = ended.stdout.lines().any(|line| line.contains(&promise) && line.contains(words));
-        assert!(noticed, "{plant}: {ended:?}");
+        assert!(noticed, "{bug}: {ended:?}");
     }
     let broken = ended.stdout.lines().filter(|line| line.contains("BROKEN")).count();
-    assert_eq!(broken, planted.len(), "a promise broke without a planted fault: {ended:?}");
+    assert_eq!(broken, bugs.len(), "a promise broke without an injected bug: {ended:?}");
 }
 
 #[tokio::test]
@@ -153,7 +155,7 @@ async fn checkers_catch_bugs_injected_into_public_responses() {
 #[tokio::test]
 async fn rollout_fails_no_request_unless_ports_close() {
     // Without a scanner, the run leaves out photos and says so.
-    let ended = chaos(&["live", "upgrades", "--seconds", "6", "--unjudged"]).await.expect_well();
+    let ended = chaos(&["live", "upgrades", "--seconds", "6", "--no-latency-limits"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
     notices("upgrades", &[("closed-ports", "maintenance is invisible (P9)", "Refused")]).await;
 }
@@ -163,7 +165,7 @@ async fn interrupted_rollout_resumes_or_rolls_back() {
     const ROUNDS: &str = "a roll-out goes on where it was, or leads back";
     let other = releases::newest().program();
     let other = other.to_str().unwrap();
-    let ended = chaos(&["live", "interruptions", "--seconds", "25", "--unjudged", "--other", other])
+    let ended = chaos(&["live", "interruptions", "--seconds", "25", "--no-latency-limits", "--other", other])
         .await
         .expect_well();
     assert!(ended.stdout.contains(&format!("kept   {ROUNDS}")), "{ended:?}");
@@ -177,8 +179,9 @@ async fn nodes_of_different_releases_reach_the_same_state() {
     let other = releases::newest().program();
     let other = other.to_str().unwrap();
     let both = ["side-by-side", "--other", other];
-    let ended =
-        chaos(&[&["live"][..], &both, &["--seconds", "10", "--unjudged"]].concat()).await.expect_well();
+    let ended = chaos(&[&["live"][..], &both, &["--seconds", "10", "--no-latency-limits"]].concat())
+        .await
+        .expect_well();
     assert!(ended.stdout.contains(&format!("kept   {STATE}")), "{ended:?}");
     assert!(ended.stdout.contains("kept   the signed log is one history"), "{ended:?}");
     notices_with(&both, &[("other-state", STATE, "at index")]).await;

@@ -40,12 +40,12 @@ async fn regression_seeds_pass() {
 
 #[tokio::test]
 async fn checkers_catch_injected_bugs() {
-    for (plant, judge) in [
+    for (bug, checker) in [
         ("stale-read", "linearizability"),
         ("retry-with-new-key", "exactly-once"),
         ("uneven-apply", "equality"),
     ] {
-        let ended = sim(&["--seed", "1", "--seconds", "40", "--plant", plant]).await.expect_code(1);
-        assert!(ended.stdout.contains(&format!("VIOLATION: {judge}")), "{plant}: {ended:?}");
+        let ended = sim(&["--seed", "1", "--seconds", "40", "--inject", bug]).await.expect_code(1);
+        assert!(ended.stdout.contains(&format!("VIOLATION: {checker}")), "{bug}: {ended:?}");
     }
 }

@@ -5,8 +5,6 @@ use std::time::Duration;
 use kit::wait::{PATIENCE, poll};
 use reqwest::Client;
 
-use crate::client;
-
 /// Polls until `ask` returns a value. Panics with `what` after [`PATIENCE`].
 pub async fn until<T>(what: &str, ask: impl AsyncFnMut() -> Option<T>) -> T {
     until_within(PATIENCE, what, ask).await
@@ -21,7 +19,7 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
 /// A quorum is not enough, because a note can disappear again until the last node has announced its key.
 pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
     until(&format!("all signatures in {url}"), async || {
-        let note = client::send(http.get(url)).await.ok()?.text;
+        let note = http.get(url).send().await.ok()?.text().await.ok()?;
         let size: usize = note.lines().nth(1)?.parse().ok()?;
         let signatures = note.lines().filter(|line| line.starts_with('\u{2014}')).count();
         (signatures == signers && entries.is_none_or(|entries| entries == size)).then_some(())

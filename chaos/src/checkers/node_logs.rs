@@ -34,7 +34,9 @@ const CAUSES: [Cause; 15] = [
     Cause { text: "an attachment could not be read to its end", fault: "power loss" },
     // A disk that blocks writes without returning an error.
     Cause { text: "the disk failed; this process ends now", fault: "hangs" },
-    Cause { text: "a write waited too long for the disk; this node ends", fault: "hangs" },
+    Cause { text: "a log write timed out", fault: "hangs" },
+    // The same message from a node of 0.3.0.
+    Cause { text: "a write waited too long for the disk", fault: "hangs" },
     // Certificate files read in the middle of a copy do not match yet. The next poll finds them complete.
     Cause { text: "new certificates are not used", fault: "new authority" },
     // A node with a skewed clock must warn the operator.

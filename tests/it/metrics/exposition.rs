@@ -59,14 +59,14 @@ async fn metrics_match_the_reference_and_pass_promtool() {
         for (node, metrics) in metrics.iter().enumerate() {
             let file = format!("metrics-{node}.txt");
             write_file(&cluster.folder().join(&file), metrics);
-            let judged = tests::program::run(
+            let checked = tests::program::run(
                 tokio::process::Command::new("sh")
                     .args(["-c", &format!("{PROMTOOL} check metrics < {file}")])
                     .current_dir(cluster.folder()),
             )
             .await
             .expect_code(0);
-            assert_eq!((judged.stdout.as_str(), judged.stderr.as_str()), ("", ""));
+            assert_eq!((checked.stdout.as_str(), checked.stderr.as_str()), ("", ""));
         }
     }
     let id = cluster.nodes()[leader].id;

@@ -126,7 +126,7 @@ async fn healthy_cluster_fills_every_panel_and_fires_no_alert() {
         let what = format!("panel \"{title}\" to show anything: {expression}");
         wait::until(&what, async || prometheus.query(&cluster, expression).await).await;
     }
-    let rules = wait::until("every rule to be judged", async || {
+    let rules = wait::until("every rule to be evaluated", async || {
         let rules = prometheus.ask(&cluster, "/api/v1/rules").await?;
         let groups = rules["groups"].as_array()?.iter();
         let rules: Vec<Value> =

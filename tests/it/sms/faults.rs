@@ -3,9 +3,9 @@
 use kit::command::CommandOutput;
 use tests::program::chaos;
 
-async fn run(plants: &[&str]) -> CommandOutput {
+async fn run(bugs: &[&str]) -> CommandOutput {
     let mut arguments = vec!["sms", "--messages", "1000"];
-    arguments.extend(plants.iter().flat_map(|plant| ["--plant", plant]));
+    arguments.extend(bugs.iter().flat_map(|bug| ["--inject", bug]));
     chaos(&arguments).await
 }
 
@@ -17,15 +17,15 @@ async fn each_form_counts_once_through_a_faulty_network_and_killed_gateways() {
 
 #[tokio::test]
 async fn checkers_catch_injected_sms_bugs() {
-    let planted = [
+    let cases = [
         ("wiped-directory", "lost form"),
         ("new-key", "counted twice"),
         ("swapped-numbers", "wrong numbers"),
         ("kept-outbox", "answered twice"),
         ("stolen-secret", "forged form stored"),
     ];
-    let output = run(&planted.map(|(plant, _)| plant)).await.expect_code(1);
-    for (plant, complaint) in planted {
-        assert!(output.stderr.contains(&format!("\n  {complaint} (")), "{plant}: {output:?}");
+    let output = run(&cases.map(|(bug, _)| bug)).await.expect_code(1);
+    for (bug, complaint) in cases {
+        assert!(output.stderr.contains(&format!("\n  {complaint} (")), "{bug}: {output:?}");
     }
 }
