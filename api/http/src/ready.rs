@@ -4,8 +4,8 @@
 //! takes over the connection and its unanswered input, so clients see no difference. The listener's deadlines apply.
 //!
 //! Why it exists: public pages take most of the load on election night, and a node should serve them as fast as nginx
-//! serves files, without a cache in front. A node reaches that target only with this path, not with hyper alone (see
-//! `docs/start/performance.md`). The path is only an optimisation, and the first to delete if that target is dropped.
+//! serves files, without a cache in front. With hyper alone, a page takes 31 to 74 % more CPU time
+//! (`docs/adr/0013-special-paths.md`). The path is only an optimisation, and the first to delete if that target goes.
 
 use std::io;
 use std::pin::{Pin, pin};

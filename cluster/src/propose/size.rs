@@ -1,4 +1,5 @@
 //! Estimates the encoded size of items, and splits them into chunks of one log entry each.
+//! It does not ask the codec, because encoding an item only to measure it would copy every form.
 
 use tally::amendment::Amendment;
 use tally::command::{Command, FormStep, Item, NewCredential, Proof};
