@@ -71,8 +71,8 @@ impl Connection {
         let mut output = Vec::new();
         if protocol == Protocol::Http2 {
             output.extend_from_slice(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
-            frame(&mut output, (SETTINGS, 0, 0), &[]);
-            frame(&mut output, (WINDOW_UPDATE, 0, 0), &WINDOW_BYTES.to_be_bytes());
+            frame(&mut output, SETTINGS, 0, 0, &[]);
+            frame(&mut output, WINDOW_UPDATE, 0, 0, &WINDOW_BYTES.to_be_bytes());
         }
         Self { stream, protocol, next_stream: 1, output, input: Vec::new(), body: Vec::new() }
     }
@@ -125,8 +125,8 @@ impl Connection {
                 block.extend_from_slice(text.as_bytes());
             }
         }
-        frame(&mut self.output, (HEADERS, END_HEADERS, stream), &block);
-        frame(&mut self.output, (DATA, END_STREAM, stream), request.body);
+        frame(&mut self.output, HEADERS, END_HEADERS, stream, &block);
+        frame(&mut self.output, DATA, END_STREAM, stream, request.body);
         while !self.take_frames()? {
             self.exchange().await?;
         }
@@ -141,8 +141,8 @@ impl Connection {
             let Some(payload) = self.input[FRAME_HEADER_BYTES..].get(..length) else { break };
             match kind {
                 DATA => self.body.extend_from_slice(payload),
-                SETTINGS if flags == 0 => frame(&mut self.output, (SETTINGS, ACKNOWLEDGEMENT, 0), &[]),
-                PING if flags == 0 => frame(&mut self.output, (PING, ACKNOWLEDGEMENT, 0), payload),
+                SETTINGS if flags == 0 => frame(&mut self.output, SETTINGS, ACKNOWLEDGEMENT, 0, &[]),
+                PING if flags == 0 => frame(&mut self.output, PING, ACKNOWLEDGEMENT, 0, payload),
                 RESET | GO_AWAY => return Err(io::Error::other(format!("frame {kind}: {payload:?}"))),
                 _ => {}
             }
@@ -167,7 +167,7 @@ impl Connection {
     }
 }
 
-fn frame(output: &mut Vec<u8>, (kind, flags, stream): (u8, u8, u32), payload: &[u8]) {
+fn frame(output: &mut Vec<u8>, kind: u8, flags: u8, stream: u32, payload: &[u8]) {
     output.extend_from_slice(&u32::try_from(payload.len()).expect("a small frame").to_be_bytes()[1..]);
     output.extend_from_slice(&[kind, flags]);
     output.extend_from_slice(&stream.to_be_bytes());

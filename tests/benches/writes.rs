@@ -179,7 +179,7 @@ async fn etcd_round(folder: &Path, scenarios: &[&Scenario], time: Duration) -> R
     Round { idle_percent, turns: scenarios.iter().map(|scenario| turns[&scenario.etcd].clone()).collect() }
 }
 
-fn record(report: &mut Report, (part, name): (&str, &str), rakit: &[&Turn], etcd: &[&Turn]) {
+fn record(report: &mut Report, part: &str, name: &str, rakit: &[&Turn], etcd: &[&Turn]) {
     let mut pair = |what: &str, unit: &str, figure: &dyn Fn(&Turn) -> f64| {
         let [rakit, etcd] = [rakit, etcd].map(|turns| turns.iter().copied().map(figure).collect());
         report.add(Row::pair(part, &format!("{name}: {what}"), unit, rakit, etcd));
@@ -245,7 +245,7 @@ pub(crate) async fn measure(part: &str, folder: &Path, arguments: &Arguments, re
     for (place, scenario) in scenarios.iter().enumerate() {
         let [rakit, etcd] =
             [&rakit, &etcd].map(|rounds| rounds.iter().map(|round| &round.turns[place]).collect::<Vec<_>>());
-        record(report, (part, scenario.name), &rakit, &etcd);
+        record(report, part, scenario.name, &rakit, &etcd);
     }
     let [rakit, etcd] = [rakit, etcd].map(|rounds| rounds.iter().map(|round| round.idle_percent).collect());
     report.add(Row::pair(part, "idle node", "% of a core", rakit, etcd));

@@ -167,7 +167,7 @@ fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
 }
 
 /// Checks a call's answer for secrets. Pages through a list with `limit=1` too. Returns the number of 2xx answers.
-async fn search(cluster: &Cluster, secrets: &Secrets, (method, url): (&Method, &str), token: &str) -> usize {
+async fn search(cluster: &Cluster, secrets: &Secrets, method: &Method, url: &str, token: &str) -> usize {
     let (mut query, mut successes) = (String::new(), 0);
     for page in 0..12 {
         let call = request(cluster, method.clone(), &format!("{url}{query}"), token);
@@ -218,7 +218,7 @@ async fn no_response_log_metric_or_bundle_holds_a_secret() {
                 other => panic!("{path} is at the unknown listener {other}"),
             };
             for token in tokens {
-                successes += search(&cluster, &secrets, (&method, &format!("{base}{path}")), token).await;
+                successes += search(&cluster, &secrets, &method, &format!("{base}{path}"), token).await;
             }
         }
     }

@@ -16,14 +16,15 @@ use crate::walk::{StationVisitor, walk};
 pub fn read(
     view: &dyn StateView,
     contest: &Contest,
-    (region, after): (RegionCode, Option<StationCode>),
+    region: RegionCode,
+    after: Option<StationCode>,
     limit: usize,
 ) -> Result<Option<AnomaliesPage>, ReadError> {
     if !elections::held_in(view, contest, region) || view.region(region)?.is_none() {
         return Ok(None);
     }
     let mut collector = AnomalyCollector { view, contest, limit, items: Vec::new() };
-    let next = walk(view, contest, (region, after), &mut collector)?;
+    let next = walk(view, contest, region, after, &mut collector)?;
     Ok(Some(AnomaliesPage { items: collector.items, next: next.map(|next| next.to_string()) }))
 }
 

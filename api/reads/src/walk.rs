@@ -27,7 +27,8 @@ pub trait StationVisitor {
 pub fn walk(
     view: &dyn StateView,
     contest: &Contest,
-    (region, after): (RegionCode, Option<StationCode>),
+    region: RegionCode,
+    after: Option<StationCode>,
     visitor: &mut dyn StationVisitor,
 ) -> Result<Option<StationCode>, ReadError> {
     let mut walk = Walk { view, contest, after, visitor, villages: VILLAGES_MAX, last: after, next: None };

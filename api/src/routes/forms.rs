@@ -118,7 +118,7 @@ pub(super) async fn list(
     let view = state.view(options).await?;
     let contest = contest_or_election(view.as_ref(), &contest)?;
     let mut collector = FormCollector { filter, limit, found: Vec::new() };
-    let next = walk(view.as_ref(), &contest, (region, after), &mut collector)?.map(|next| next.to_string());
+    let next = walk(view.as_ref(), &contest, region, after, &mut collector)?.map(|next| next.to_string());
     let mut forms = Vec::new();
     for (mut entry, form) in collector.found {
         if let Some((station, tally)) = form {

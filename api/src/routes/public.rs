@@ -59,7 +59,12 @@ pub(super) async fn limit_per_address(
 pub(super) fn pages(api: &Api) -> Router {
     let ApiState { ports, publisher, search, trends, walks, .. } = &*api.0;
     let (operations, publisher) = (Arc::clone(&ports.operations), Arc::clone(publisher));
-    let ports = (Arc::clone(&ports.queries), move || operations.status());
-    let indexes = (Arc::clone(search), Arc::clone(trends));
-    api_site::web::public_pages(ports, move || publisher.conditions(), indexes, walks.clone())
+    api_site::web::public_pages(
+        Arc::clone(&ports.queries),
+        move || operations.status(),
+        move || publisher.conditions(),
+        Arc::clone(search),
+        Arc::clone(trends),
+        walks.clone(),
+    )
 }

@@ -24,7 +24,7 @@ pub(super) async fn search(
     let text =
         params.words("q")?.ok_or_else(|| Problem::invalid_field("q", texts::search_empty()))?.to_owned();
     let view = state.view(options).await?;
-    let outcome = state.api.0.search.find(view, (text, limit), address).await?;
+    let outcome = state.api.0.search.find(view, text, limit, address).await?;
     let found = outcome.found.ok_or_else(|| Problem::new(Code::Overloaded))?;
     page(ViewStamp::of(&*outcome.view), &found)
 }
@@ -43,7 +43,7 @@ pub(super) async fn anomalies(
     let region = RegionCode::parse(&region).ok_or_else(|| Problem::new(Code::NotFound))?;
     // This may scan thousands of rows, so keep it off the request threads.
     let read = state.api.0.walks.run(address, move || {
-        let read = api_reads::anomalies::read(&*view, &contest, (region, after), limit)?;
+        let read = api_reads::anomalies::read(&*view, &contest, region, after, limit)?;
         Ok::<_, Problem>((ViewStamp::of(&*view), read))
     });
     let (pinned, read) = read.await??;

@@ -68,7 +68,8 @@ impl Drop for Processes {
 async fn restart(
     node: &mut Value,
     site: &Site<'_>,
-    (load, form): (&str, &str),
+    load: &str,
+    form: &str,
     processes: &mut Processes,
 ) -> Vec<Row> {
     process::signal(pid(node), Signal::KILL);
@@ -172,7 +173,7 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
         report_latency(PART, &format!("{} scattered {what} a second", arguments.forms), &mut sample, report);
         report.add(Row::single(PART, &format!("{what}: highest age of the signed totals"), "s", age));
         report.add(Row::alone(PART, &format!("{what}: peak memory of a node"), "MiB", peaks(&nodes)));
-        for row in restart(&mut nodes[0], site, (what, &forms[0].path), &mut processes).await {
+        for row in restart(&mut nodes[0], site, what, &forms[0].path, &mut processes).await {
             report.add(row);
         }
     }

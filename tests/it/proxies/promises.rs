@@ -169,7 +169,7 @@ pub(super) async fn clients_are_limited_separately(cluster: &Cluster, proxy: &Pr
 pub(super) async fn readers_survive_a_killed_node(cluster: &Cluster, proxy: &Proxy, node: usize) {
     let (killed, before) = (AtomicBool::new(false), AtomicUsize::new(0));
     let reading =
-        join_all((0..READERS).map(|reader| read_on(cluster.http(), proxy, reader, (&killed, &before))));
+        join_all((0..READERS).map(|reader| read_on(cluster.http(), proxy, reader, &killed, &before)));
     let killing = async {
         wait::until("readers to be under way", async || {
             (before.load(Ordering::Relaxed) >= READERS * 10).then_some(())
@@ -182,7 +182,7 @@ pub(super) async fn readers_survive_a_killed_node(cluster: &Cluster, proxy: &Pro
 }
 
 /// Reads uncached pages in sequence. No request sent after the kill may fail.
-async fn read_on(http: &Client, proxy: &Proxy, reader: usize, (killed, before): (&AtomicBool, &AtomicUsize)) {
+async fn read_on(http: &Client, proxy: &Proxy, reader: usize, killed: &AtomicBool, before: &AtomicUsize) {
     let stations = stations();
     let mut pages = stations.iter().skip(reader).step_by(READERS).cycle();
     let mut after = 0;

@@ -194,7 +194,7 @@ impl Validator {
             if !must.contains(&field.as_str()) && !may.contains(&field.as_str()) {
                 self.complaints.push(format!("{at}, a {class}, must not have {field}"));
             }
-            self.field((class, field), value, &format!("{at}/{field}"));
+            self.field(class, field, value, &format!("{at}/{field}"));
             self.node(value, &format!("{at}/{field}"));
         }
         if fields.get("Type").is_some_and(|kind| kind == "other") != fields.contains_key("OtherType") {
@@ -202,7 +202,7 @@ impl Validator {
         }
     }
 
-    fn field(&mut self, (class, field): (&str, &str), value: &Value, at: &str) {
+    fn field(&mut self, class: &str, field: &str, value: &Value, at: &str) {
         let words = WORDS.into_iter().find(|(name, _)| *name == format!("{class}.{field}"));
         let known = words.is_none_or(|(_, words)| value.as_str().is_some_and(|word| words.contains(&word)));
         let counted = !WHOLE_NUMBERS.contains(&field) || value.is_u64();

@@ -115,7 +115,7 @@ async fn message_is_stored_and_answered_after_gateway_and_node_are_killed() {
 async fn gateway_refuses_a_wrong_account_a_wrong_spool_and_a_second_instance() {
     let cluster = sms::cluster(1).await;
     let start = async |password, flags: &[&str]| {
-        run(&mut Gateway::command(&cluster, (USERNAME, password), flags)).await
+        run(&mut Gateway::command(&cluster, USERNAME, password, flags)).await
     };
     assert!(start("bukan kata sandinya", &[]).await.expect_code(2).stderr.contains("--password-file"));
     let folder = cluster.folder().to_str().unwrap();

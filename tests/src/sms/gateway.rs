@@ -26,7 +26,7 @@ pub struct Gateway {
 
 impl Gateway {
     /// Builds the `rakit sms` command for this cluster and account, with extra `flags`.
-    pub fn command(cluster: &Cluster, (username, password): (&str, &str), flags: &[&str]) -> Command {
+    pub fn command(cluster: &Cluster, username: &str, password: &str, flags: &[&str]) -> Command {
         let mut command = kit::command::rakit(Path::new("setpriv"), ["--pdeathsig", "KILL", "--"]);
         command.arg(path_of("rakit")).args(["sms", "--username", username]);
         command.args(if flags.contains(&"--listen") { &[][..] } else { &["--listen", "127.0.0.1:0"] });
@@ -43,7 +43,7 @@ impl Gateway {
     /// Starts it, and waits until it is ready. [`super::Modem::flags`] connects it to a modem.
     pub async fn start(cluster: &Cluster, flags: &[&str]) -> Self {
         let (output, log) = (cluster.folder().join("gateway.out"), cluster.folder().join("gateway.log"));
-        let mut command = Self::command(cluster, (USERNAME, PASSWORD), flags);
+        let mut command = Self::command(cluster, USERNAME, PASSWORD, flags);
         command.stdout(File::create(&output).unwrap());
         command.stderr(File::options().create(true).append(true).open(&log).unwrap());
         let mut child = command.spawn().expect("the gateway starts");

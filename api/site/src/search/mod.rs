@@ -123,7 +123,8 @@ impl Search {
     pub async fn find(
         &self,
         view: Arc<dyn StateView>,
-        (text, limit): (String, usize),
+        text: String,
+        limit: usize,
         address: IpAddr,
     ) -> Result<Outcome, Problem> {
         let Some(names) = self.gazetteer.load_full() else { return Ok(Outcome { view, found: None }) };

@@ -52,7 +52,7 @@ pub(super) fn render(
     after: Option<StationCode>,
     conditions: Conditions,
 ) -> Result<Option<AnomaliesPage>, ReadError> {
-    let Some(read) = api_reads::anomalies::read(view, contest, (region, after), LINES_MAX)? else {
+    let Some(read) = api_reads::anomalies::read(view, contest, region, after, LINES_MAX)? else {
         return Ok(None);
     };
     let Some(sums) = api_reads::results::read_sums(view, contest, region)? else { return Ok(None) };

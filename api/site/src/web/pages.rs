@@ -57,9 +57,11 @@ impl Pages {
 
 /// All pages and their assets, GET and HEAD.
 pub fn public_pages(
-    (queries, status): (Arc<dyn Queries>, impl Fn() -> Cluster + Send + Sync + 'static),
+    queries: Arc<dyn Queries>,
+    status: impl Fn() -> Cluster + Send + Sync + 'static,
     conditions: impl Fn() -> Conditions + Send + Sync + 'static,
-    (search, trends): (Arc<Search>, Arc<Trends>),
+    search: Arc<Search>,
+    trends: Arc<Trends>,
     walks: BlockingPool,
 ) -> Router {
     let (cluster_status, conditions) = (Arc::new(status), Arc::new(conditions));
@@ -237,7 +239,7 @@ async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<
     let view = pages.queries.local()?;
     let has_query = !text.trim().is_empty();
     let outcome = if has_query {
-        pages.search.find(view, (text.clone(), SEARCH_DEFAULT), address).await?
+        pages.search.find(view, text.clone(), SEARCH_DEFAULT, address).await?
     } else {
         Outcome { view, found: None }
     };

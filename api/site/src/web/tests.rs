@@ -208,9 +208,11 @@ fn station_without_a_form_shows_not_reported() {
 async fn get(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, String, String) {
     let (publisher, walks) = (Publisher::new(country.clone()), BlockingPool::new(SlotPool::new(1, 1), 1));
     let routes = super::public_pages(
-        (country.clone(), cluster_status),
+        country.clone(),
+        cluster_status,
         move || publisher.conditions(),
-        (Arc::default(), Arc::default()),
+        Arc::default(),
+        Arc::default(),
         walks,
     );
     let request = Request::get(path).header("if-none-match", tag).body(Body::empty()).unwrap();

@@ -123,7 +123,8 @@ impl Reader<'_> {
     /// Counts a message of an account in `table`. Fails with 429 if the current window already has `count_max`.
     fn count(
         &self,
-        (table, kind): (&Mutex<Windows>, &str),
+        table: &Mutex<Windows>,
+        kind: &str,
         account: AccountId,
         count_max: u32,
     ) -> Result<(), Problem> {
@@ -141,7 +142,8 @@ impl Reader<'_> {
     fn count_right(&self, account: &Account) -> Result<(), Problem> {
         let of_station = matches!(account.scope, Scope::Station(_));
         self.count(
-            (&self.sms.rates, "right"),
+            &self.sms.rates,
+            "right",
             account.id,
             if of_station { STATION_MESSAGES_MAX } else { REGION_MESSAGES_MAX },
         )
@@ -152,8 +154,8 @@ impl Reader<'_> {
     fn account_with(&self, id: AccountId, code: &str) -> Result<Account, MessageError> {
         let account = self.view.account(id)?.filter(|account| sms::secret::is_code_of(account, code));
         let (of_sender, of_all) = ((&self.sms.senders, self.sender), (&self.sms.rates, "wrong"));
-        self.count(of_sender, id, SENDER_WRONG_CODES_MAX)?;
-        self.count(of_all, id, WRONG_CODES_MAX)?;
+        self.count(of_sender.0, of_sender.1, id, SENDER_WRONG_CODES_MAX)?;
+        self.count(of_all.0, of_all.1, id, WRONG_CODES_MAX)?;
         let account = account.ok_or(Rejection::Code)?;
         for (table, kind) in [of_sender, of_all] {
             let mut rates = table.lock();
