@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn uploads_get_only_spare_descriptors() {
+    fn upload_limit_depends_on_spare_file_descriptors() {
         let uploads = |descriptors| uploads_within(&Limits::default(), available(descriptors, ""));
         assert_eq!([16_384, 9_000, 8_192].map(uploads), [3_072, 232, 0]);
     }

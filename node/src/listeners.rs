@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn busiest_address_loses_its_oldest_handshake() {
+    fn oldest_handshake_of_busiest_address_is_evicted() {
         let of = |hosts: &[u8]| {
             handshake_to_evict(&hosts.iter().map(|host| (IpAddr::from([127, 0, 0, *host]), ())).collect())
         };

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn scratch_file_is_readable_and_has_no_name() {
+    async fn scratch_file_is_readable_without_a_directory_entry() {
         let folder = tempfile::tempdir().unwrap();
         let left_over = folder.path().join(DIRECTORY).join("left-over");
         std::fs::create_dir_all(&left_over).unwrap();

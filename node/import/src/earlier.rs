@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn totals_are_computed_only_for_regions_that_the_file_lacks() {
+    fn region_total_is_computed_only_if_missing_from_the_file() {
         let text = "Kode Wilayah;Peserta;Suara\n31.01;A;1.000\n31.01;B;5\n31.71;b;7\n31.71;b;7\n32;A;20\n32.01;A;3\n";
         let expected = [("0", vec![1_020, 12]), ("31", vec![1_000, 12]), ("32", vec![20])];
         assert_eq!(votes(text).unwrap()[..3], expected.map(|(code, votes)| (code.to_owned(), votes)));
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_with_totals_are_not_read_as_contestants() {
+    fn total_rows_are_not_mistaken_for_contestants() {
         let text =
             "kode,peserta,suara\n31,A,6\n31,Tidak,4\n31,JUMLAH,10\n31,Suara tidak sah,1\n31,Total DKI,10\n";
         assert!(votes(&text.replace("DKI,10", "DKI,9")).unwrap_err().text.contains("add up to 10"));

@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn newest_version_is_current_and_oldest_is_pruned() {
+    fn pruning_removes_only_the_oldest_version() {
         let folder = tempfile::tempdir().expect("a folder");
         let directory = Directory::open(folder.path()).expect("opens");
         assert_eq!(directory.current(), Ok(None));

@@ -69,7 +69,7 @@ fn unchanged_files_are_linked_and_changed_ones_rewritten() {
 }
 
 #[test]
-fn damaged_file_loses_its_etag_and_is_rewritten() {
+fn page_is_rewritten_if_a_compressed_variant_is_missing() {
     let folder = tempfile::tempdir().expect("a folder");
     let directory = Directory::open(folder.path()).expect("opens");
     let home = path("/");

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn checksum_added_to_existing_key_detects_damage() {
+    fn checksum_detects_damaged_log_key() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path();
         let put = |text: String| durable::write(&data.join(FILE), text.as_bytes(), Access::Owner).unwrap();

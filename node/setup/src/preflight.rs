@@ -162,7 +162,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn remote_node_with_only_loopback_members_is_a_fault() {
+    fn non_loopback_node_fails_preflight_if_all_members_use_loopback() {
         let counts = |advertised: &str, members: &[&str]| {
             let members = (1..).zip(members.iter().map(ToString::to_string)).collect();
             let findings = addresses(1, advertised, &members);

@@ -282,7 +282,7 @@ mod tests {
     use super::{NICENESS, at_low_priority};
 
     #[test]
-    fn low_priority_work_does_not_change_the_priority_of_its_caller() {
+    fn low_priority_work_leaves_caller_priority_unchanged() {
         let niceness = || rustix::process::getpriority_process(None).unwrap();
         let before = niceness();
         let lowered = at_low_priority(niceness);

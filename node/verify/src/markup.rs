@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn markup_that_can_hide_or_add_a_number_is_refused() {
+    fn potentially_misleading_markup_is_refused() {
         for body in [
             "<!-- <p> -->",
             "<p hidden></p>",

@@ -187,7 +187,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn right_edge_of_a_tree_is_exactly_its_partial_tiles() {
+    fn right_edge_of_merkle_tree_consists_of_all_partial_tiles() {
         for size in [0, 1, 255, 256, 257, 65_536, 65_537, 70_000] {
             let partial: BTreeSet<_> = TileFile::all(size).filter(|file| !file.is_full()).collect();
             assert_eq!(TileFile::edge(size).collect::<BTreeSet<_>>(), partial, "{size}");

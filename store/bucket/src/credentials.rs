@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn aws_and_environment_files_give_same_key() {
+    fn credentials_are_parsed_from_aws_and_env_file_formats() {
         for text in [
             "[default]\naws_access_key_id = A\naws_secret_access_key = b/c=\n",
             "\u{feff}export AWS_ACCESS_KEY_ID=\"A\"\r\n# AWS_ACCESS_KEY_ID=old\r\nAWS_SECRET_ACCESS_KEY='b/c='\r\n",

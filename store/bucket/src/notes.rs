@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn notes_match_golden_json() {
+    fn owner_and_scrub_progress_match_golden_json() {
         round_trip::<Owner>(r#"{"cluster":"0a","epoch":2}"#);
         round_trip::<ScrubProgress>(concat!(
             r#"{"passes":1,"folder":"trash","after":"0b","running":{"intact":1,"bytes":2,"missing":3,"damaged":4},"#,

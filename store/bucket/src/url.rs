@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_that_could_leave_the_prefix_are_refused() {
+    fn malformed_or_unsafe_bucket_urls_are_refused() {
         for text in [
             "",
             "foto",

@@ -155,7 +155,7 @@ fn group() -> Vec<u8> {
 }
 
 #[test]
-fn group_matches_golden_bytes() {
+fn log_entry_group_matches_golden_bytes() {
     let golden = concat!(
         "320df717e300010000000000090000000000000055000000000000006c854fc9c4",
         "00000000000003e80000000e31592a9089010000000000000007",
@@ -173,7 +173,7 @@ fn group_matches_golden_bytes() {
 }
 
 #[test]
-fn group_is_rejected_if_damaged_or_from_another_segment() {
+fn log_entry_group_is_rejected_if_damaged_or_from_another_segment() {
     let whole = group();
     assert_eq!(decode_group(salt(5), &whole), Ok(None));
     let shifted = [&[0], &*whole].concat();

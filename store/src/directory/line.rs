@@ -21,7 +21,7 @@ mod tests {
     use super::{read, write};
 
     #[test]
-    fn truncated_or_flipped_line_is_rejected() {
+    fn checksum_rejects_truncated_or_corrupted_line() {
         let line = write("state-000001");
         assert_eq!(line, b"state-000001 crc32c b1472365\n");
         assert_eq!(read(&line), Some("state-000001"));

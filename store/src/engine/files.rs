@@ -241,7 +241,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn failed_flush_is_recorded_but_missing_file_is_not() {
+    fn fsync_failure_is_recorded_unless_the_file_is_missing() {
         let directory = tempfile::tempdir().unwrap();
         let files = Files::new(directory.path());
         files.write_whole("photo", b"bytes").unwrap();

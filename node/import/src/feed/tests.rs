@@ -74,14 +74,14 @@ fn empty_cells_are_read_as_unknown() {
 }
 
 #[test]
-fn all_zero_parts_and_sums_are_unknown() {
+fn all_zero_form_sections_are_read_as_unknown() {
     let form = form("1101042014001,197,22,1,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,t,3");
     let unknown = (form.registered, form.turnout, form.valid, form.invalid, form.total);
     assert_eq!(unknown, (None, None, None, None, None));
 }
 
 #[test]
-fn all_zero_sums_are_unknown_even_if_turnout_is_given() {
+fn all_zero_vote_totals_are_read_as_unknown_even_with_turnout() {
     let form = form("1101032003002,162,27,2,222,105,117,194,93,101,0,0,0,0,0,0,194,93,101,0,0,0,t,3");
     assert_eq!(form.registered, Some(people(105, 117, 222)));
     assert!(form.turnout.is_some());
@@ -89,7 +89,7 @@ fn all_zero_sums_are_unknown_even_if_turnout_is_given() {
 }
 
 #[test]
-fn all_zero_turnout_is_unknown_even_if_sums_are_given() {
+fn all_zero_turnout_is_read_as_unknown_even_with_vote_totals() {
     let form = form("1101112009001,229,30,2,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,261,1,262,t,3");
     assert_eq!((form.registered, form.turnout), (None, None));
     assert_eq!((form.valid, form.invalid, form.total), (Some(261), Some(1), Some(262)));
@@ -110,7 +110,7 @@ fn valid_and_invalid_votes_are_kept_when_total_is_missing() {
 }
 
 #[test]
-fn zero_sums_are_kept_when_votes_are_zero() {
+fn zero_totals_are_kept_if_no_candidate_has_votes() {
     let form = form("1101042014001,0,0,0,5,2,3,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,t,3");
     assert_eq!((form.valid, form.invalid, form.total), (Some(0), Some(0), Some(0)));
 }
@@ -139,7 +139,7 @@ fn repeated_station_is_an_error_only_if_its_counts_differ() {
 }
 
 #[test]
-fn header_that_would_lose_counts_is_refused() {
+fn header_with_unusable_count_columns_is_refused() {
     for (more, named) in
         [("suara_p4", "suara_p4"), ("dpt_l,dpt_p", "dpt_j"), ("suara_tidk_sah", "suara_tidak_sah")]
     {
@@ -149,7 +149,7 @@ fn header_that_would_lose_counts_is_refused() {
 }
 
 #[test]
-fn mapping_reads_one_row_per_box() {
+fn mapping_combines_rows_of_one_station_into_a_form() {
     let mapping = "station = 'tps'\nvillage = 'desa'\ncompute_sums = true\n[villages]\nTidung = '31.01.02.1001'\n\
         [only]\njenis = 'presiden'\n[rows]\nkey = 'pilihan'\ncount = 'suara'\nabsent_is_zero = true\n\
         [columns]\nsuara_p1 = 'A'\nsuara_p2 = 'B'\nsuara_p3 = 'C'\nsuara_tidak_sah = ['kosong', 'rusak']";

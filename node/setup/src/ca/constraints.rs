@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_hosts_outside_the_constraints_are_added() {
+    fn name_constraints_are_extended_only_for_uncovered_hosts() {
         let directory = tempfile::tempdir().unwrap();
         let permit = |hosts: &[&str]| {
             let hosts: Vec<String> = hosts.iter().map(ToString::to_string).collect();

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn error_for_invalid_bucket_setting_shows_key_without_value() {
+    fn invalid_bucket_setting_is_refused_without_leaking_secrets() {
         let valid = Bucket {
             url: "s3://foto".into(),
             endpoint: "http://127.0.0.1:8333/".into(),

@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn only_similar_keys_are_suggested() {
+    fn unknown_key_gets_a_suggestion_only_if_a_similar_key_exists() {
         assert_eq!(nearest("adress", ["url", "address"]), Some("address"));
         assert_eq!(nearest("colour", ["url", "address"]), None);
     }

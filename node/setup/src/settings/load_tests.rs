@@ -157,7 +157,7 @@ fn ops_listener_outside_loopback_requires_https() {
 }
 
 #[test]
-fn proxies_accept_only_addresses_and_networks() {
+fn trusted_proxies_must_be_ip_addresses_or_networks() {
     let settings = parse(
         WHOLE,
         "rakit.toml",

@@ -135,7 +135,7 @@ fn reopened_authority_never_overwrites_keys() {
 }
 
 #[test]
-fn reload_accepts_only_matching_certificates_of_this_node() {
+fn reload_refuses_certificate_with_wrong_key_or_node_id() {
     let directory = tempfile::tempdir().expect("directory");
     let authority = Authority::create(&directory.path().join("ca"), "uji").expect("authority");
     let files = node(&authority, directory.path(), 1, false);

@@ -103,7 +103,7 @@ fn flood_from_one_sender_is_recorded_as_one_rejection() {
 }
 
 #[test]
-fn answer_prefers_an_open_http_request_to_the_send_url() {
+fn answer_is_returned_in_the_http_response_when_possible() {
     for (has_send_url, is_awaited, in_response) in
         [(true, true, true), (true, false, false), (false, false, true)]
     {

@@ -70,14 +70,14 @@ fn message_identity_uses_provider_id_and_falls_back_to_time() {
 }
 
 #[test]
-fn token_is_read_from_bearer_basic_or_query() {
+fn token_is_read_from_authorization_header_or_query_string() {
     assert_eq!(tokens(&head("", &[("authorization", "bearer a+b")])), ["a+b"]);
     assert_eq!(tokens(&head("", &[("authorization", "Basic dTphK2I=")])), ["a+b"]);
     assert_eq!(tokens(&head("x=1&token=a+b", &[("authorization", "Basic !")])), ["a+b"]);
 }
 
 #[test]
-fn response_body_escapes_or_omits_the_answer() {
+fn answer_is_escaped_in_twiml_response() {
     assert!(
         Format::Twiml.body(Some("<a&")).1.ends_with("<Response><Message>&lt;a&amp;</Message></Response>")
     );

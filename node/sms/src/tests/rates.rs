@@ -29,7 +29,7 @@ fn phone_numbers_of_senders_are_normalised() {
 }
 
 #[test]
-fn messages_of_a_sender_leave_in_order_within_its_rate_limit() {
+fn queued_messages_respect_the_rate_limit_per_sender() {
     let (mut lanes, one, _) = filled(2, 8);
     assert_eq!(started(&mut lanes, 0), [1, 4]);
     lanes.finish(&one, &Attempt::Done(()), 0);
@@ -52,7 +52,7 @@ fn throttled_sender_does_not_delay_others() {
 }
 
 #[test]
-fn retries_back_off_exponentially_while_senders_take_turns() {
+fn retry_backoff_grows_exponentially_across_all_senders() {
     let (mut lanes, ..) = filled(60, 1);
     let (mut now, mut attempts) = (0, Vec::new());
     while attempts.len() < 8 {

@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn level_is_available_only_if_all_members_support_it() {
+    fn feature_level_is_available_only_if_supported_by_all_members() {
         assert_eq!(cluster(1, [Some(8), Some(2)]).available(), Some(2));
         assert_eq!(cluster(2, [Some(8), Some(2)]).available(), None);
         assert_eq!(cluster(1, [Some(8), None]).available(), None);
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn feature_level_is_newest_only_if_no_higher_one_is_known() {
+    fn feature_level_is_not_newest_if_any_binary_supports_a_higher_level() {
         assert!(cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), None]).is_newest());
         assert!(!cluster(LEVEL_NEWEST, [Some(LEVEL_NEWEST), Some(LEVEL_NEWEST + 1)]).is_newest());
         assert!(!cluster(2, [Some(2), Some(2)]).is_newest());

@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn quarantined_node_is_named_despite_equal_hash() {
+    fn quarantined_node_fails_the_comparison_despite_equal_hashes() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(10, "a")], Some("row 7"))];
         let verdict = verdict(&reports);
         assert!(!verdict.equal());
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn comparison_fails_if_no_index_is_shared_or_hashes_tie() {
+    fn hash_comparison_fails_without_a_common_log_index() {
         let reports = [node(1, &[(10, "a")], None), node(2, &[(11, "a")], None)];
         assert_eq!(
             verdict(&reports).outcome(&reports).unwrap_err().exit,

@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn surviving_hook_keeps_the_rollout_lock() {
+    async fn rollout_lock_is_held_until_orphaned_hook_exits() {
         let folder = tempfile::tempdir().expect("a folder");
         let (state, output) = (StateFile(folder.path().join("rollout.json")), Output::new(true));
         let lock = Lock::take(&state, Duration::ZERO, &output).await.expect("nobody has it");

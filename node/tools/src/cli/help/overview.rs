@@ -91,7 +91,7 @@ mod tests {
     use crate::cli::Cli;
 
     #[test]
-    fn every_verb_is_in_one_group() {
+    fn every_command_is_in_exactly_one_help_group() {
         let (command, mut grouped) =
             (Cli::command(), GROUPS.iter().flat_map(|group| group.2.split(' ')).collect::<Vec<_>>());
         let mut verbs: Vec<&str> = command.get_subcommands().map(Command::get_name).collect();

@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attachments_of_all_survivors_are_carried_over() {
+    fn recovery_keeps_attachments_from_all_surviving_nodes() {
         let folder = tempfile::tempdir().expect("a folder");
         let [one, other, new] = ["one", "other", "new"].map(|name| folder.path().join(name));
         let attachment = |data: &Path, digit: &str| {

@@ -224,7 +224,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn undecided_sirekap_file_fails_only_strict_mode() {
+    fn inconclusive_sirekap_check_fails_only_in_strict_mode() {
         let report =
             |sirekap_undecided| Report { trusted_keys: true, sirekap_undecided, ..Report::default() };
         assert!(report(0).strict_result().is_ok());

@@ -20,7 +20,7 @@ async fn rollout_restarts_no_node_while_a_voter_is_down() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rollout_ends_drain_when_another_node_crashes() {
+async fn rollout_undrains_node_when_another_node_crashes() {
     let mut fleet = SimulatedFleet::new(3, 0);
     fleet.dies = Some(3);
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
@@ -161,7 +161,7 @@ fn rollback_is_refused_after_feature_level_is_raised() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn expired_certificates_do_not_block_their_replacement() {
+async fn certificate_rollout_succeeds_despite_expired_certificates() {
     let mut fleet = SimulatedFleet::new(3, 0);
     for id in [1, 3] {
         fleet.change(id, |node| node.certificate_days = -1);

@@ -31,7 +31,7 @@ fn is_started(fleet: &SimulatedFleet) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn leftover_drain_is_ended_even_if_retry_fails() {
+async fn resumed_rollout_leaves_no_node_drained_on_failure() {
     let mut fleet = killed(&to_new(), is_drained).await;
     fleet.dies = Some(3);
     fleet.change(3, |node| node.up = false);
@@ -116,7 +116,7 @@ async fn rollout_tolerates_one_lost_reply() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rollback_starts_with_crashed_nodes() {
+async fn rollback_restarts_crashed_nodes_first() {
     for (voters, upgraded, crashed, order) in [
         (5, 3, vec![3, 4], vec![3, 4, 2]),
         (5, 3, vec![2, 3, 4], vec![2, 3, 4]),
@@ -136,7 +136,7 @@ async fn rollback_starts_with_crashed_nodes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn rollback_starts_with_unready_node() {
+async fn rollback_restarts_unready_node_first() {
     let (mut fleet, mut rollout) = (SimulatedFleet::new(3, 0), to_new());
     let pace = RolloutTiming { pause_after: Some(2), ..PACE };
     assert_eq!(run(&mut fleet, &mut rollout, &pace).await, Ok(RolloutOutcome::Paused));
@@ -147,7 +147,7 @@ async fn rollback_starts_with_unready_node() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn finished_node_with_old_release_is_upgraded_again() {
+async fn resumed_rollout_upgrades_a_reverted_node_again() {
     let (mut fleet, pace) = (SimulatedFleet::new(3, 0), RolloutTiming { pause_after: Some(1), ..PACE });
     assert_eq!(run(&mut fleet, &mut to_new(), &pace).await, Ok(RolloutOutcome::Paused));
     fleet.change(2, |node| node.release = OLD.to_owned());
