@@ -65,7 +65,7 @@ async fn third_reading_settles_a_disputed_form() {
 }
 
 #[tokio::test]
-async fn invalid_reviews_get_their_documented_status() {
+async fn invalid_reviews_get_documented_http_status() {
     let world = World::reported().await;
     let token = world.token("pembaca").await;
     let path = format!("/api/v1/tallies/ppwp/{STATION}/reviews");
@@ -108,7 +108,7 @@ async fn author_cannot_review_own_form() {
 }
 
 #[tokio::test]
-async fn certified_form_can_be_certified_again_at_higher_region_level() {
+async fn form_certified_by_district_can_be_certified_by_province() {
     let world = World::reported().await;
     let reason = json!({"reason": "rapat pleno"});
     refused(&step(&world, "petugas", "certifications", 1, &reason).await, 403, "forbidden");

@@ -49,7 +49,7 @@ async fn retry_of_a_large_master_data_upload_gets_the_same_response() {
 }
 
 #[tokio::test]
-async fn conflicting_master_data_is_400_with_pointer() {
+async fn conflicting_master_data_is_400_with_json_pointer() {
     let world = World::new().await;
     let orphan = json!({"regions": [{"code": "33", "name": "X"}, {"code": "3402", "name": "Y"}]});
     let reply = post(&world, "regions", &uuid(), &orphan).await;

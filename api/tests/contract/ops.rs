@@ -112,7 +112,7 @@ async fn cluster_status_shows_last_valid_rollout_report() {
 }
 
 #[tokio::test]
-async fn cluster_operations_return_their_documented_status() {
+async fn cluster_operations_return_documented_http_status() {
     let world = World::founded();
     let cluster = call(&world.ops, "GET", "/api/v1/cluster", &[], None).await;
     assert_eq!(

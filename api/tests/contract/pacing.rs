@@ -28,7 +28,7 @@ async fn refused_writes_are_throttled_only_for_clients_without_session() {
 }
 
 #[tokio::test]
-async fn node_without_leader_refuses_an_officer_without_delay() {
+async fn signed_in_officer_is_not_throttled_when_node_has_no_leader() {
     let world = World::new().await;
     let form = format!("/api/v1/tallies/ppwp/{STATION}");
     let bearer = format!("Bearer {}", world.token("petugas").await);

@@ -89,7 +89,7 @@ async fn results_sum_counted_forms_at_every_level() {
 }
 
 #[tokio::test]
-async fn regency_contest_counts_only_its_stations() {
+async fn regency_contest_excludes_stations_of_other_regencies() {
     let world = World::new().await;
     let nation = world.get("/api/v1/results/pdpr-3201/0").await;
     assert_eq!(

@@ -122,7 +122,7 @@ async fn officer_api_without_valid_token_is_401() {
 }
 
 #[tokio::test]
-async fn own_stations_are_listed_page_by_page() {
+async fn officer_station_list_is_paginated() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     world.put(&token, STATION, 0, &tally(&form())).await;

@@ -27,7 +27,7 @@ async fn region_file_has_chart_table_and_progress() {
 }
 
 #[tokio::test]
-async fn station_file_has_its_form_or_nulls() {
+async fn station_file_shows_reported_form_and_nulls_if_unreported() {
     let world = World::counted().await;
     let file = world.get(&station_file(STATION)).await;
     assert_eq!(file.body["chart"], json!({"100025": 41, "100026": 99, "100027": 60, "null": null}));
@@ -74,7 +74,7 @@ async fn unknown_sirekap_files_are_404() {
 }
 
 #[tokio::test]
-async fn pilkada_files_sum_votes_only_within_one_contest() {
+async fn regional_election_files_do_not_sum_votes_across_contests() {
     let world = World::new().await;
     let mayors = [("pkwkk-3175", "3175"), ("pkwkk-far", &FAR[..4])].map(|(id, region)| {
         let mut mayor = contest(id, region);

@@ -118,7 +118,7 @@ async fn form_sent_by_both_sms_and_http_is_stored_once() {
 }
 
 #[tokio::test]
-async fn sms_is_rejected_outside_the_scope_or_after_an_account_reset() {
+async fn sms_is_rejected_for_unauthorised_station_or_revoked_credentials() {
     let network = Network::new().await;
     let (world, body) = (&network.world, tally(&form()));
     let (near, far) = (world.token("petugas").await, world.token("jauh").await);
@@ -187,7 +187,7 @@ async fn replies_to_sms_typing_mistakes_match_golden_file() {
 }
 
 #[tokio::test]
-async fn keywords_in_typed_sms_select_station_contest_and_rehearsal() {
+async fn typed_sms_keywords_select_the_target_form() {
     let mut network = Network::new().await;
     let mut governor = contest("gubernur", "31");
     governor["kind"] = "pkwkp".into();
@@ -216,7 +216,7 @@ async fn code_guesses_are_rate_limited() {
 }
 
 #[tokio::test]
-async fn wrong_codes_are_limited_per_sender_then_per_account() {
+async fn wrong_sms_codes_are_rate_limited_per_sender_and_per_account() {
     let network = Network::new().await;
     let account = AccountId(network.code.replace(' ', "")[..7].parse().unwrap());
     let wrong = sms::secret::printed_code(account, &[0; 32]).unwrap();
@@ -239,7 +239,7 @@ async fn wrong_codes_are_limited_per_sender_then_per_account() {
 }
 
 #[tokio::test]
-async fn form_written_during_rehearsal_is_refused_afterwards() {
+async fn rehearsal_form_arriving_after_rehearsal_ends_is_refused() {
     let network = Network::new().await;
     let (world, token) = (&network.world, network.world.token("petugas").await);
     for action in ["begin_rehearsal", "end_rehearsal"] {
@@ -281,7 +281,7 @@ async fn typed_form_before_polling_day_is_rejected() {
 }
 
 #[tokio::test]
-async fn sms_needs_gateway_phone_numbers_and_a_high_enough_feature_level() {
+async fn sms_is_disabled_without_gateway_phone_numbers() {
     let network = Network::new().await;
     let (off, body) = (World::over(network.world.node.clone()), json!({"parts": ["halo"]}));
     refused(&off.by(&network.gateway, "POST", "/api/v1/sms", &[], Some(&body)).await, 409, "invalid-state");
@@ -297,7 +297,7 @@ async fn sms_needs_gateway_phone_numbers_and_a_high_enough_feature_level() {
 }
 
 #[tokio::test]
-async fn gateway_report_reaches_metrics_and_admins_in_scope() {
+async fn gateway_status_is_visible_in_metrics_and_to_admins() {
     let network = Network::new().await;
     let world = &network.world;
     let rejection = |station: Option<&str>| json!({"at": "", "sender": "+62812", "text": "x", "cause": "sum", "answer": "y", "station": station});

@@ -10,7 +10,7 @@ use super::world::{FAR, Reply, SECOND, STATION, World, form, misread, raw, refus
 const PATH: &str = "/api/v1/tallies/ppwp/3175091001087";
 
 #[tokio::test]
-async fn first_report_is_201_and_correction_200() {
+async fn first_submission_returns_201_and_correction_returns_200() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let first = world.put(&token, STATION, 0, &tally(&form())).await;
@@ -182,7 +182,7 @@ async fn invalid_request_to_hold_or_release_a_form_is_refused() {
 }
 
 #[tokio::test]
-async fn reporting_a_form_needs_rights_and_a_known_station_and_contest() {
+async fn form_for_forbidden_or_unknown_station_is_refused() {
     let world = World::new().await;
     let (officer, auditor) = (world.token("petugas").await, world.token("pemantau").await);
     let body = tally(&form());
@@ -201,7 +201,7 @@ async fn reporting_a_form_needs_rights_and_a_known_station_and_contest() {
 }
 
 #[tokio::test]
-async fn lagging_node_accepts_forms_from_new_sessions_and_for_new_stations() {
+async fn lagging_node_accepts_form_despite_unapplied_session_or_station() {
     let world = World::new().await;
     world.node.lag();
     let token = world.token("petugas").await;

@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn response_must_include_writes_older_than_its_reported_age() {
+    fn response_must_not_be_staler_than_stated_data_age() {
         let mut acknowledged = AckTimeline::default();
         acknowledged.wrote(100_000, 7);
         acknowledged.wrote(150_000, 6);

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn one_line_per_action_passes() {
+    fn audit_log_with_one_line_per_action_passes() {
         let lines = [line(4, "account_created", "a"), line(5, "signed_in", "a"), line(9, "signed_in", "a")];
         assert_eq!(check(&acts(), &lines), None);
         assert_eq!((goes_back(&lines), begins_with(&lines, &lines[..2])), (None, None));

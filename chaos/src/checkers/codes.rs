@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn same_attempt_may_retry_its_code() {
+    fn retried_sign_in_may_reuse_one_time_code() {
         let (mut codes, code) = codes();
         assert_ne!(codes.issued(), code);
         assert_eq!(codes.opened(code, 1), None);
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn session_for_second_attempt_is_detected() {
+    fn one_time_code_used_by_two_sign_ins_is_detected() {
         let (mut codes, code) = codes();
         codes.sent(code, 2);
         assert_eq!(codes.opened(code, 2), None);

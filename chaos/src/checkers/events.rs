@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn event_with_wrong_numbers_is_detected() {
+    fn event_with_wrong_index_or_totals_is_detected() {
         let mut stream = Stream::default();
         assert!(stream.saw(7, numbers(5, 1, [10, 1, 0])).unwrap().contains("of index 5"));
         stream.connects();

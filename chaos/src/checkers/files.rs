@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn export_from_one_index_passes() {
+    fn export_consistent_with_one_log_index_passes() {
         for index in [0, 5, 7, 8, 9, 11, 12, 13, 20] {
             assert_eq!(file(index).check(&some()), None, "{index}");
             assert_eq!(File { index: Some(index), ..file(index) }.check(&some()), None, "{index}");
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn export_mixing_two_indexes_is_detected() {
+    fn export_mixing_rows_from_two_log_indexes_is_detected() {
         let mut mixed = file(11);
         mixed.rows[0] = file(7).rows[0].clone();
         assert!(mixed.check(&some()).unwrap().contains("of no index"));

@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn exhausted_step_budget_leaves_verdict_open() {
+    fn exhausted_search_budget_leaves_verdict_undecided() {
         let history = vec![write(0, 5, 0, 7, WriteResult::Accepted(1)), read(6, 7, 1, 7)];
         assert_eq!(check(&history, 1), Linearizability::Open);
     }

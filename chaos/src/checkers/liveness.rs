@@ -27,7 +27,7 @@ mod tests {
     use super::check;
 
     #[test]
-    fn late_or_missing_recovery_is_detected() {
+    fn slow_or_failed_recovery_is_detected() {
         assert_eq!(check(Some(2_000), Some(9_000)), None);
         assert!(check(Some(3_001), Some(9_000)).is_some());
         assert!(check(None, Some(9_000)).is_some());

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn closed_keep_alive_is_the_only_failure_allowed_in_a_rollout() {
+    fn requests_during_rollout_may_fail_only_on_closed_keep_alive_connections() {
         assert_eq!(check(&[RequestFailure::Closed, RequestFailure::Closed], 0), None);
         assert!(check(&[RequestFailure::Closed, RequestFailure::Refused], 0).is_some());
         assert!(check(&[RequestFailure::Status(503, "no-leader".to_owned())], 0).is_some());

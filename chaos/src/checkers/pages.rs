@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_of_one_version_differing_in_any_field_are_detected() {
+    fn page_comparison_detects_mismatch_in_any_field() {
         let mut pages = Pages::default();
         assert_eq!(pages.saw("page", "31", 7, shown(5)), Ok(false));
         for other in [

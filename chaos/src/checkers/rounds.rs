@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn second_restart_of_finished_node_is_detected() {
+    fn resumed_rollout_must_not_restart_finished_nodes() {
         let mut round = Round::default();
         assert_eq!(round.check_resumed(&[1, 2], &[1], &[1, 2]), None);
         // The node in progress may be restarted again.

@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn survivor_passes_if_its_reported_data_age_keeps_growing() {
+    fn surviving_node_passes_if_stated_data_age_keeps_growing() {
         let mut survivor = Survivor::default();
         assert_eq!(survivor.saw("/", answer(7, 0, 0)), None);
         assert_eq!(survivor.saw("/", answer(7, 140, 100)), None);

@@ -72,7 +72,7 @@ mod tests {
     use std::process::Command;
 
     #[test]
-    fn run_returns_output_or_failure_message() {
+    fn running_a_command_returns_stdout_or_error_message() {
         assert_eq!(run("echo", &["here"]).unwrap(), "here\n");
         assert!(run("sh", &["-c", "echo broken >&2; exit 3"]).unwrap_err().contains("broken"));
         assert!(run("no-such-program", &[]).unwrap_err().contains("no-such-program"));

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn large_change_means_many_votes_or_new_winner() {
+    fn correction_is_large_if_many_votes_or_the_winner_change() {
         let number =
             |votes: [u64; 3]| votes.into_iter().rev().fold(0, |number, digit| number * VOTES + digit);
         let large = |old, new| is_large_change(number(old), number(new));
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn station_and_form_numbers_round_trip() {
+    fn synthetic_stations_and_forms_round_trip_through_integer_ids() {
         let codes: std::collections::BTreeSet<String> = (0..STATIONS).map(station).collect();
         assert_eq!(codes.len(), 264);
         assert!((0..STATIONS).all(|number| number_of_station(&station(number)) == Some(number)));

@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn first_gap_starts_at_last_write_before_window() {
+    async fn write_gap_includes_time_before_measurement_window_opens() {
         let record = Record::new();
         let write = async |took_ms: u64, outcome: WriteOutcome| {
             let call = Call { client: String::new(), station: 7, called_us: record.now_us() };

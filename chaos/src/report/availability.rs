@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn gap_covers_only_time_with_pending_writes() {
+    fn downtime_counts_only_while_writes_are_pending() {
         let operations = [
             write(0, 2_000, OperationOutcome::Done),
             // No requests for half a second, then one that waits 300 ms.
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn gap_of_unanswered_write_lasts_until_end_of_run() {
+    fn unanswered_write_counts_as_downtime_until_end_of_run() {
         let availability = Availability::of(&[write(0, 5_000_000, OperationOutcome::Unknown)], 1_000_000);
         assert_eq!(availability.percent(), "0.000");
     }

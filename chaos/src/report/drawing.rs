@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn doubled_latency_is_drawn_nine_units_higher() {
+    fn latency_axis_is_logarithmic() {
         assert_eq!(height_of(10), 0);
         assert_eq!(height_of(1_000), 0);
         assert_eq!(height_of(2_000), 9);

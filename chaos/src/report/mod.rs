@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn undecided_verdict_is_not_reported_as_kept() {
+    fn run_with_undecided_verdict_does_not_pass() {
         let with = |kept: &[Option<bool>]| RunReport {
             verdicts: kept.iter().copied().map(verdict).collect(),
             ..RunReport::default()
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn save_writes_page_summary_and_history() {
+    fn saving_a_report_writes_html_and_json_files() {
         let directory = tempfile::tempdir().unwrap();
         let operation = |called_us: u64, ended| Operation {
             client: "officer 1".to_owned(),

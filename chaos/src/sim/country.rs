@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn form_number_round_trips() {
+    fn synthetic_form_round_trips_through_integer_id() {
         for number in [1, 299, 300, 90_000, 1_234_567] {
             assert_eq!(number_of(&form(number)), number);
         }

@@ -54,7 +54,7 @@ fn forked(count: u8) -> Vec<Entry> {
 }
 
 #[test]
-fn checkpoint_needs_quorum_of_its_key_list() {
+fn checkpoint_needs_signatures_from_quorum_of_listed_keys() {
     let check = |signers: &[u8], keys: &KeyList| signed(&entries(2), signers).check(keys);
     assert_eq!(check(&[1, 3], &keys()), None);
     for signers in [&[1][..], &[1, 1], &[1, 4]] {

@@ -318,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn step_needs_right_role_revision_and_state() {
+    fn form_action_is_refused_when_a_precondition_fails() {
         assert_eq!(through(&[reads(2, 0, 10)]), Err(Refusal::Stale));
         assert_eq!(through(&[report(), reads(2, 2, 10)]), Err(Refusal::Stale));
         assert_eq!(

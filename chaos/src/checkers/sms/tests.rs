@@ -77,7 +77,7 @@ fn valid_sms_history_passes() {
 }
 
 #[test]
-fn form_must_be_stored_once_all_parts_reach_one_gateway_intact() {
+fn fully_delivered_sms_form_must_be_stored() {
     assert_eq!(kinds(without_correction), ["lost form"]);
     let excuses: [fn(&mut Delivery); 2] = [|it| it.resent = false, |it| it.damaged = true];
     for excuse in excuses {
@@ -112,14 +112,14 @@ fn totals_must_sum_newest_revisions() {
 }
 
 #[test]
-fn online_retry_must_get_stored_receipt() {
+fn http_retry_of_sms_form_must_get_original_receipt() {
     for receipt in [Ok((1, 11, "aa".to_owned())), Err("stale-revision".to_owned())] {
         assert_eq!(kinds(|history| history.online[0].receipt = receipt), ["other receipt online"]);
     }
 }
 
 #[test]
-fn false_missing_or_repeated_answer_is_detected() {
+fn incorrect_sms_replies_are_detected() {
     let with = |recipient, text: &str| kinds(|history| history.answers.push(answer(recipient, text)));
     assert_eq!(with(FORGER, "DITOLAK. Kode salah."), ["answered twice"]);
     assert_eq!(with(STRANGER, "Halo."), ["not one answer to an unknown sender"]);

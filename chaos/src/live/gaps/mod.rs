@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn leadership_transfer_gap_above_limit_is_violation() {
+    fn long_write_pause_during_leadership_transfer_is_a_violation() {
         let gaps: Vec<Duration> = (1..=100).map(Duration::from_millis).collect();
         let mut measured =
             Gaps { handovers: gaps, kills: vec![Duration::from_millis(700)], ..Gaps::default() };

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn transmission_time_follows_rate() {
+    fn transmission_time_is_size_divided_by_bandwidth() {
         assert_eq!(time_of(1_000, None), Duration::ZERO);
         assert_eq!(time_of(1_000, Some(2_000)), Duration::from_millis(500));
     }

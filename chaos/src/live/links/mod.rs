@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn unknown_caller_is_not_forwarded() {
+    async fn connection_from_unknown_process_is_not_forwarded() {
         let (links, port) = answering().await;
         links.set_process(7, u32::MAX);
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.unwrap();

@@ -189,7 +189,7 @@ mod tests {
 </tbody></table>"#;
 
     #[test]
-    fn page_numbers_are_parsed_from_html() {
+    fn vote_totals_are_parsed_from_html() {
         let page = PAGE.replace('~', "\u{2013}");
         let shown = PageNumbers {
             index: 20_300,

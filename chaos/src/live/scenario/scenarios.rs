@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_rollout_scenarios_run_longer_to_inject_enough_faults() {
+    fn only_rollout_scenarios_are_extended_until_enough_faults_are_injected() {
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 120), 8);
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 3, 10, 10), 1);
         assert_eq!(Scenario::Upgrades.faults_wanted(4, 3, 10, 10), 4);

@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn too_few_checks_leave_verdict_open() {
+    fn too_few_checks_leave_verdict_undecided() {
         let record = Record::new();
         assert_eq!(kept(&record, "revocation"), "open");
         (0..29).for_each(|_| record.checked("revocation", None));
@@ -162,14 +162,14 @@ mod tests {
     }
 
     #[test]
-    fn verdict_needs_fewer_rollouts_with_more_than_three_nodes() {
+    fn larger_cluster_needs_fewer_rollouts_for_a_verdict() {
         let least = |in_turn| Faults(6).of(100, in_turn);
         assert_eq!([least(1), least(3), least(5)], [10, 10, 6]);
         assert_eq!(Minute(6).of(100, 5), 10);
     }
 
     #[test]
-    fn undecided_check_leaves_verdict_open() {
+    fn one_undecided_check_leaves_verdict_undecided() {
         let record = Record::new();
         (0..200).for_each(|_| record.checked("linearizability", None));
         record.checked("linearizability", Some(format!("{OPEN} station 1")));

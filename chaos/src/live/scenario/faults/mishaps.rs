@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rollout_output_shows_when_the_injection_point_is_reached() {
+    fn fault_injection_point_is_detected_in_rollout_output() {
         const OUTPUT: &str = "node 2: checking (new settings)
 node 2: draining
 node 2: drained, load balancers notice
