@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn candidate_number_has_no_prefix_if_the_party_is_not_listed() {
+    fn candidate_number_omits_party_number_if_party_is_not_on_the_ballot() {
         let options = [option("Cici", 2, Some("Satu, Dua")), option("Ani", 1, None)];
         let lines: Vec<String> = ballot(&options).iter().map(Choice::line).collect();
         assert_eq!(lines, ["1. Ani", "2. Cici"]);

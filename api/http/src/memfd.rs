@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     #[expect(clippy::disallowed_methods, reason = "settings of a kernel that is not there")]
-    fn huge_pages_for_shared_memory_are_detected() {
+    fn shmem_huge_page_setting_is_read_from_sysfs() {
         let folder = tempfile::tempdir().unwrap();
         let size = folder.path().join("hugepages-64kB");
         std::fs::create_dir(&size).unwrap();

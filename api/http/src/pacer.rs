@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn flood_is_paced_without_starving_other_address() {
+    async fn flooding_client_is_throttled_without_starving_others() {
         let (pacer, began) = (Pacer::default(), Instant::now());
         let cell = |address| cell_of(&pacer.secret, CELLS, address);
         let flooder = IpAddr::from([10, 0, 0, 0]);

@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn address_regains_capacity_when_its_permit_is_dropped() {
+    fn dropping_a_permit_frees_per_address_capacity() {
         let counters = AddressCounters::default();
         let first = counters.enter(address("192.0.2.1"), 2);
         let second = counters.enter(address("::ffff:192.0.2.1"), 2);

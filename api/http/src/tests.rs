@@ -267,7 +267,7 @@ impl Accept for FakeAlpn {
 }
 
 #[tokio::test]
-async fn negotiated_http2_is_served_until_idle() {
+async fn http2_connection_is_served_until_idle_timeout() {
     let limits = Limits { idle_timeout: SHORT, ..generous_limits() };
     let running = start(limits, Arc::new(FakeAlpn { ends: true }), Gate::default());
     let stream = TokioIo::new(connect(&running).await);

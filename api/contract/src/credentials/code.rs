@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn derived_code_depends_on_secret_request_and_username() {
+    fn derived_code_changes_with_each_input() {
         let code = derived("rahasia", &[1; 16], "kpps");
         assert_eq!(derived("rahasia", &[1; 16], "kpps"), code);
         assert!(code.len() == 19 && digest("kpps", &code).is_some(), "{code}");

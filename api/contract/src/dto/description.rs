@@ -280,7 +280,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn integer_field_accepts_only_zero_to_its_maximum() {
+    fn count_field_accepts_only_integers_in_range() {
         let count = |value: &Value| parse(value, "/x", |field| field.count(99_999));
         for wrong in ["-1", "1.0", "1.5", "1e2", "\"1\"", "null", "100000", "18446744073709551616", "[]"] {
             let problem = count(&serde_json::from_str(wrong).expect("JSON")).expect_err(wrong);

@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn rule_messages_quote_the_numbers_of_the_form() {
+    fn validation_messages_quote_the_form_values() {
         let form = Form {
             registered: Some(people(700, 600, 1_301)),
             turnout: Some(Turnout {

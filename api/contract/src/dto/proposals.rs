@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn suggested_repair_explains_the_mistake_with_its_numbers() {
+    fn repair_suggestion_shows_old_and_new_values() {
         let form = Form { votes: vec![897, 106, 27], invalid: Some(6), ..Form::default() };
         let explain = |slip, boxes: &[(Field, u32)]| {
             reason(&Repair { boxes: boxes.to_vec(), slip, rules: Vec::new() }, &form)

@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn role_and_disk_state_names_match_json() {
+    fn node_roles_and_disk_states_serialize_as_their_names() {
         assert_eq!(json!(NodeRole::ALL), json!(NodeRole::ALL.map(NodeRole::name)));
         let states = [DiskState::Plenty, DiskState::NoUploads, DiskState::Scarce, DiskState::Critical];
         assert_eq!(json!(states), json!(states.map(DiskState::name)));

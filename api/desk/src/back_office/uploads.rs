@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn contests_are_accepted_as_object_or_array_or_api_response() {
+    fn contest_upload_accepts_each_json_layout() {
         for text in [r#"{"id":"a"}"#, r#"[{"id":"a"}]"#, "\u{feff}{\"contests\":[{\"id\":\"a\"}]}"] {
             let Ok(Upload::Contests(value)) = read("pemilihan", text.into()) else { panic!("{text}") };
             assert_eq!(value["contests"][0]["id"], "a");

@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn decoder_panic_fails_one_file_and_frees_its_permit() {
+    async fn decoder_panic_fails_only_the_current_file() {
         let decoders = Decoders::new(1);
         let permit = decoders.reserve(u64::MAX).await.unwrap();
         let problem = permit.run(|| assert!(std::env::args().count() == 0)).await.unwrap_err();

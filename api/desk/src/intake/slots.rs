@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn upload_slots_enforce_total_and_account_limits() {
+    fn concurrent_uploads_are_limited_in_total_and_per_account() {
         let slots = UploadSlots::new(4 * UPLOADS_PER_ACCOUNT_MAX);
         let mut held = Vec::new();
         for account in 0..4 {

@@ -46,7 +46,7 @@ async fn is_served(running: &Running, address: [u8; 4]) {
 }
 
 #[tokio::test]
-async fn silent_clients_hold_no_handshake_slots() {
+async fn silent_clients_do_not_occupy_handshake_slots() {
     let (limits, handshake) =
         (Limits { handshakes_max: 2 * SHARE, ..generous_limits() }, Arc::<FakeHandshake>::default());
     let running = start(limits, Arc::<FakeHandshake>::clone(&handshake), Gate::default());

@@ -46,7 +46,7 @@ async fn shutdown_aborts_requests_after_grace_period() {
 }
 
 #[tokio::test]
-async fn new_and_half_sent_requests_are_answered_during_shutdown() {
+async fn shutdown_answers_late_requests_on_open_connections() {
     for running in
         [start(generous_limits(), Arc::new(Plain), Gate::default()), start_fast_path(generous_limits())]
     {

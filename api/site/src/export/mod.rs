@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn csv_has_every_cell_with_formulas_escaped() {
+    fn csv_export_escapes_spreadsheet_formulas() {
         let bytes = sheet(2).bytes(Shape::Csv).unwrap();
         let text = String::from_utf8(bytes).unwrap();
         let lines: Vec<&str> = text.trim_start_matches('\u{feff}').lines().collect();

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn poll_interval_rises_at_once_and_falls_gradually() {
+    fn poll_interval_rises_immediately_and_falls_gradually() {
         let mut poll_interval = PollInterval::default();
         let second = Duration::from_secs(1);
         assert_eq!(poll_interval.next_poll_ms(), 15_000);

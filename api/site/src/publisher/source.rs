@@ -205,7 +205,7 @@ mod tests {
     use api_reads::ports::Queries as _;
 
     #[test]
-    fn cache_bypass_depends_only_on_parameter_names() {
+    fn cache_bypass_depends_on_query_parameter_names_not_values() {
         let results = Source::parse("/api/v1/results/ppwp/0").unwrap();
         for query in ["min_index=7", "x=1&consistency", "%6din_index=7", "max_age%5fms=1&", "&&min%5Findex"] {
             assert!(results.bypasses_cache(Some(query)), "{query}");

@@ -129,7 +129,7 @@ async fn cached_results_are_byte_identical_to_the_route_response() {
 }
 
 #[tokio::test]
-async fn encodings_have_equal_content_and_distinct_etags() {
+async fn compressed_responses_have_the_same_content_but_distinct_etags() {
     let fixture = rendered();
     let plain = fixture.get("/").await;
     let gzip = fixture.send("GET", "/", &[("accept-encoding", "gzip")]).await;
@@ -207,7 +207,7 @@ async fn concurrent_misses_share_one_cached_rendering() {
 }
 
 #[tokio::test]
-async fn cancelled_requests_leak_no_pending_rendering() {
+async fn cancelled_requests_do_not_leak_render_jobs() {
     let fixture = rendered();
     let busy = fixture.publisher.demand.occupy();
     for code in station_codes() {
@@ -223,7 +223,7 @@ async fn cancelled_requests_leak_no_pending_rendering() {
 }
 
 #[tokio::test]
-async fn changed_pages_have_consistent_sums_after_a_round() {
+async fn changed_pages_have_consistent_sums_after_a_render_round() {
     let fixture = rendered();
     let paths =
         ["0", "11", "1101", "110101", "1101011001"].map(|code| format!("/api/v1/results/ppwp/{code}"));
@@ -255,7 +255,7 @@ async fn changed_pages_have_consistent_sums_after_a_round() {
 }
 
 #[tokio::test]
-async fn index_header_matches_body_after_a_mid_round_change() {
+async fn index_header_matches_body_if_data_changes_during_rendering() {
     let fixture = rendered();
     let path = "/api/v1/results/ppwp/0";
     let before = fixture.get(path).await;
@@ -271,7 +271,7 @@ async fn index_header_matches_body_after_a_mid_round_change() {
 }
 
 #[tokio::test]
-async fn outdated_page_reports_the_age_of_its_own_data() {
+async fn leader_age_header_of_outdated_page_dates_from_last_render_round() {
     let fixture = rendered();
     let age =
         async |path: &str| fixture.get(path).await.header("rakit-leader-age-ms").parse::<i64>().unwrap();
@@ -286,7 +286,7 @@ async fn outdated_page_reports_the_age_of_its_own_data() {
 }
 
 #[tokio::test]
-async fn change_is_rendered_even_if_its_dirty_mark_comes_early() {
+async fn invalidation_is_not_lost_if_the_change_becomes_visible_later() {
     let fixture = rendered();
     let code = station("1101011001002");
     fixture.publisher.round().unwrap();
@@ -382,7 +382,7 @@ async fn fast_path_and_normal_path_send_the_same_response() {
 }
 
 #[tokio::test]
-async fn draining_header_is_set_on_both_response_paths() {
+async fn draining_header_is_sent_on_both_fast_path_and_normal_path() {
     let fixture = rendered();
     let on_the_wire = || fixture.fast_head("/ppwp/0").unwrap().contains("\r\nrakit-draining: true\r\n");
     for draining in [false, true] {

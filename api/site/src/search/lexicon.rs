@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn regions_of_a_word_are_sorted_without_duplicates() {
+    fn posting_lists_are_sorted_and_deduplicated() {
         let lexicon = Lexicon::of(vec![("a".into(), 3), ("a".into(), 1), ("b".into(), 2), ("a".into(), 3)]);
         assert_eq!(
             (lexicon.places(0), lexicon.places(1), lexicon.places(2)),

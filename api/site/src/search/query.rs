@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn query_parser_recognises_codes_and_names_and_station_numbers() {
+    fn query_is_parsed_as_code_or_as_name_with_station_number() {
         let read = |text: &str| {
             let query = Query::read(text);
             (query.words.join(" "), query.station, query.code)

@@ -67,13 +67,13 @@ fn station_is_found_by_code_or_by_village_and_number() {
 }
 
 #[test]
-fn equally_ranked_names_alternate_in_results() {
+fn search_interleaves_equally_good_matches() {
     let digits: Vec<usize> = found("satx").iter().map(String::len).collect();
     assert_eq!(digits, [6, 10, 6, 10, 6], "a district and a village of every province fit equally well");
 }
 
 #[test]
-fn search_finds_regions_by_alias_or_by_name_with_a_number() {
+fn search_understands_aliases_and_numbered_village_names() {
     let country = Country::new();
     let regions = [
         ("34", "DAERAH ISTIMEWA YOGYAKARTA"),

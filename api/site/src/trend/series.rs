@@ -107,13 +107,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn saved_point_with_an_oversized_count_is_refused() {
+    fn point_with_an_oversized_vote_count_fails_to_decode() {
         let bytes = Point { votes: vec![COUNT_MAX + 1], ..Point::default() }.encode();
         assert_eq!(Point::decode(&mut &*bytes), None);
     }
 
     #[test]
-    fn long_series_is_thinned_evenly_without_losing_its_newest_point() {
+    fn downsampling_keeps_even_spacing_and_the_newest_point() {
         let mut series = Series::default();
         for time in 1..=100_001 {
             series.change(LogTime(time), None, Some(&[2, 1]));

@@ -68,7 +68,7 @@ async fn background_task_saves_series_only_after_new_events() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn saved_series_are_reused_only_if_they_match_the_stored_sums() {
+async fn series_file_is_reused_only_if_consistent_with_stored_totals() {
     let current = country(&[100, 110, 120]);
     let mut damaged = file_of(&country(&[110, 100]));
     damaged[70] ^= 1;

@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn asset_is_immutable_only_under_its_content_hash() {
+    fn asset_is_immutable_only_if_the_url_has_the_content_hash() {
         for file in PUBLIC_FILES.iter() {
             let kept = |query: Option<&str>| {
                 let answer = file.page(query).respond(&Method::GET, &HeaderMap::new());

@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_seat_of_any_council_has_its_own_dot() {
+    fn seat_chart_has_one_distinct_dot_per_seat() {
         for seats in 1..=SEATS_MAX {
             let counts = [seats - seats / 3, seats / 3];
             let picture = hemicycle(counts.map(|count| (String::new(), None, count)).into()).unwrap();

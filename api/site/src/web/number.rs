@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_round_half_up_like_the_official_result() {
+    fn vote_percentages_round_half_up_as_in_official_results() {
         let (one, two, three) = (40_971_906, 96_214_691, 27_040_878);
         let whole = one + two + three;
         let written = [one, two, three].map(|votes| percent(votes, whole));

@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stand_in_pages_have_links_but_no_forms_or_scripts() {
+    fn placeholder_pages_have_links_but_no_forms_or_scripts() {
         for page in StandIn::ALL {
             let bytes = page.page(&[("/ppwp/31".to_owned(), "A<B".to_owned())]);
             let text = std::str::from_utf8(&bytes).unwrap();

@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn tokenizer_skips_names_in_strings_and_comments() {
+    fn tokenizer_ignores_string_and_comment_contents() {
         assert_eq!(names(b"(a (/no) \\) /no) /yes % /no\n/too <2f6e6f> /end"), ["yes", "too", "end"]);
     }
 

@@ -120,7 +120,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 24, rng_seed: RngSeed::Fixed(49), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn partial_forms_never_push_a_percentage_above_100(
+    fn incomplete_forms_never_push_a_percentage_above_100(
         steps in prop::collection::vec((0..14_u8, 0..STATIONS, [0..90_u32, 0..90, 0..90], any::<u8>()), 10..30),
     ) {
         let country = Country::new();
@@ -137,7 +137,7 @@ proptest! {
 }
 
 #[test]
-fn turnout_percentage_ignores_forms_that_omit_registered_voters() {
+fn turnout_percentage_ignores_forms_without_a_registered_voter_count() {
     let (country, stations) = (Country::new(), station_codes());
     country.report(stations[0], form([100, 60, 45]));
     country.report(stations[1], Form { registered: None, ..form([90, 70, 45]) });

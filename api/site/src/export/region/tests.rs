@@ -210,7 +210,7 @@ fn pdf_has_every_option_of_a_long_ballot() {
 }
 
 #[test]
-fn nist_export_has_child_votes_that_sum_to_the_total() {
+fn subregion_votes_sum_to_the_total_in_nist_export() {
     let report: Value = serde_json::from_slice(&file(&country(), "0", Format::Cdf, false)).unwrap();
     assert_eq!(report["@type"], "ElectionResults.ElectionReport");
     assert_eq!(report["Status"], "unofficial-partial");

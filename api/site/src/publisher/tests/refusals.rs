@@ -76,7 +76,7 @@ async fn full_render_queue_returns_503_without_reading_state() {
 }
 
 #[tokio::test]
-async fn missing_path_is_looked_up_once_per_round() {
+async fn not_found_result_is_cached_until_the_next_render_round() {
     let fixture = rendered();
     for path in ["/api/v1/results/ppwp/98", "/pemilu/hhcw/ppwp/98.json"] {
         let views = fixture.country.views();

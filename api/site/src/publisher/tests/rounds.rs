@@ -48,7 +48,7 @@ async fn pages_with_new_results_are_rendered_first() {
 }
 
 #[tokio::test]
-async fn deferred_page_reports_its_old_index_until_rendered() {
+async fn page_keeps_the_old_index_header_until_rerendered() {
     let fixture = rendered();
     fixture.publisher.round().unwrap();
     let before = fixture.country.freshness().index.to_string();
@@ -74,7 +74,7 @@ async fn deferred_page_reports_its_old_index_until_rendered() {
 }
 
 #[tokio::test]
-async fn deferred_page_index_never_decreases() {
+async fn index_header_does_not_decrease_while_rendering_is_deferred() {
     let fixture = rendered();
     fixture.publisher.round().unwrap();
     fixture.country.report(station("1201011001002"), form([90, 30, 20]));
@@ -88,7 +88,7 @@ async fn deferred_page_index_never_decreases() {
 }
 
 #[tokio::test]
-async fn idle_page_is_evicted_on_change_unless_it_is_a_top_page() {
+async fn rarely_read_station_page_is_evicted_instead_of_rerendered() {
     let fixture = rendered();
     let top = fixture.publisher.kept().0;
     let form_page = format!("/tps/{CHANGED}");

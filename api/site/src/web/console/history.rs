@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn outage_is_unplanned_unless_the_rollout_is_at_that_node() {
+    fn outage_counts_as_planned_only_for_the_current_rollout_node() {
         let (history, mut cluster) = (History::default(), cluster_status());
         let mut observe = |at_s: u64, reachable| {
             cluster.nodes[2].reachable = reachable;

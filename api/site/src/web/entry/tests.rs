@@ -37,7 +37,7 @@ async fn entry_page_references_only_served_files() {
 }
 
 #[tokio::test]
-async fn service_worker_lists_the_files_of_a_first_visit() {
+async fn service_worker_lists_the_files_needed_on_first_visit() {
     let (_, headers, body) = get("/entri/sw.js", ("accept", "*/*")).await;
     assert_eq!(headers["cache-control"], "no-cache");
     let worker = String::from_utf8(body).unwrap();
@@ -82,7 +82,7 @@ async fn first_visit_fits_the_size_budget() {
 }
 
 #[test]
-fn building_the_routes_compresses_the_app() {
+fn entry_app_is_precompressed_when_routes_are_built() {
     drop(routes());
     let bundle = LazyLock::get(&BUNDLE).unwrap();
     assert!(bundle.page.is_compressed() && bundle.worker.is_compressed());

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn kiosk_bundle_has_every_source_file_and_import() {
+    fn kiosk_bundle_includes_all_source_files() {
         let names: Vec<&str> = files().into_iter().map(|(name, ..)| name).collect();
         // Read the path at run time. Git clones share the target directory, so `env!` could name another clone.
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();

@@ -79,7 +79,7 @@ async fn sleep_s(seconds: u64) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn slow_export_is_served_while_forms_keep_arriving() {
+async fn outdated_export_is_served_during_slow_regeneration() {
     let node = Node::new(40, 1);
     assert_eq!(node.file_index(0).await, Err(Failure::NotYet));
     sleep_s(20).await;
@@ -95,7 +95,7 @@ async fn slow_export_is_served_while_forms_keep_arriving() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn quick_export_is_regenerated_when_outdated() {
+async fn outdated_export_is_replaced_at_once_if_regeneration_is_fast() {
     let node = Node::new(1, 1);
     for index in 1..4 {
         node.form();
