@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn node_limits_concurrent_and_total_complaints() {
+    fn complaints_are_limited_per_node_across_all_addresses() {
         let gate = ComplaintLimiter::new([7; 16], COMPLAINTS_PER_ADDRESS_MAX);
         let from = |number: u32| IpAddr::V4(std::net::Ipv4Addr::from_bits(number));
         let first = gate.enter(from(1), NOW).unwrap();

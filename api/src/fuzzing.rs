@@ -212,12 +212,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fuzz_corpus_of_bodies_passes() {
+    fn saved_fuzz_inputs_for_json_bodies_cause_no_panic() {
         replay("api_bodies", bodies);
     }
 
     #[test]
-    fn fuzz_corpus_of_texts_passes() {
+    fn saved_fuzz_inputs_for_text_parsers_cause_no_panic() {
         replay("api_texts", texts);
     }
 }

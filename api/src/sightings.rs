@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn full_table_still_counts_every_rejected_request() {
+    fn rejected_requests_are_counted_even_when_the_buffer_is_full() {
         let mut table = Table::default();
         for number in 0..1_000_u32 {
             table.count(RejectionKind::SignInFailed, number.to_string(), Address::default());

@@ -33,7 +33,7 @@ mod tests {
     use super::texts;
 
     #[test]
-    fn fuzz_corpus_and_prefixes_replay_cleanly() {
+    fn saved_fuzz_inputs_cause_no_panic_even_if_truncated() {
         replay("sms_texts", |data| (0..=data.len()).for_each(|end| texts(&data[..end])));
     }
 }

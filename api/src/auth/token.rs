@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_exact_token_maps_to_its_session() {
+    fn altered_token_maps_to_no_session() {
         let (token, session) = new().expect("randomness");
         assert_eq!(session_of(&token), Some(session));
         assert_ne!(new().expect("randomness").1, session);

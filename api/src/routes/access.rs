@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn path_that_only_resembles_reserved_prefix_is_public() {
+    fn private_path_prefixes_match_only_whole_segments() {
         assert!(
             ["/", "/entri2/0", "/mejaku/0", "/api/v10", "/log/keys", "/lapor/1/ppwp"]
                 .into_iter()

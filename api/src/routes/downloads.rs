@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn body_holds_guard_until_last_chunk() {
+    async fn download_guard_is_held_until_the_last_chunk_is_read() {
         let kept = Arc::new(());
         let bytes: Vec<u8> = (0..=u8::MAX).cycle().take(2 * DOWNLOAD_PART_BYTES + 1).collect();
         let mut body = with_guard(Body::from(bytes.clone()), Arc::clone(&kept));

@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn part_keys_are_distinct_and_deterministic() {
+    fn each_chunk_gets_a_distinct_deterministic_idempotency_key() {
         let key = RequestKey([3; 16]);
         assert_eq!(part_key(key, 0), key);
         assert_ne!(part_key(key, 1), part_key(key, 2));

@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn complaints_path_allows_only_post_without_a_token() {
+    fn complaints_path_needs_a_token_except_for_post() {
         let route = Some(OfficerCall::FileComplaint.route().path);
         let path = "/api/v1/stations/3175091001087/complaints";
         assert_eq!(required_access(route, &Method::POST, path), Access::Anonymous);

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn fingerprint_covers_method_path_precondition_and_body() {
+    fn different_requests_have_different_fingerprints() {
         let body = serde_json::json!({"a": 1, "b": 2});
         let base = fingerprint("PUT", "/x", Some(Precondition::Absent), &body);
         let reordered = serde_json::json!({"b": 2, "a": 1});

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slow_request_log_counts_the_lines_that_it_suppresses() {
+    fn slow_request_log_counts_suppressed_lines() {
         let (slow, began) = (SlowRequests::default(), Instant::now());
         let logged = (0..1_000).filter(|_| slow.admit(began).is_some()).count();
         assert_eq!(logged, 10);

@@ -171,7 +171,7 @@ fn ods_sheet_keeps_row_numbers_and_full_codes() {
 }
 
 #[test]
-fn count_accepts_only_unambiguous_numbers() {
+fn count_parser_accepts_only_unambiguous_numbers() {
     for (text, separator, count) in [
         ("100.0", b',', 100),
         ("100,00", b';', 100),
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn rejected_row_reads_back_unchanged_from_the_file_of_rejects(name in "[=a;,'\" ]{1,12}") {
+    fn rejected_row_round_trips_through_the_rejects_file(name in "[=a;,'\" ]{1,12}") {
         let write = |records: &[Vec<String>]| {
             let mut writer = csv::Writer::from_writer(Vec::new());
             records.iter().try_for_each(|record| writer.write_record(record)).unwrap();
@@ -233,7 +233,7 @@ proptest! {
 }
 
 #[test]
-fn second_header_is_accepted_only_if_it_has_the_same_columns() {
+fn second_header_row_must_match_the_first() {
     for same in ["KODE,Nama:,SUARA", "code, nama ,suara", "kode,nama,suara,"] {
         assert_eq!(rows(CLEAN.replace("1234\n", &format!("1234\n{same}\n"))), expected(), "{same}");
     }
@@ -256,7 +256,7 @@ fn second_header_is_accepted_only_if_it_has_the_same_columns() {
 }
 
 #[test]
-fn sum_row_is_skipped_when_keys_are_words() {
+fn totals_row_is_skipped_but_account_named_total_is_kept() {
     let shape =
         Shape { columns: vec![Column::required(&["akun"]), Column::required(&["peran"])], skips_sums: false };
     let input =

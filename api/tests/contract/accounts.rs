@@ -63,7 +63,7 @@ async fn one_time_code_is_reusable_only_with_same_idempotency_key() {
 }
 
 #[tokio::test]
-async fn correct_code_signs_in_from_rate_limited_address() {
+async fn valid_one_time_code_is_accepted_from_a_rate_limited_address() {
     let world = World::new().await;
     let made = created(&world, "admin", "kpps-1", "officer", STATION).await;
     for other in 0..api_contract::limits::FAILURES_PER_ADDRESS_MAX {
@@ -76,7 +76,7 @@ async fn correct_code_signs_in_from_rate_limited_address() {
 }
 
 #[tokio::test]
-async fn admin_creates_changes_resets_and_disables_accounts() {
+async fn admin_manages_the_account_lifecycle() {
     let world = World::new().await;
     let admin = world.token("admin").await;
     created(&world, "admin", "kpps-1", "officer", STATION).await;
@@ -109,7 +109,7 @@ async fn admin_creates_changes_resets_and_disables_accounts() {
 }
 
 #[tokio::test]
-async fn replayed_account_creation_omits_the_code() {
+async fn retried_account_creation_does_not_return_the_one_time_code() {
     let world = World::new().await;
     let admin = world.token("admin").await;
     let key = uuid();

@@ -44,7 +44,7 @@ async fn unread_responses_are_limited_per_address() {
 }
 
 #[tokio::test]
-async fn waiting_reads_are_limited_per_address() {
+async fn long_polls_are_limited_per_address() {
     let world = World::new().await;
     let path = format!("/api/v1/changes?after={}&min_index=1&wait_ms=30000", world.node.index());
     let mut waiting = Vec::new();
@@ -59,7 +59,7 @@ async fn waiting_reads_are_limited_per_address() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn waiting_feed_clients_share_one_read_per_log_entry() {
+async fn change_feed_long_polls_share_one_read_per_log_entry() {
     const WAITING: usize = 50;
     let world = Arc::new(World::new().await);
     let token = world.token("petugas").await;
@@ -136,7 +136,7 @@ async fn poll_interval_for_clients_grows_under_load() {
 }
 
 #[tokio::test]
-async fn long_contest_list_takes_a_download_slot() {
+async fn large_contest_list_counts_against_the_download_limit() {
     let world = World::new().await;
     let mut long = super::world::contest("panjang", "0");
     let option = |order: u32| json!({"id": format!("o{order}"), "name": "x".repeat(100), "order": order});

@@ -50,7 +50,7 @@ async fn report(world: &World, token: &str, sha256: &Value) {
 }
 
 #[tokio::test]
-async fn upload_as_octet_stream_gets_its_type_from_the_bytes() {
+async fn media_type_of_octet_stream_upload_is_detected_from_content() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let reply = upload(&world, &token, "application/octet-stream", image_as(ImageFormat::Jpeg, 7)).await;
@@ -58,7 +58,7 @@ async fn upload_as_octet_stream_gets_its_type_from_the_bytes() {
 }
 
 #[tokio::test]
-async fn attachment_is_served_once_a_form_names_it() {
+async fn attachment_is_served_only_when_referenced_by_a_form() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let reply = upload(&world, &token, "Image/JPEG; q=1", image_as(ImageFormat::Jpeg, 7)).await;

@@ -162,7 +162,7 @@ async fn malformed_known_parameters_are_400_and_unknown_ones_ignored() {
 }
 
 #[tokio::test]
-async fn unknown_paths_and_codes_are_404_problems() {
+async fn unknown_path_or_resource_is_404() {
     let world = World::new().await;
     for path in [
         "/api/v1/nothing",

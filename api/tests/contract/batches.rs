@@ -21,7 +21,7 @@ async fn send(world: &World, token: &str, items: &Value) -> Reply {
 }
 
 #[tokio::test]
-async fn batch_results_match_single_puts_in_order() {
+async fn batch_returns_one_status_per_item_in_request_order() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let keys: Vec<String> = (0..8).map(|_| uuid()).collect();
@@ -94,7 +94,7 @@ async fn malformed_batch_is_refused_whole() {
 }
 
 #[tokio::test]
-async fn fully_refused_batch_is_200_with_a_problem_per_item() {
+async fn batch_is_200_even_if_every_item_is_refused() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let items = json!([item(&uuid(), STATION, 0, &form()), item(&uuid(), SECOND, 0, &form())]);

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use super::world::{STATION, World, call, form, refused, tally};
 
 #[tokio::test]
-async fn every_response_names_node_and_index() {
+async fn every_response_has_node_and_index_headers() {
     let world = World::new().await;
     let index = world.node.index().to_string();
     for (router, path) in [
@@ -46,7 +46,7 @@ async fn unknown_path_gets_an_html_404_only_for_browsers() {
 }
 
 #[tokio::test]
-async fn index_header_matches_the_view_of_a_lagging_node() {
+async fn index_header_on_a_lagging_node_matches_the_data_served() {
     let world = World::new().await;
     world.node.lag();
     let then = world.node.index().to_string();

@@ -191,7 +191,7 @@ async fn complaint_is_answered_once_by_official_in_scope() {
 }
 
 #[tokio::test]
-async fn shed_complaint_gets_longer_retry_after() {
+async fn complaint_refused_under_overload_gets_a_long_retry_after() {
     let world = World::reported().await;
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::Overloaded { retry_after_s: 1 });
     let shed = complain(&world, 1, "x").await;

@@ -58,7 +58,7 @@ async fn echo_match(request: Request, next: Next) -> Response {
 }
 
 #[tokio::test]
-async fn each_route_is_served_only_on_the_listeners_that_it_declares() {
+async fn routes_are_served_only_on_declared_listeners() {
     let world = World::new().await;
     let bearer = format!("Bearer {}", world.token("admin").await);
     let routers = [api::public_router, api::officer_router, api::ops_router].map(|build| build(&world.api));
@@ -74,7 +74,7 @@ async fn each_route_is_served_only_on_the_listeners_that_it_declares() {
 }
 
 #[tokio::test]
-async fn missing_bearer_token_is_401_only_on_routes_that_require_one() {
+async fn missing_bearer_token_is_401_only_on_protected_routes() {
     let world = World::new().await;
     for route in rows() {
         for (listener, access) in route.listeners {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::world::{FAR, SECOND, STATION, World, form, misread, refused, tally};
 
 #[tokio::test]
-async fn search_finds_names_codes_and_station_numbers() {
+async fn search_finds_places_by_name_or_code() {
     let world = World::new().await;
     let early = world.get("/api/v1/search?q=cibubur").await;
     refused(&early, 503, "overloaded");

@@ -50,7 +50,7 @@ impl Stream {
 }
 
 #[tokio::test]
-async fn event_stream_sends_results_at_once_and_on_change() {
+async fn event_stream_sends_current_results_then_updates() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     world.publisher.round().unwrap();

@@ -21,7 +21,7 @@ async fn file(world: &World, path: &str, headers: &[(&str, &str)]) -> (u16, Head
 }
 
 #[tokio::test]
-async fn exports_have_file_name_type_length_and_etag() {
+async fn every_export_format_has_download_headers() {
     let world = World::counted().await;
     for (ending, media_type) in [
         ("csv", "text/csv; charset=utf-8; header=present"),

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::world::{Reply, STATION, WITHOUT_SHORT_PATH, World, form, raw, uuid};
 
 #[test]
-fn write_tests_also_pass_when_forms_go_through_the_router() {
+fn write_api_tests_pass_with_the_fast_path_disabled() {
     let modules = ["bad_bodies::", "bad_input::", "batches::", "idempotency::", "statuses::"];
     let mut tests = Command::new(std::env::current_exe().unwrap());
     let output = tests.args(modules).env(WITHOUT_SHORT_PATH, "1").output().unwrap();

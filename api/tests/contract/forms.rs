@@ -55,7 +55,7 @@ async fn form_list_filters_by_state_flag_and_region() {
 }
 
 #[tokio::test]
-async fn request_outcome_is_visible_to_owner_admin_and_auditor() {
+async fn request_outcome_is_hidden_from_other_unprivileged_accounts() {
     let world = World::new().await;
     let officer = world.token("petugas").await;
     let key = uuid();

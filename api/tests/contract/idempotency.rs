@@ -24,7 +24,7 @@ async fn retried_write_applies_once_and_replays_response() {
 }
 
 #[tokio::test]
-async fn retry_with_same_key_is_replayed_even_if_its_revision_is_stale() {
+async fn retry_returns_the_original_response_despite_a_later_write() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let key = uuid();

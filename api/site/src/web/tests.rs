@@ -160,7 +160,7 @@ fn village_page_shows_the_state_of_each_station() {
 }
 
 #[test]
-fn form_page_shows_paper_layout_and_history() {
+fn form_page_shows_every_section_and_the_revision_history() {
     let country = counted();
     let code: StationCode = station("1101011001001");
     let mut wrong = form([103, 41, 29]);
@@ -224,7 +224,7 @@ async fn get(country: &Arc<Country>, path: &str, tag: &str) -> (StatusCode, Stri
 }
 
 #[tokio::test]
-async fn routes_serve_the_same_pages_without_a_publisher() {
+async fn pages_are_rendered_on_request_without_a_publisher() {
     let country = counted();
     let (status, tag, shown) = get(&country, "/ppwp/11", "").await;
     assert_eq!((status, shown), (StatusCode::OK, page(&country, "/ppwp/11")));
@@ -275,7 +275,7 @@ async fn proof_pages_explain_a_missing_transparency_log() {
 }
 
 #[tokio::test]
-async fn verify_page_explains_the_proof_in_ten_sentences() {
+async fn verification_page_has_a_ten_sentence_explanation() {
     let (_, _, shown) = get(&counted(), "/periksa", "").await;
     let (before, after) = shown.split_once("id=\"sepuluh\"").unwrap();
     assert!(before.contains("belum punya catatan publik"), "without a log, the warning comes first: {shown}");
@@ -296,7 +296,7 @@ async fn status_page_shows_members_leader_and_lag() {
 }
 
 #[tokio::test]
-async fn receipt_page_checks_the_code_against_its_revision() {
+async fn receipt_page_confirms_only_matching_receipt_codes() {
     let (country, code) = (Country::new(), station_codes()[0]);
     country.report(code, form([100, 40, 27]));
     let digest = country.local().unwrap().tally(&ppwp(), code).unwrap().unwrap().digest;

@@ -106,7 +106,7 @@ fn form_with_200_options_fits_two_messages() {
 }
 
 #[test]
-fn mac_check_needs_the_same_option_ids_and_secret() {
+fn mac_check_fails_with_wrong_option_ids_or_wrong_secret() {
     let reordered = read(&[ONE], &["100027", "100025", "100026"]).unwrap();
     assert_eq!(reordered.submission.form.votes, [7, 202, 38]);
     assert_eq!(read(&[ONE], &["100025", "100026", "100028"]), None);
@@ -129,7 +129,7 @@ fn sms_parser_detects_damage_but_ignores_white_space() {
 
 proptest! {
     #[test]
-    fn write_round_trips_through_messages(
+    fn form_submission_round_trips_through_sms(
         boxes in prop::array::uniform25(0_u32..100_000),
         votes in vec(0_u32..1_000, 0..120),
         known in any::<[bool; 4]>(),

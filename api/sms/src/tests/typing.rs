@@ -81,7 +81,7 @@ fn app_secret_is_derived_from_the_sms_key_at_feature_level_9() {
 }
 
 #[test]
-fn spelling_variants_parse_to_same_form() {
+fn typed_form_is_parsed_despite_spelling_variants() {
     let expected = Form {
         votes: vec![201, 41, 0],
         valid: Some(242),
@@ -133,7 +133,7 @@ fn single_typo_never_yields_a_wrong_form() {
 }
 
 #[test]
-fn every_rejection_fits_one_message() {
+fn every_rejection_text_fits_in_one_sms() {
     let long = "9".repeat(200);
     for rejection in [
         Rejection::Unknown,

@@ -36,7 +36,7 @@ async fn complaint_form_works_without_scripts() {
 }
 
 #[tokio::test]
-async fn refused_complaint_keeps_typed_input() {
+async fn complaint_form_keeps_user_input_after_an_error() {
     let world = World::reported().await;
     let mut browser = Browser::new(&world.officer);
     let fields = [("jenis", "other"), ("kotak", ""), ("angka", "9<1"), ("teks", "<b>tebal</b>")];

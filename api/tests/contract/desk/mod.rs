@@ -78,7 +78,7 @@ async fn session_cookie_works_only_in_back_office() {
 }
 
 #[tokio::test]
-async fn pages_check_role_and_send_security_headers() {
+async fn pages_are_restricted_by_role() {
     let world = World::reported().await;
     for username in ["admin", "pengesah", "pembaca", "petugas", "pemantau"] {
         let mut browser = signed_in(&world, username).await;

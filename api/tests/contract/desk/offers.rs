@@ -25,7 +25,7 @@ fn rows(page: &str) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn reviewer_is_offered_only_unread_forms_in_scope() {
+async fn reviewer_is_not_offered_reviewed_or_out_of_scope_forms() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let home = reader.get("/meja/").await.text;

@@ -76,7 +76,7 @@ async fn sign_in_by_code_can_be_retried_after_a_lost_response() {
 }
 
 #[tokio::test]
-async fn spaces_around_a_password_belong_to_it() {
+async fn passwords_are_not_trimmed() {
     let world = World::new().await;
     let (profile, spaced) = ("/meja/profil", " kata sandi dengan spasi ");
     let mut browser = signed_in(&world, "pembaca").await;
@@ -229,7 +229,7 @@ async fn bytes(world: &World, path: &str, cookie: &str) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn admin_starts_page_reload_and_attachment_rescan() {
+async fn admin_can_start_maintenance_tasks() {
     let world = World::new().await;
     let mut admin = signed_in(&world, "admin").await;
     let page = "/meja/perawatan";

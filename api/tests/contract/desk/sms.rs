@@ -75,7 +75,7 @@ async fn sms_page_shows_gateway_status_and_rejected_messages() {
 }
 
 #[tokio::test]
-async fn sms_code_shown_in_back_office_can_submit_a_partial_form() {
+async fn sms_code_issued_in_back_office_authorises_a_submission() {
     let world = with_sms().await;
     let (mut admin, gateway) = (signed_in(&world, "admin").await, world.token("gerbang").await);
     let send = async |code: &str| {
@@ -100,7 +100,7 @@ async fn sms_code_shown_in_back_office_can_submit_a_partial_form() {
 }
 
 #[tokio::test]
-async fn gateway_account_opens_only_home_and_profile() {
+async fn gateway_account_can_access_only_home_and_profile_pages() {
     let world = with_sms().await;
     let mut gateway = signed_in(&world, "gerbang").await;
     for (path, _) in PAGES {

@@ -119,7 +119,7 @@ async fn page_for_a_second_reading_hides_the_stored_numbers() {
 }
 
 #[tokio::test]
-async fn reading_resent_after_lost_response_applies_once() {
+async fn review_retried_after_a_lost_response_is_recorded_only_once() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     *world.node.submit_fault.lock().unwrap() = Some(SubmitError::DiskFull);
@@ -137,7 +137,7 @@ async fn reading_resent_after_lost_response_applies_once() {
 }
 
 #[tokio::test]
-async fn typed_reading_survives_end_of_session() {
+async fn review_input_is_kept_when_the_session_ends() {
     let world = reported().await;
     let mut reader = signed_in(&world, "pembaca").await;
     let path = format!("/meja/formulir/ppwp/{STATION}/baca");
@@ -163,7 +163,7 @@ async fn typed_reading_survives_end_of_session() {
 }
 
 #[tokio::test]
-async fn certifier_can_hold_and_release_forms_and_certify_in_bulk() {
+async fn certifier_can_certify_forms_in_bulk() {
     let world = reported().await;
     let page = format!("/meja/formulir/ppwp/{STATION}");
     let steps = format!("{page}/langkah");
