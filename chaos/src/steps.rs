@@ -92,7 +92,7 @@ mod tests {
     use crate::checkers::readings::life::Role;
 
     #[test]
-    fn view_of_form_reflects_newest_response() {
+    fn form_snapshot_reflects_newest_response() {
         let asked = |by, action| FormStepRequest { by, role: Role::Chief, seen: 0, action };
         let mut snapshot = FormSnapshot::default();
         snapshot.learn(&asked(7, FormAction::Write { value: 5, reason: false }), "reported", 1);

@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn setting_an_obstacle_twice_reports_one_change() {
+    fn setting_leadership_obstacle_is_idempotent() {
         let obstacles = Obstacles::default();
         assert!(!obstacles.has(Obstacle::Clock));
         assert_eq!(obstacles.set(Obstacle::Clock, true), (true, false));

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn follower_age_includes_leader_age() {
+    async fn follower_staleness_includes_leader_staleness() {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn delayed_pulse_does_not_underestimate_age() {
+    async fn staleness_includes_network_delay() {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         leader.acknowledged(runtime::now());
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn follower_age_grows_until_it_applies_the_leaders_entries() {
+    async fn follower_staleness_resets_only_after_catching_up() {
         let ((writer, leader), (learner, follower), echo) = (node(), node(), Echo::default());
         let beat = || {
             leader.acknowledged(runtime::now());
@@ -244,7 +244,7 @@ mod tests {
 
     /// A node starts after the leader has lost its majority. It must not report its own uptime as the age.
     #[tokio::test(start_paused = true)]
-    async fn confirmation_before_node_start_leaves_age_unknown() {
+    async fn staleness_is_unknown_if_leader_lost_quorum_before_node_started() {
         let ((_one, leader), echo) = (node(), Echo::default());
         pass(500).await;
         leader.acknowledged(runtime::now());
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn stamp_from_before_restart_is_ignored() {
+    async fn echoed_timestamp_from_before_restart_is_ignored() {
         let ((_one, leader), echo) = (node(), Echo::default());
         leader.acknowledged(runtime::now());
         let (_other, earlier) = node();

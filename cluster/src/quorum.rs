@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_for_quorum_counts_only_live_voters() {
+    fn only_live_voters_count_towards_quorum() {
         let check = |voters: &[u64], alive: &[u64]| {
             missing_for_quorum(&voters.iter().copied().collect(), &alive.iter().copied().collect())
         };

@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn recovery_from_edge_reports_possible_loss() {
+    fn recovery_from_edge_node_warns_of_data_loss() {
         let mut edge = survivor(9, 3, (3, 91));
         edge.identity.edge = true;
         let plan = plan(&[edge]).unwrap();

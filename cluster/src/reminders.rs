@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn condition_is_logged_once_per_interval() {
+    async fn repeated_log_message_is_limited_to_once_per_interval() {
         let reminders = Reminders::default();
         assert_eq!([1, 1, 2].map(|key| reminders.due(key)), [true, false, true]);
         assert_eq!((0..1_000).filter(|key| reminders.due(*key)).count(), KEYS_MAX - 2);

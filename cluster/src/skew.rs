@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_counts_as_reached_once_most_clocks_reach_it() {
+    fn majority_time_is_latest_time_reached_by_most_clocks() {
         let cases: [(&[u64], usize, Option<u64>); 6] = [
             (&[], 1, None),
             (&[], 3, None),
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn clock_deviation_needs_majority_of_clocks() {
+    fn clock_deviation_is_measured_from_median_of_voters() {
         let cases: [(&[i64], usize, Option<i64>); 9] = [
             (&[], 1, Some(0)),
             (&[], 3, None),

@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn disk_level_follows_free_space_with_hysteresis() {
+    fn disk_pressure_follows_free_space_with_hysteresis() {
         let small = |free| Space { free_bytes: free, total_bytes: 1_000 };
         let large = |free| Space { free_bytes: free, total_bytes: 1 << 42 };
         let cases = [

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn full_queue_waits_for_free_slot_until_deadline() {
+    async fn request_waits_for_queue_slot_until_deadline() {
         let queue = Queue::default();
         let deadline = later(runtime::now(), 1_000);
         let mut taken = Vec::new();

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn later_matching_hash_clears_difference() {
+    fn hash_mismatch_is_cleared_by_later_match() {
         let voters = BTreeSet::from([1, 2, 3]);
         let reported =
             [(1, &[(10, 5), (20, 9)][..]), (2, &[(10, 5), (20, 9)][..]), (3, &[(10, 6), (20, 9)][..])];
@@ -112,7 +112,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn node_differs_exactly_when_majority_has_another_hash(values in proptest::collection::vec(0_u128..3, 1..8)) {
+        fn node_diverges_only_if_outvoted_on_hash(values in proptest::collection::vec(0_u128..3, 1..8)) {
             let voters: BTreeSet<u64> = (0..).take(values.len()).collect();
             let all: BTreeMap<u64, HashHistory> =
                 (0..).zip(&values).map(|(node, value)| (node, HashHistory::from([(1, *value)]))).collect();

@@ -272,7 +272,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn slow_round_trip_reduces_provable_clock_offset() {
+    async fn clock_offset_lower_bound_subtracts_half_the_round_trip() {
         let hello = |clock_ms| Hello { clock_ms, ..Hello::default() };
         let report = PeerReport::new(hello(5_100), 1_000, Duration::from_millis(200));
         assert_eq!((report.clock_offset_ms, report.clock_offset_at_least_ms()), (4_000, Some(3_900)));

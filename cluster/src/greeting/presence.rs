@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn growing_lag_is_logged_once_it_exceeds_a_minute() {
+    async fn follower_lag_is_logged_when_growing_and_over_one_minute() {
         let presence = Presence::default();
         let minutes = [(0, 1_000), (900, 1_500), (1_600, 2_500), (1_700, 3_500)];
         let mut reported = Vec::new();

@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn leader_changes_count_once_per_new_term() {
+    fn each_new_term_counts_as_one_leader_change() {
         let leaderships = Leaderships::default();
         for (term, changes) in [(7, 0), (7, 0), (8, 1), (8, 1), (12, 2), (12, 2)] {
             leaderships.note(term, NodeId(term % 3), || LogTime(100));

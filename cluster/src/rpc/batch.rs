@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn split_append_has_contiguous_parts_within_limit() {
+    fn oversized_append_is_split_into_contiguous_parts() {
         let limit = BatchLimit::default();
         limit.failed(APPEND_BYTES_MAX);
         let sizes = [20_000, 20_000, 5_000, 200_000, 100, 100];

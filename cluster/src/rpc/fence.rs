@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn peer_may_lose_uncommitted_entry_of_earlier_term() {
+    fn peer_is_not_fenced_for_losing_uncommitted_entry_of_earlier_term() {
         let fence = Fence::default();
         fence.acknowledged(&peer(1), 3, 10, 4);
         assert_eq!(fence.denied(&peer(1), 5, 7), None);

@@ -226,7 +226,7 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_attachments_are_counted_without_blocking_membership_changes() {
+async fn lost_attachments_do_not_block_membership_changes() {
     let mut world = World::of(3).await;
     define_election(&world.node(1)).await;
     let leader = world.node(world.leader().await);

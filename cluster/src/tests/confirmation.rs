@@ -15,7 +15,7 @@ fn term(node: &Node) -> u64 {
 /// A leader that is deposed during a pause must not accept earlier responses as a confirmation (`rakit-chaos live
 /// pauses --seed 12`).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn deposed_leader_is_not_confirmed() {
+async fn deposed_leader_cannot_confirm_leadership() {
     let world = World::of(3).await;
     let before = world.leader().await;
     let (leader, led) = (world.node(before), term(&world.node(before)));
@@ -31,7 +31,7 @@ async fn deposed_leader_is_not_confirmed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leader_without_majority_is_not_confirmed() {
+async fn leader_without_majority_cannot_confirm_leadership() {
     let world = World::of(3).await;
     let leader = world.leader().await;
     let led = term(&world.node(leader));

@@ -60,7 +60,7 @@ fn differing(node: &Cluster<store::MemoryEngine>) -> Vec<NodeId> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn tampered_row_quarantines_only_that_node() {
+async fn only_node_with_tampered_row_is_quarantined() {
     let (world, wrong) = tampered(settings).await;
     point(&world).await;
     until("it knows", || world.node(wrong).quarantine().is_some()).await;
@@ -101,7 +101,7 @@ async fn diverged_leader_transfers_leadership() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn scrubber_detects_tampered_row_without_reads() {
+async fn background_scrubber_detects_tampered_row() {
     let scrub = Scrub { interval: Duration::from_millis(50), ..Scrub::default() };
     let (world, wrong) = tampered(|id| Settings { scrub, ..settings(id) }).await;
     until("the scrubber found it", || world.node(wrong).quarantine().is_some()).await;

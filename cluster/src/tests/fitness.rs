@@ -113,7 +113,7 @@ async fn peer_restored_from_old_copy_is_fenced_and_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn node_refuses_feature_level_that_its_release_lacks() {
+async fn node_refuses_unsupported_feature_level() {
     let world = World::of(3).await;
     let node = world.node(world.leader().await);
     assert_refused(node.raise_level(LEVEL_NEWEST + 1).await, "upgrade");
@@ -156,7 +156,7 @@ async fn learner_with_outdated_release_is_never_promoted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn promoting_existing_voter_succeeds_even_when_offline() {
+async fn promoting_existing_voter_succeeds_even_if_voter_is_offline() {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let gone = world.follower().await;
@@ -166,7 +166,7 @@ async fn promoting_existing_voter_succeeds_even_when_offline() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leader_transfers_leadership_when_flushing_its_state_stalls() {
+async fn stalled_state_flush_triggers_leadership_transfer() {
     let mut world = World::of(3).await;
     let id = world.follower().await;
     world.kill(id).await;

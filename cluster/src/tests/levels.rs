@@ -39,7 +39,7 @@ fn has_noted(node: &Cluster<MemoryEngine>) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_above_active_level_never_enters_log() {
+async fn command_above_active_feature_level_never_enters_log() {
     let world = World::of(3).await;
     let command = Command::NoteStart { node: NodeId(1), release: "later".into() };
     let started = Item { request: None, command };

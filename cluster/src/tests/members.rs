@@ -113,7 +113,7 @@ async fn membership_change_without_live_majority_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn edge_serves_reads_but_cannot_vote_or_write() {
+async fn edge_node_serves_reads_but_cannot_vote_or_write() {
     let mut world = World::of(3).await;
     let leader = world.node(world.leader().await);
     let id = leader.allocate_node().await.unwrap().0;

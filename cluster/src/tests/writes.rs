@@ -63,7 +63,7 @@ async fn at_newest_level() -> World<MemoryDisk> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn concurrent_writes_share_flushes_without_mixing_answers() {
+async fn concurrent_writes_share_fsyncs() {
     let world = at_newest_level().await;
     let (leader, follower) = (world.node(world.leader().await), world.node(world.follower().await));
     let before = leader.log().statistics().fsyncs;

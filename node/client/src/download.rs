@@ -302,7 +302,7 @@ mod tests {
     const NONE: &str = "404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
 
     #[tokio::test]
-    async fn download_fails_over_and_prefers_the_working_node() {
+    async fn download_sticks_to_working_node_after_failover() {
         let folder = tempfile::tempdir().expect("a folder");
         let ((full, refused), (able, given)) = (node(&[FULL]).await, node(&[FILE]).await);
         let transport = HttpTransport::new(None).expect("a transport");

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_line_shows_total_rate_and_time_left() {
+    fn progress_line_estimates_time_left() {
         let numbers = |done, total| {
             let line = progress_line("", done, total, Duration::from_secs(20));
             line.split(|letter: char| !letter.is_ascii_digit())

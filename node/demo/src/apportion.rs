@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn differences_of_cumulative_shares_add_up_to_total() {
+    fn rounded_shares_add_up_to_total() {
         let weights = [3_u64, 0, 7, 1, 900, 12];
         let whole: u64 = weights.iter().sum();
         let mut before = 0;
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn golden_step_visits_every_position() {
+    fn golden_ratio_stride_visits_every_index() {
         for length in [1_u64, 2, 3, 10, 617, 1000, 3205] {
             let step = golden_step(length);
             let mut places: Vec<u64> = (0..length).map(|turn| turn * step % length).collect();
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn draws_are_distinct_and_within_bounds() {
+    fn random_draws_are_distinct_and_within_bounds() {
         let draws: std::collections::BTreeSet<u64> = (0..1000).map(|name| draw(7, name, 1)).collect();
         assert_eq!(draws.len(), 1000);
         assert!((0..1000).all(|name| (5..=9).contains(&draw_between(7, name, 2, (5, 9)))));

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn curve_rises_from_none_to_all_stations() {
+    fn arrival_curve_rises_from_zero_to_all_stations() {
         let curve = Curve::shipped().unwrap();
         assert_eq!(curve.length_ms(), 24 * 3600 * 1000);
         for stations in [1, 999, 823_366] {

@@ -246,7 +246,7 @@ mod tests {
     use node_setup::failure::Exit;
 
     #[test]
-    fn directory_is_locked_and_keeps_its_settings() {
+    fn reopened_demo_directory_keeps_original_settings() {
         let parent = tempfile::tempdir().unwrap();
         let path = parent.path().join("demo");
         let password = {
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn demo_refuses_a_directory_that_it_did_not_create() {
+    fn demo_refuses_unrelated_directory() {
         let other = tempfile::tempdir().unwrap();
         durable::write(&other.path().join("tesis.txt"), b"x", Access::Everyone).unwrap();
         assert_eq!(Directory::open(other.path(), None, None).unwrap_err().exit, Exit::Precondition);

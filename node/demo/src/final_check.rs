@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_agree_only_on_the_same_votes_and_hash() {
+    fn final_check_fails_if_votes_or_hashes_differ() {
         let votes = [1, 2, 3];
         let two = [result(0, Some(votes), Some("a")), result(1, Some(votes), Some("a"))];
         let with = |third: NodeResult| FinalComparison { index: 7, nodes: [&two[..], &[third]].concat() };
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn common_index_is_chosen_by_node_count_then_by_recency() {
+    fn final_check_uses_newest_index_shared_by_most_nodes() {
         let reported = |indexes: &[u64]| indexes.iter().map(|index| (*index, "h".to_owned())).collect();
         assert_eq!(common_index(&[reported(&[1, 3, 5]), reported(&[2, 3, 4]), reported(&[3, 6])]), 3);
         assert_eq!(common_index(&[reported(&[7, 8]), reported(&[7, 8]), reported(&[])]), 8);

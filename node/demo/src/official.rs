@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn provinces_add_up_to_the_nation() {
+    fn province_votes_add_up_to_national_result() {
         let register = Register::shipped().unwrap();
         let provinces = per_province(&register).unwrap();
         let sum = |option: usize| provinces.iter().map(|votes| votes[option]).sum::<u64>();

@@ -63,7 +63,7 @@ fn by_code(stations: impl IntoIterator<Item = StationForm>) -> BTreeMap<StationC
 }
 
 #[test]
-fn every_province_ends_at_its_official_votes() {
+fn generated_forms_add_up_to_official_result_of_every_province() {
     let register = Register::shipped().unwrap();
     let (_, contest) = remote::contest(false).unwrap();
     let mut nation: Votes = [0; 3];
@@ -89,7 +89,7 @@ fn every_province_ends_at_its_official_votes() {
 }
 
 #[test]
-fn provinces_end_at_official_votes_with_any_seed() {
+fn generated_forms_add_up_to_official_result_for_any_seed() {
     let register = Register::shipped().unwrap();
     let official = official::per_province(&register).unwrap();
     for seed in [0, 1, 77, u64::MAX] {
@@ -109,7 +109,7 @@ fn provinces_end_at_official_votes_with_any_seed() {
 }
 
 #[test]
-fn samples_are_nested_and_cover_all_provinces() {
+fn larger_station_sample_includes_smaller_sample() {
     let register = Register::shipped().unwrap();
     let small = sample(&register, 2_000);
     assert_eq!(small.len(), 2_000);
@@ -122,7 +122,7 @@ fn samples_are_nested_and_cover_all_provinces() {
 }
 
 #[test]
-fn early_forms_come_from_provinces_proportionally() {
+fn early_forms_are_spread_in_proportion_to_province_size() {
     let register = Register::shipped().unwrap();
     let early = sample(&register, 4_000);
     let jabar = early.keys().filter(|code| code.number() / 100_000_000_000 == 32).count();
@@ -130,7 +130,7 @@ fn early_forms_come_from_provinces_proportionally() {
 }
 
 #[test]
-fn staggering_reorders_forms_so_that_first_place_changes() {
+fn staggered_arrival_changes_leading_candidate_during_count() {
     let register = Register::shipped().unwrap();
     let arriving: Vec<StationForm> = Play::new(&register, SEED).unwrap().staggered(2_000, SEED).collect();
     let leader = |forms: &[StationForm]| {

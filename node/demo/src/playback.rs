@@ -281,7 +281,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn night_clock_runs_from_noon_to_noon() {
+    fn simulated_election_clock_runs_from_noon_to_noon() {
         assert_eq!(night_clock(0), "14 Feb 12.00 WIB");
         assert_eq!(night_clock(7 * 3_600_000 + 20 * 60_000), "14 Feb 19.20 WIB");
         assert_eq!(night_clock(12 * 3_600_000), "15 Feb 00.00 WIB");

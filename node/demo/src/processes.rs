@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn manually_started_node_gets_its_pid_file() {
+    async fn pid_file_is_updated_for_manually_started_node() {
         let parent = tempfile::tempdir().unwrap();
         let directory = directory(parent.path());
         let mut watch = Watch::new(&directory).unwrap();

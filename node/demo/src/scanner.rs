@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn scanner_passes_only_the_demo_pictures() {
+    async fn stub_virus_scanner_accepts_only_demo_pictures() {
         let list = AllowList::default();
         list.allow(b"own");
         let address = list.listen().await.unwrap();

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn encoding_and_separator_do_not_change_contests() {
+    fn candidate_list_parses_identically_across_csv_dialects() {
         let variants: [Vec<u8>; 6] = [
             format!("sep=;\r\n{}", LIST.replace(',', ";").replace('\n', "\r\n")).into(),
             format!("\u{feff}DAFTAR CALON TETAP\n\n{LIST},,,\n\n").into(),

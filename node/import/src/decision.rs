@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn row_is_unchanged_if_the_stored_form_has_its_digest() {
+    fn row_matching_stored_digest_counts_as_unchanged() {
         let equal = refused(412, "stale-revision", &json!({"digest": DIGEST, "current_revision": 1}));
         assert_eq!(decision(equal, false), ended(RowStatus::Unchanged, None, &[]));
         let other = refused(412, "stale-revision", &json!({"digest": "bb", "current_revision": 1}));
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn confirmation_is_requested_only_once() {
+    fn row_is_refused_if_server_demands_confirmation_twice() {
         let flags = json!({"flags": [
             {"rule": "R07", "severity": "hold", "message": "", "fields": []},
             {"rule": "R08", "severity": "confirm", "message": "", "fields": []}]});
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn only_retryable_errors_are_resent() {
+    fn row_is_resent_only_after_retryable_error() {
         for (status, code) in [(503, "no-leader"), (503, "overloaded"), (429, "x")] {
             assert_eq!(decision(refused(status, code, &json!({})), false), RowDecision::Unknown);
         }

@@ -128,7 +128,7 @@ mod tests {
         7563636573736f725f73696c656e7400000001000000046e6f64650000000132";
 
     #[test]
-    fn refusal_carries_code_only_for_peers_that_support_it() {
+    fn refusal_omits_error_code_for_older_peers() {
         let refusal = Err(OperateError::Precondition(texts::successor_silent(2)));
         let as_text = Err(OperateError::Precondition(texts::verbatim("node 2 does not answer")));
         assert_eq!(encode_response(&refusal, false), encode_response(&as_text, true));

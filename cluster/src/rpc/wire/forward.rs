@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forwarded_groups_match_golden_bytes() {
+    fn batches_of_forwarded_frames_match_golden_bytes() {
         let frames = [Bytes::from_static(b"ab"), Bytes::new()];
         for (kind, golden) in [
             (Kind::ForwardRequests, "01180000000eb579d1cc0000000200000002616200000000"),

@@ -230,7 +230,7 @@ fn corrupt_frames_fail_with_specific_error() {
 }
 
 #[test]
-fn points_and_sums_frames_round_trip() {
+fn state_hash_frames_round_trip() {
     let reported = points::Points {
         quarantined: true,
         points: vec![store::HashPoint { index: 7, hash: 5 }, store::HashPoint { index: 9, hash: u128::MAX }],

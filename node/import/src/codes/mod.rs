@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_persist_in_an_owner_only_file() {
+    fn one_time_codes_persist_in_owner_only_file() {
         let directory = tempfile::tempdir().expect("a directory");
         let mut issued = CodeStore::open(directory.path()).expect("opens");
         let digest = issued.digest_for("kpps-1").expect("a code");
