@@ -46,7 +46,7 @@ fn token(answer: &Answer) -> String {
 }
 
 #[tokio::test]
-async fn imported_activation_code_opens_a_session_on_every_node() {
+async fn session_from_an_activation_code_is_valid_on_every_node() {
     let cluster = Cluster::with_register().await;
     let (table, codes) = (cluster.folder().join("akun.csv"), cluster.folder().join("kode"));
     let station = &stations()[0];
@@ -91,7 +91,7 @@ async fn imported_activation_code_opens_a_session_on_every_node() {
 }
 
 #[tokio::test]
-async fn form_is_reported_reviewed_and_certified_at_three_different_nodes() {
+async fn form_workflow_can_use_a_different_node_for_each_step() {
     let cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
     let station = &stations()[0];

@@ -132,7 +132,7 @@ async fn documented_api_examples_match_real_responses() {
 }
 
 #[test]
-fn example_check_detects_a_different_response() {
+fn api_example_check_fails_on_a_mismatched_response() {
     let documented = "HTTP/2 201\nreplay: true\n\n{\"index\": 1,\n \"list\": [{\"votes\": 2}]}\n";
     let output =
         "HTTP/2 201 \nreplay: true\ndate: today\n\n{\"index\":7,\"list\":[{\"votes\":2,\"more\":3}]}\n";

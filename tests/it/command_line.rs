@@ -11,7 +11,7 @@ const UNAVAILABLE: i32 = 4;
 const PRECONDITION: i32 = 5;
 
 #[tokio::test]
-async fn help_names_every_verb() {
+async fn help_lists_every_subcommand() {
     let help = rakit(["--help"]).await.expect_code(0);
     for verb in [
         "serve",
@@ -100,7 +100,7 @@ fn fingerprint(folder: &Path) -> Vec<(std::path::PathBuf, u64)> {
 }
 
 #[tokio::test]
-async fn node_refuses_to_start_without_its_own_data_or_port() {
+async fn startup_fails_on_wrong_data_directory_or_busy_port() {
     let mut cluster = Cluster::empty().await;
     let other = Cluster::empty().await;
     let node = cluster.nodes()[0].clone();

@@ -104,7 +104,7 @@ async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) 
 }
 
 #[tokio::test]
-async fn damaged_node_names_the_file_while_its_peers_serve() {
+async fn node_refuses_to_start_and_identifies_the_damaged_file() {
     // Level 5 is the last that keeps the Raft log in RocksDB. The next test damages segment files.
     let mut cluster = Cluster::with_register_at(5).await;
     let leader = cluster.leader().await;
@@ -157,7 +157,7 @@ async fn damaged_node_names_the_file_while_its_peers_serve() {
 }
 
 #[tokio::test]
-async fn node_restarts_from_its_segments_unless_one_is_missing() {
+async fn node_restarts_only_if_all_log_segments_are_present() {
     let mut cluster = Cluster::with_register_at(1).await;
     report(&cluster, 0, 0..5).await;
     cluster.raise_level_fully().await;

@@ -76,7 +76,7 @@ impl Demo {
 }
 
 #[tokio::test]
-async fn demo_with_faults_loses_no_form_and_marks_its_responses() {
+async fn demo_loses_no_form_despite_injected_faults() {
     let folder = tempfile::tempdir().unwrap();
     let demo = Demo::played(folder.path(), &["--faults"]).await;
     let output = fs::read_to_string(&demo.output).unwrap();

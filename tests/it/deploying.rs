@@ -67,7 +67,7 @@ async fn scripts_pass_their_linters() {
 }
 
 #[tokio::test]
-async fn nftables_accepts_the_connection_limits() {
+async fn nftables_connection_limit_rules_are_valid() {
     if program("nft", "make setup").is_none() {
         return;
     }
@@ -77,7 +77,7 @@ async fn nftables_accepts_the_connection_limits() {
 }
 
 #[tokio::test]
-async fn container_kubernetes_and_ansible_files_pass_their_linters() {
+async fn deployment_files_pass_linters() {
     const HOW: &str = ".ci/setup deploying";
     let checks: [(&str, &[&str], &[&str]); 4] = [
         ("hadolint", &[], &["docs/deploy/container/Dockerfile"]),
@@ -193,7 +193,7 @@ async fn runbooks_work_for_first_cluster_and_election_day() {
 }
 
 #[tokio::test]
-async fn runbooks_work_for_lost_node_edges_backups_and_upgrades() {
+async fn runbooks_work_for_cluster_maintenance() {
     typed("first-cluster,forms,lost-node,edges,backup,upgrade,restore").await;
 }
 
@@ -203,7 +203,7 @@ async fn runbooks_work_without_the_package() {
 }
 
 #[tokio::test]
-async fn package_installs_and_upgrades_and_its_removal_keeps_data() {
+async fn package_installs_and_uninstalls_without_losing_data() {
     let mut package = Command::new(project("tests/newcomer/package"));
     package.arg("--rakit").arg(path_of("rakit"));
     run_within(PAGES_PATIENCE, &mut package).await.expect_well();

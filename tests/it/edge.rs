@@ -90,7 +90,7 @@ async fn serves_everything(world: &World) {
 }
 
 #[tokio::test]
-async fn edge_serves_only_the_public() {
+async fn edge_serves_public_reads_but_not_officers() {
     let world = World::new().await;
     let officer = world.cluster.admin(0).await;
     let index = officer.report(&stations()[0], [30, 20, 10], 1).await;

@@ -97,7 +97,7 @@ async fn officer_enters_confirms_and_corrects_forms() {
 }
 
 #[tokio::test]
-async fn offline_or_killed_phone_sends_a_form_once() {
+async fn form_is_stored_exactly_once_despite_phone_outages() {
     play("faults").await;
 }
 
@@ -126,7 +126,7 @@ async fn every_app_screen_is_accessible() {
 }
 
 #[tokio::test]
-async fn limited_browser_gets_a_working_app_or_an_explanation() {
+async fn app_handles_misconfigured_phones() {
     play("odd-phones").await;
 }
 
@@ -137,7 +137,7 @@ async fn photos_are_scaled_and_kept_on_the_phone() {
 }
 
 #[tokio::test]
-async fn photos_are_uploaded_before_the_form_that_names_them() {
+async fn photos_are_uploaded_before_the_form_at_feature_level_4() {
     // Use level 4: from level 5 on, photos are uploaded after their form.
     let scanner = Clamd::start().await.unwrap();
     play_on(cluster_at(vec![scanner.setting()], Some(4)).await, "upload").await;
@@ -150,7 +150,7 @@ async fn form_is_sent_first_and_its_photos_follow() {
 
 #[tokio::test]
 #[ignore = "takes a quarter of an hour"]
-async fn fifty_phones_survive_ten_minutes_without_a_scanner() {
+async fn fifty_phones_survive_a_ten_minute_virus_scanner_outage() {
     play_with_outage("outage", 50).await;
 }
 
@@ -176,7 +176,7 @@ async fn back_office_works_for_every_role() {
 }
 
 #[tokio::test]
-async fn second_reading_starts_blank_and_is_compared() {
+async fn blind_review_is_compared_with_the_reported_form() {
     play("second-reading").await;
 }
 

@@ -110,7 +110,7 @@ fn round_trip<D: Disk>(source: &Machine<D::Engine>, [kept, scratch, target]: [D;
 }
 
 #[test]
-fn restore_ends_sessions_on_request() {
+fn restore_can_revoke_sessions() {
     let (_disk, (_log, source)) = founded();
     let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
     let backup = source.build_backup().unwrap();
@@ -164,7 +164,7 @@ fn interrupted_backup_resumes_at_its_offset() {
 
 /// Flips one byte in each file of a backup. Verification must detect the damage and name the file.
 #[test]
-fn verification_names_backup_file_with_flipped_byte() {
+fn backup_verification_identifies_the_damaged_file() {
     let (_place, (_log, source)) = rocks();
     apply(&source, 1, &founding());
     let place = tempfile::tempdir().unwrap();
@@ -238,7 +238,7 @@ fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: u
 
 /// Runs only on a real disk: an in-memory state has no files that recovery could copy.
 #[test]
-fn recovery_applies_whole_log_of_survivor() {
+fn recovery_replays_the_whole_log_of_a_surviving_node() {
     let place = tempfile::tempdir().unwrap();
     let disk = |name: &str| RocksDisk::new(&place.path().join(name));
     check_recovery(&disk("old"), &disk("new"), &IDENTITY, 4);
@@ -264,7 +264,7 @@ fn backups_with_same_id_are_both_kept() {
 }
 
 #[test]
-fn survivor_with_log_gap_recovers_from_state_only() {
+fn recovery_uses_only_the_state_if_the_log_has_a_gap() {
     let place = tempfile::tempdir().unwrap();
     let disk = RocksDisk::new(&place.path().join("old"));
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
@@ -291,7 +291,7 @@ fn survivor_with_log_gap_recovers_from_state_only() {
 }
 
 #[test]
-fn open_log_detects_that_its_files_were_deleted() {
+fn log_detects_deleted_files_while_open() {
     for (segment_bytes, deleted) in [(None, "log"), (Some(4_096), "segments"), (None, "IDENTITY")] {
         let place = tempfile::tempdir().unwrap();
         let disk = RocksDisk::new(place.path());

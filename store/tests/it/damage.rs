@@ -201,7 +201,7 @@ fn may_be_harmless(kind: &str, damage: Damage) -> bool {
 }
 
 #[test]
-fn damaged_file_is_reported_or_harmless() {
+fn file_damage_is_either_detected_or_harmless() {
     let fixture = fixture();
     let mut paths = Vec::new();
     files(fixture.place.path(), Path::new(""), &mut paths);

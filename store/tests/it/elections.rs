@@ -151,7 +151,7 @@ fn catalog_resolves_id_collisions_of_parties_and_elections() {
 }
 
 #[test]
-fn catalog_refuses_to_subtract_sums_that_it_never_added() {
+fn catalog_update_fails_on_sum_underflow() {
     let (_, (_log, machine)) = founded();
     run(&machine, 5, Command::DefineContest(contest(0)));
     let mut catalog = machine.view().catalog().clone();
@@ -163,7 +163,7 @@ fn catalog_refuses_to_subtract_sums_that_it_never_added() {
 }
 
 #[test]
-fn catalog_is_read_again_from_the_rows_after_an_underflow() {
+fn catalog_is_rebuilt_after_a_sum_underflow() {
     let report = |name, number| {
         FormStep::Report { submission: submission(form([10, 40, 7], 1)) }.on(id(name), station(number))
     };

@@ -102,7 +102,7 @@ fn fsck_accepts_intact_directory_on_both_engines() {
 }
 
 #[test]
-fn fsck_refuses_open_directory() {
+fn fsck_refuses_a_directory_in_use() {
     let (disk, opened) = memory();
     assert!(matches!(fsck_on(&disk), Err(StoreError::Locked { .. })));
     drop(opened);
@@ -110,7 +110,7 @@ fn fsck_refuses_open_directory() {
 }
 
 #[test]
-fn fsck_names_region_of_wrong_sum() {
+fn fsck_identifies_the_region_with_a_wrong_sum() {
     let (disk, opened) = memory();
     let report = after(filled(&disk, opened), |engine| {
         // The first row of this family holds the national sums.
@@ -126,7 +126,7 @@ fn fsck_names_region_of_wrong_sum() {
 }
 
 #[test]
-fn fsck_names_station_whose_form_contradicts_history() {
+fn fsck_detects_mismatch_between_form_and_history() {
     let (disk, opened) = memory();
     let report = after(filled(&disk, opened), |engine| {
         let (key, value) = first(engine, 0x17);
@@ -141,7 +141,7 @@ fn fsck_names_station_whose_form_contradicts_history() {
 }
 
 #[test]
-fn fsck_reports_missing_request_account_or_event() {
+fn fsck_detects_missing_rows() {
     let lose = |family: u8| {
         let (disk, opened) = memory();
         after(filled(&disk, opened), |engine| {
@@ -181,7 +181,7 @@ fn fsck_and_scrub_find_flipped_bit_in_row() {
 }
 
 #[test]
-fn scrub_can_be_interrupted_at_a_pause() {
+fn scrub_can_be_interrupted() {
     let (_disk, (log, machine)) = memory();
     fill(&log, &machine);
     machine.flush().unwrap();
@@ -195,7 +195,7 @@ fn scrub_can_be_interrupted_at_a_pause() {
 }
 
 #[test]
-fn fsck_names_missing_and_misplaced_log_entries() {
+fn fsck_identifies_missing_and_misplaced_log_entries() {
     let (disk, opened) = memory();
     let disk = filled(&disk, opened);
     {
@@ -216,7 +216,7 @@ fn fsck_names_missing_and_misplaced_log_entries() {
 }
 
 #[test]
-fn fsck_names_changed_snapshot_file() {
+fn fsck_identifies_the_damaged_snapshot_file() {
     let (place, opened) = rocks();
     let disk = filled(&place.disk, opened);
     let snapshot = disk.list("snapshots").unwrap().remove(0);

@@ -43,7 +43,7 @@ fn raised() -> (MemoryDisk, OpenStore<MemoryDisk>) {
 }
 
 #[test]
-fn raise_to_unknown_level_is_not_applied() {
+fn raising_to_an_unsupported_feature_level_fails() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     let proposals: Vec<_> = founding().into_iter().chain([raise_level(90)]).collect();
@@ -63,7 +63,7 @@ fn raise_to_unknown_level_is_not_applied() {
 }
 
 #[test]
-fn data_above_the_known_level_is_not_opened() {
+fn open_fails_if_the_feature_level_is_too_new() {
     let (disk, (log, machine)) = raised();
     let before = machine.state_hash();
     machine.flush().unwrap();
@@ -77,7 +77,7 @@ fn data_above_the_known_level_is_not_opened() {
 }
 
 #[test]
-fn data_below_the_oldest_level_is_not_opened() {
+fn open_fails_if_the_feature_level_is_too_old() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     machine.apply(entries(1, &founding())).unwrap();
@@ -94,7 +94,7 @@ fn data_below_the_oldest_level_is_not_opened() {
 }
 
 #[test]
-fn snapshot_above_the_known_level_is_refused() {
+fn snapshot_is_refused_if_the_feature_level_is_too_new() {
     let (_disk, (_log, newest)) = raised();
     newest.build_snapshot().unwrap();
     let manifest = newest.current_snapshot().unwrap().manifest().clone();
@@ -137,7 +137,7 @@ fn level_3_frames_match_golden_bytes() {
 }
 
 #[test]
-fn earlier_results_match_golden_bytes() {
+fn past_election_results_match_golden_bytes() {
     let (contest, region) = (ContestId::parse("ppwp").unwrap(), RegionCode::parse("31").unwrap());
     let contestants = vec![Contestant { name: "A".to_owned(), votes: 3_066_137, number_now: Some(2) }];
     let result = EarlierResult { region, name: "2019".to_owned(), contestants };

@@ -240,7 +240,7 @@ fn log_reopens_after_two_raft_votes_in_one_term() {
 }
 
 #[test]
-fn log_that_lost_acknowledged_entries_is_refused() {
+fn open_fails_if_acknowledged_entries_are_missing() {
     let (disk, (log, machine)) = memory();
     append(&log, &[0, 1, 2, 3, 4].map(|index| entry(index, 1, 10)));
     drop((log, machine));
@@ -281,7 +281,7 @@ fn failed_flush_is_fatal_and_stops_acknowledgements() {
 }
 
 #[test]
-fn entries_of_a_failed_flush_are_durable_after_a_restart() {
+fn restart_after_a_failed_flush_makes_readable_entries_durable() {
     let disk = MemoryDisk::new();
     let options = || Options { fatal: Arc::new(|_| ()), ..driven() };
     let (log, machine) = create_on(&disk, &IDENTITY, options()).unwrap();

@@ -103,7 +103,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn machine_equals_model(
+    fn state_machine_matches_reference_model(
         more in proposals(),
         rounds in proptest::collection::vec(1..6_usize, 1..4),
         memory in state_memory(),
@@ -126,7 +126,7 @@ proptest! {
 }
 
 #[test]
-fn failed_write_stops_machine_and_leaves_stored_state_sound() {
+fn failed_write_stops_the_machine_without_corrupting_stored_state() {
     let disk = StepDisk::new(MemoryDisk::new());
     let options = Options { fatal: Arc::new(|_| ()), ..Options::default() };
     let (_log, machine) = create_on(&disk, &IDENTITY, options).unwrap();
@@ -211,7 +211,7 @@ fn view_lists_are_complete_and_sorted() {
 }
 
 #[test]
-fn change_feed_page_never_splits_an_index() {
+fn change_feed_keeps_changes_of_one_log_entry_on_one_page() {
     let (_disk, (_log, machine)) = founded();
     let items = reports(5).into_iter().flat_map(|proposal| proposal.items).collect();
     apply(&machine, 5, &[crate::fixture::proposal(60, items)]);
@@ -256,7 +256,7 @@ fn undecodable_entry_stops_machine_without_changes() {
 }
 
 #[test]
-fn membership_and_hash_points_survive_restart() {
+fn membership_and_recorded_state_hashes_survive_restart() {
     const LAST: u64 = 243;
     let (place, (log, machine)) = rocks();
     apply(&machine, 1, &founding());
@@ -287,7 +287,7 @@ fn membership_and_hash_points_survive_restart() {
 }
 
 #[test]
-fn retry_in_later_round_replays_answer() {
+fn retry_in_a_later_batch_gets_the_original_outcome() {
     let (_disk, (_log, machine)) = founded();
     let mut asked = reports(1);
     asked[0].items[0].request = Some(tally::command::RequestIdentity {

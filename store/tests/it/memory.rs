@@ -33,7 +33,7 @@ fn keyed_reports() -> Vec<Proposal> {
 }
 
 #[test]
-fn first_form_reads_nothing_from_the_database() {
+fn new_forms_need_no_database_reads_after_preloading() {
     let disk = StepDisk::new(MemoryDisk::new());
     let (_log, machine) = create_on(&disk, &IDENTITY, Options::default()).unwrap();
     apply(&machine, 1, &founding());
@@ -46,7 +46,7 @@ fn first_form_reads_nothing_from_the_database() {
 }
 
 #[test]
-fn stored_forms_and_keys_are_found_at_every_step_of_preloading() {
+fn duplicate_reports_are_detected_during_preloading() {
     let (disk, (log, machine)) = founded();
     apply(&machine, 5, &keyed_reports());
     machine.flush().unwrap();
@@ -87,7 +87,7 @@ fn each_view_keeps_its_version_of_a_station() {
 }
 
 #[test]
-fn full_write_buffer_is_flushed_before_the_next_round() {
+fn full_write_buffer_triggers_a_flush() {
     let machine = machine_with(StateMemory { buffer_bytes_max: 4_000, ..StateMemory::default() });
     apply(&machine, 1, &founding());
     for entry in entries(5, &keyed_reports()) {

@@ -52,7 +52,7 @@ fn read_all(disk: &MemoryDisk) -> Result<Vec<LogEntry>, StoreError> {
 }
 
 #[test]
-fn torn_last_group_is_discarded_at_any_offset() {
+fn torn_final_write_is_always_discarded() {
     let (disk, log) = filled(0);
     let (before, last) = (disk.copy(), files(&disk, "log-").pop().unwrap());
     append(&log, ENTRIES..ENTRIES + 1);
@@ -74,7 +74,7 @@ fn torn_last_group_is_discarded_at_any_offset() {
 }
 
 #[test]
-fn changed_segment_byte_is_refused_or_harmless() {
+fn segment_corruption_is_either_detected_or_harmless() {
     let (disk, log) = filled(3);
     drop(log);
     let mut refused = 0;
@@ -96,7 +96,7 @@ fn changed_segment_byte_is_refused_or_harmless() {
 }
 
 #[test]
-fn missing_segments_are_refused_and_found_by_fsck() {
+fn missing_segment_is_detected_on_read_and_by_fsck() {
     for in_database in [0, 3] {
         let (disk, log) = filled(in_database);
         drop(log);
@@ -129,7 +129,7 @@ fn recycled_segments_never_return_old_entries() {
 }
 
 #[test]
-fn few_spare_segments_are_kept_on_a_full_disk() {
+fn full_disk_keeps_at_most_one_spare_segment() {
     let (disk, log) = filled(0);
     disk.set_space(Space { free_bytes: 1 << 20, total_bytes: 1 << 40 });
     append(&log, ENTRIES..100);
@@ -141,7 +141,7 @@ fn few_spare_segments_are_kept_on_a_full_disk() {
 }
 
 #[test]
-fn read_survives_truncation_that_frees_its_segment() {
+fn log_read_tolerates_concurrent_truncation() {
     let (disk, log) = filled(0);
     drop(log);
     let disk = StepDisk::new(disk);

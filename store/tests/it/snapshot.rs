@@ -167,7 +167,7 @@ fn foreign_or_forged_snapshot_is_refused() {
 }
 
 #[test]
-fn retention_keeps_the_two_newest_snapshots_and_any_in_use() {
+fn snapshots_older_than_the_newest_two_are_deleted_unless_in_use() {
     let (disk, (log, machine)) = founded();
     let first = machine.build_snapshot().unwrap();
     for number in 0..3 {

@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn both_languages_use_exactly_the_declared_values() {
+    fn translations_use_exactly_the_declared_placeholders() {
         for template in templates() {
             for text in [template.indonesian, template.english] {
                 let used: BTreeSet<&str> = text.split(['{', '}']).skip(1).step_by(2).collect();
@@ -131,7 +131,7 @@ mod tests {
 
     /// Add a line to the golden file for each new message. Never change or remove a released line.
     #[test]
-    fn codes_and_value_names_match_the_golden_file() {
+    fn message_codes_and_placeholders_match_the_golden_file() {
         let mut lines: Vec<String> = templates()
             .map(|template| format!("{}({})\n", template.code, template.names.join(", ")))
             .collect();
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn message_round_trips_through_code_and_values() {
+    fn message_can_be_rebuilt_from_code_and_arguments() {
         let sent = not_in_range(1, "{least}");
         let values: BTreeMap<_, _> = sent.clone().into_values().collect();
         let value = |name: &str| values.get(name).cloned();

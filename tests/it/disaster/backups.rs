@@ -23,7 +23,7 @@ async fn stored_time(cluster: &Cluster, node: usize) -> f64 {
 }
 
 #[tokio::test]
-async fn backup_refuses_stale_state_unless_it_is_allowed() {
+async fn backup_of_stale_state_needs_the_allow_stale_flag() {
     let cluster = Cluster::with_register().await;
     let dir = cluster.folder().join("backups");
     cluster.rakit(&["node", "remove", "1", "--force", "--name", "rakit"]).await.expect_code(0);
@@ -46,7 +46,7 @@ async fn backup_refuses_stale_state_unless_it_is_allowed() {
 }
 
 #[tokio::test]
-async fn backup_tolerates_a_lost_and_found_folder_and_a_damaged_manifest() {
+async fn new_backup_succeeds_despite_a_damaged_older_manifest() {
     let cluster = Cluster::with_register().await;
     let [dir, target] = ["backups", "restored"].map(|name| cluster.folder().join(name));
     for disk in [&dir, &target] {
@@ -75,7 +75,7 @@ async fn backup_tolerates_a_lost_and_found_folder_and_a_damaged_manifest() {
 }
 
 #[tokio::test]
-async fn restored_nodes_get_the_settings_of_the_given_file() {
+async fn restore_applies_the_given_settings_file() {
     let cluster = Cluster::single().await;
     let [backups, plain, new] = ["backups", "plain", "new"].map(|name| cluster.folder().join(name));
     take(&backups, &cluster, &[0], &[]).await.expect_code(0);

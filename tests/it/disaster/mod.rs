@@ -84,7 +84,7 @@ async fn restore_and_recovery_each_create_a_working_cluster() {
 }
 
 #[tokio::test]
-async fn restore_and_recovery_keep_an_older_level() {
+async fn restore_and_recovery_preserve_the_feature_level() {
     drill(Cluster::with_register_at(1).await).await;
 }
 

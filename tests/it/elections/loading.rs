@@ -14,7 +14,7 @@ fn contest(number: u32) -> Value {
 }
 
 #[tokio::test]
-async fn contest_file_larger_than_a_request_loads_whole_or_not_at_all() {
+async fn large_contest_file_is_imported_entirely_or_not_at_all() {
     let cluster = Cluster::empty().await;
     cluster.load(&VILLAGES).await;
     let get = async |path: &str| {

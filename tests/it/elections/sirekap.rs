@@ -54,7 +54,7 @@ fn expectations() -> Vec<(String, &'static str, Value)> {
 }
 
 #[tokio::test]
-async fn scrapers_find_parties_and_candidates_on_a_node_and_in_published_files() {
+async fn live_and_published_json_include_parties_and_candidates() {
     let cluster = counted().await;
     for (path, pointer, value) in expectations() {
         wait::until(&format!("{value} at {pointer} of {path}"), async || {

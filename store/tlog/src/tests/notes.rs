@@ -43,7 +43,7 @@ fn keys_and_signatures_match_go_implementation() {
 }
 
 #[test]
-fn verification_fails_if_text_time_key_or_role_is_changed() {
+fn tampered_note_fails_verification() {
     let smaller = Note { text: TEXT.replace("70000", "69999"), ..note() };
     assert_eq!(verifications(&smaller), [Verification::Invalid; 2]);
     let mut later = note();

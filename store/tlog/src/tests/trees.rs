@@ -68,7 +68,7 @@ fn damaged(proof: &[Hash]) -> Vec<Vec<Hash>> {
 }
 
 #[test]
-fn root_tiles_and_proofs_match_go_implementation() {
+fn merkle_tree_matches_go_implementation() {
     const SIZE: u64 = 70_000;
     let log = Log::of(SIZE);
     let (mut files, mut proofs) = (Sha256::new(), Sha256::new());

@@ -71,7 +71,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
 
     #[test]
-    fn every_past_checkpoint_can_be_recounted_and_proven(
+    fn every_past_checkpoint_stays_verifiable(
         steps in vec((0..11_u8, 0..8_u64, 0..8_u8), 1..40),
         before_level in 0..10_usize,
     ) {
@@ -129,7 +129,7 @@ fn backfill_adds_older_forms_in_log_order() {
 }
 
 #[test]
-fn statement_with_wrong_tree_index_or_origin_is_rejected() {
+fn statement_must_match_the_local_log_history() {
     let mut world = World::new(4);
     world.raise();
     world.complete();
@@ -170,7 +170,7 @@ fn tampered_event_is_detected_by_proof_and_invariants() {
 }
 
 #[test]
-fn log_of_a_new_epoch_names_the_previous_log() {
+fn log_of_a_new_epoch_links_to_the_previous_log() {
     let mut world = World::new(4);
     world.raise();
     world.complete();

@@ -98,7 +98,7 @@ fn log_commands_need_system_rights_and_level_7() {
 }
 
 #[test]
-fn lagging_witness_is_left_out_of_the_agreement() {
+fn lagging_witness_is_not_counted_as_agreeing() {
     let mut world = started();
     let register =
         |number: usize| LogCommand::SetWitness { name: format!("{number}"), key: Some(format!("k{number}")) };
