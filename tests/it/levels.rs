@@ -66,7 +66,7 @@ async fn new_cluster_signs_its_log_by_default() {
 }
 
 #[tokio::test]
-async fn older_level_is_reported_and_survives_a_restart() {
+async fn restart_does_not_raise_the_feature_level() {
     let mut cluster = Cluster::create(&std::env::temp_dir(), 1, Vec::new(), Some(2)).await;
     cluster.kill(0).await;
     cluster.start(0);
@@ -106,7 +106,7 @@ async fn cluster_is_founded_once_the_first_node_has_a_majority() {
 }
 
 #[tokio::test]
-async fn founding_plan_of_an_older_release_starts_at_level_1() {
+async fn cluster_initialised_by_an_older_release_starts_at_feature_level_1() {
     let (_folder, nodes) = init(1).await;
     // Releases up to 0.3.0 write the same founding plan, but no `founding-level.json`.
     std::fs::remove_file(nodes[0].dir.join("data/founding-level.json")).unwrap();

@@ -37,7 +37,7 @@ fn codes(answer: &Value, id: u64) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn cluster_check_names_the_risk_and_blocks_a_rollout() {
+async fn rollout_is_refused_if_a_restart_would_lose_the_majority() {
     let cluster = Cluster::empty().await;
     for node in 0..3 {
         cluster.healthy(node, "/readyz").await;
@@ -93,7 +93,7 @@ async fn drained_node(cluster: &Cluster) -> usize {
 }
 
 #[tokio::test]
-async fn drain_finds_its_node_among_the_given_listeners() {
+async fn drain_command_finds_the_target_node_among_several_ops_urls() {
     let cluster = Cluster::empty().await;
     cluster.all_ready().await;
     let id = cluster.nodes()[2].id.to_string();
@@ -265,7 +265,7 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
 }
 
 #[tokio::test]
-async fn debug_bundle_holds_no_secret_and_man_pages_are_written() {
+async fn debug_bundle_contains_no_secrets() {
     let cluster = Cluster::empty().await;
     let (bundle, settings) =
         (cluster.folder().join("bundle.tar.gz"), cluster.nodes()[0].dir.join("rakit.toml"));
@@ -336,7 +336,7 @@ async fn await_notification(socket: &UnixDatagram, word: &str) {
 }
 
 #[tokio::test]
-async fn service_manager_gets_ready_watchdog_and_stopping_messages() {
+async fn node_sends_sd_notify_messages_to_the_service_manager() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("notify");
     let socket = UnixDatagram::bind(&path).unwrap();

@@ -7,7 +7,7 @@ use tests::cluster::Cluster;
 use tests::wait;
 
 #[tokio::test]
-async fn results_and_pages_come_from_every_node() {
+async fn every_node_serves_results_and_pages() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(0).await;
     let index = officer.report(&stations()[0], [90, 50, 30], 4).await;

@@ -55,7 +55,7 @@ async fn export_fails_over_to_a_live_node() {
 }
 
 #[tokio::test]
-async fn accounts_can_be_created_changed_reset_and_signed_out() {
+async fn accounts_can_be_managed_from_the_command_line() {
     let cluster = Cluster::with_register().await;
     let typed = async |words: &[&str]| cluster.rakit_json(&[&["accounts"], words].concat()).await;
     let made =
@@ -94,7 +94,7 @@ async fn accounts_can_be_created_changed_reset_and_signed_out() {
 }
 
 #[tokio::test]
-async fn bench_leaves_the_count_unchanged() {
+async fn benchmark_leaves_vote_totals_unchanged() {
     let cluster = with_form().await;
     let results = async || {
         let answer = cluster.admin(0).await.get("/api/v1/results/ppwp/0").await.expect_status(200).json();

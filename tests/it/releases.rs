@@ -45,7 +45,7 @@ async fn held(data: &Path) -> Value {
 }
 
 #[tokio::test]
-async fn older_release_refuses_a_raised_level_and_changes_nothing() {
+async fn older_release_refuses_to_open_data_of_a_higher_feature_level() {
     let mut cluster = Cluster::with_register_at(1).await;
     let before = cluster.rakit_json(&["level"]).await.expect_code(0).json();
     let raised = before["possible"].as_u64().unwrap();

@@ -18,13 +18,13 @@ async fn interrupted_snapshot_transfer_resumes() {
 }
 
 #[tokio::test]
-async fn backup_and_recovery_contain_the_writes_that_they_report() {
+async fn backup_and_recovery_lose_no_write_silently() {
     let ended = chaos(&["backup", "--writes", "300"]).await.expect_code(0);
     assert!(ended.stdout.contains("all of them announced"), "{ended:?}");
 }
 
 #[tokio::test]
-async fn all_users_can_continue_after_each_runbook() {
+async fn user_credentials_stay_valid_after_each_runbook() {
     let ended = chaos(&["drill", "--writes", "20"]).await.expect_code(0);
     assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
 }
@@ -53,7 +53,7 @@ async fn checkers_catch_bugs_injected_into_the_transparency_log() {
 }
 
 #[tokio::test]
-async fn promises_hold_under_mixed_faults() {
+async fn invariants_hold_under_mixed_faults() {
     let place = tempfile::tempdir().unwrap();
     let report = place.path().join("report");
     // `--no-latency-limits` skips the latency checks. `make chaos` runs them, on an idle machine.
@@ -112,7 +112,7 @@ async fn notices_with(scenario: &[&str], bugs: &[InjectedBug]) {
 }
 
 #[tokio::test]
-async fn checkers_catch_bugs_injected_into_sessions_readings_and_audit_log() {
+async fn checkers_catch_injected_access_control_and_audit_bugs() {
     const CODES: &str = "a code opens sessions for one attempt alone";
     const TOKENS: &str = "a token serves everywhere until it is revoked";
     const READINGS: &str = "second readings and certifications are by the book";
@@ -153,7 +153,7 @@ async fn checkers_catch_bugs_injected_into_public_responses() {
 }
 
 #[tokio::test]
-async fn rollout_fails_no_request_unless_ports_close() {
+async fn rollout_fails_no_request_while_listening_sockets_stay_open() {
     // Without a scanner, the run leaves out photos and says so.
     let ended = chaos(&["live", "upgrades", "--seconds", "6", "--no-latency-limits"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");

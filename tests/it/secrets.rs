@@ -186,7 +186,7 @@ async fn search(cluster: &Cluster, secrets: &Secrets, method: &Method, url: &str
 }
 
 #[tokio::test]
-async fn no_response_log_metric_or_bundle_holds_a_secret() {
+async fn secrets_never_appear_in_responses_or_diagnostics() {
     let mut environment = tests::sms::environment();
     environment.push(("RAKIT_TELEMETRY_FILTER".to_owned(), "trace,openraft=trace".to_owned()));
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 2, environment).await;

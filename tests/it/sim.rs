@@ -23,7 +23,7 @@ async fn same_seed_gives_the_same_run() {
 }
 
 #[tokio::test]
-async fn promises_hold_for_a_dozen_seeds() {
+async fn invariants_hold_for_a_dozen_seeds() {
     let ended = sim(&["--sweep", "12", "--seconds", "20"]).await.expect_code(0);
     assert!(ended.stdout.contains("12 runs"), "{ended:?}");
 }

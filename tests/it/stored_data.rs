@@ -21,7 +21,7 @@ const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 const PHOTO: [&str; 2] = ["media_type", "size"];
 
 #[tokio::test]
-async fn data_and_backups_of_every_release_give_the_recorded_answers() {
+async fn data_and_backups_of_every_release_stay_readable() {
     for release in releases::all() {
         let folder = tempfile::tempdir().unwrap();
         let recorded = unpack(&release, folder.path()).await;

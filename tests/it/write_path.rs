@@ -75,7 +75,7 @@ async fn form_is_stored_once_and_a_correction_adds_a_revision() {
 }
 
 #[tokio::test]
-async fn form_that_breaks_a_rule_is_handled_by_severity() {
+async fn inconsistent_form_needs_confirmation_or_is_held() {
     let cluster = Cluster::with_register().await;
     let officer = cluster.admin(1).await;
     let good = form::of_votes([80, 70, 50], 3);
@@ -114,7 +114,7 @@ async fn form_that_breaks_a_rule_is_handled_by_severity() {
 }
 
 #[tokio::test]
-async fn officer_cannot_write_outside_the_scope() {
+async fn officer_cannot_write_outside_the_assigned_region() {
     let cluster = Cluster::with_register().await;
     let admin = cluster.admin(0).await;
     let table = "username,password,role,scope\npetugas-31,kata-sandi-petugas-31,officer,31\n";

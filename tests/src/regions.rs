@@ -93,7 +93,7 @@ mod tests {
     use super::{in_little, shipped, table};
 
     #[test]
-    fn shipped_regions_are_read_whole() {
+    fn bundled_region_list_is_parsed_completely() {
         let regions = shipped();
         let of = |digits: usize| regions.iter().filter(|region| region.code.len() == digits).count();
         assert_eq!([of(2), of(4), of(6), of(10)], [38, 514, 7_277, 83_763]);

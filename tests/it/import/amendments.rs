@@ -100,7 +100,7 @@ async fn rehearse(cluster: &Cluster) {
 }
 
 #[tokio::test]
-async fn master_data_is_corrected_after_a_rehearsal_and_a_thousand_forms() {
+async fn master_data_can_be_amended_after_forms_are_counted() {
     let cluster = upgraded_cluster().await;
     rehearse(&cluster).await;
     load(&cluster, "tallies", &forms(), &[]).await.expect_code(0);

@@ -37,7 +37,7 @@ async fn file_with_one_malformed_line_imports_nothing() {
 }
 
 #[tokio::test]
-async fn rejected_rows_are_listed_and_load_once_they_are_corrected() {
+async fn rejected_rows_can_be_corrected_and_imported_again() {
     let cluster = Cluster::single_with_register().await;
     let text = format!(
         "Hasil\n\n{HEADER}3101011001001;10;5;1\n3101011001777;20;5;1\n3101011001003;4O;5;1\nJumlah;70;15;3\n"
@@ -56,7 +56,7 @@ async fn rejected_rows_are_listed_and_load_once_they_are_corrected() {
 }
 
 #[tokio::test]
-async fn changed_table_corrects_forms_only_on_request() {
+async fn reimport_changes_stored_forms_only_with_the_corrections_flag() {
     let cluster = Cluster::single_with_register().await;
     let day = |votes: u32| format!("{HEADER}3101011001001;{votes};5;1\n3101011001002;20;5;1\n");
     let change = json!([{ "key": "3101011001001", "column": "suara_p1", "stored": "91", "new": "41" }]);

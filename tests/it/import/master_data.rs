@@ -8,7 +8,7 @@ use tests::program::{rakit, write_file};
 use super::{load, read};
 
 #[tokio::test]
-async fn import_keeps_fields_that_its_file_omits() {
+async fn import_leaves_omitted_fields_unchanged() {
     let cluster = Cluster::single_with_register().await;
     let station = async || {
         let page = read(&cluster, "regions/3101011001").await;

@@ -16,7 +16,7 @@ fn contests(options: &[(&str, &str)]) -> Value {
 }
 
 #[tokio::test]
-async fn names_are_normalised_alike_from_table_file_and_api() {
+async fn file_import_and_api_normalise_names_identically() {
     let cluster = Cluster::single_with_register().await;
     let admin = cluster.admin(0).await;
     load(&cluster, "regions", &format!("kode,nama\n41,{DIRTY}\n"), &[]).await.expect_code(0);

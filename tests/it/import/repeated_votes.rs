@@ -9,7 +9,7 @@ const STATION: &str = "3101011001001";
 const VOTES: &str = "kode_tps,suara_p1,suara_p2,suara_p3";
 
 #[tokio::test]
-async fn revote_replaces_all_numbers_and_stays_marked() {
+async fn revote_replaces_the_form_and_is_labelled_in_pages_and_exports() {
     let cluster = Cluster::single_with_register().await;
     let form = async || read(&cluster, &format!("stations/{STATION}/ppwp")).await;
     let first = format!("{HEADER}\n{}\n", row(STATION, [100, 60, 35], 195, 5));

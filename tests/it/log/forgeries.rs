@@ -202,7 +202,7 @@ async fn verifier_rejects_every_forged_site() {
 }
 
 #[tokio::test]
-async fn honest_sites_are_verified_only_with_trusted_keys() {
+async fn verifier_needs_trusted_keys_to_report_a_site_as_verified() {
     let site = SampleSite::start().await;
     let (cluster, live) = (&site.cluster, &site.cluster.nodes()[0].public);
     let report = site.verify(text(&site.version), &["--strict"]).await.expect_code(0).json();

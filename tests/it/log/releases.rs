@@ -23,7 +23,7 @@ fn entries(mut bundle: &[u8]) -> Vec<(String, u64, u64)> {
 }
 
 #[tokio::test]
-async fn earlier_forms_enter_the_log_in_order_after_a_level_raise() {
+async fn feature_level_raise_adds_existing_forms_to_the_log_in_order() {
     let release = releases::with_programs().into_iter().rfind(|release| release.level < LOG_LEVEL);
     let release = release.unwrap_or_else(releases::newest);
     let mut cluster = Cluster::with_register_at(1).await;

@@ -33,7 +33,7 @@ fn flip_last(bytes: &mut [u8]) {
 }
 
 #[tokio::test]
-async fn published_directory_verifies_and_changed_files_are_named() {
+async fn verifier_accepts_a_published_site_and_detects_tampering() {
     let cluster = Cluster::single_with_register().await;
     let (officer, stations, dir) = (cluster.admin(0).await, stations(), cluster.folder().join("site"));
     write(&officer, &stations, 0).await;
@@ -153,7 +153,7 @@ async fn proofs_verify_as_people_save_them(cluster: &Cluster, keys: &Path, stati
 }
 
 #[tokio::test]
-async fn party_totals_of_an_election_are_recounted_from_its_constituencies() {
+async fn verifier_recounts_national_party_totals_from_constituencies() {
     let cluster = elections::counted().await;
     cluster.signed_by_all(3).await;
     let live = results(&cluster.nodes()[1].public, &[]).await.expect_code(0).json();

@@ -100,7 +100,7 @@ async fn receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
 }
 
 #[tokio::test]
-async fn registered_witness_cosigns_a_growing_log_and_follows_a_new_key() {
+async fn witness_keeps_cosigning_after_a_node_key_is_replaced() {
     let cluster = Cluster::with_register().await;
     let (officer, stations, nodes) = (cluster.admin(0).await, stations(), cluster.nodes());
     let witness = Witness::new(&cluster, "saksi.json");
@@ -179,7 +179,7 @@ async fn copy(from: &Path, to: &Path) {
 }
 
 #[tokio::test]
-async fn witness_refuses_changed_files_rollbacks_and_forks() {
+async fn witness_refuses_a_rolled_back_or_forked_log() {
     let mut cluster = Cluster::single_with_register().await;
     let (stations, live) = (stations(), cluster.nodes()[0].public.clone());
     let (data, kept) = (cluster.nodes()[0].dir.join("data"), cluster.folder().join("kept"));

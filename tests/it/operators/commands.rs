@@ -12,7 +12,7 @@ async fn json(place: &Workplace, line: &str) -> Value {
 }
 
 #[tokio::test]
-async fn commands_find_the_cluster_that_init_made() {
+async fn commands_need_no_connection_options_after_init() {
     let place = Workplace::init(1).await;
     assert!(place.rakit("health").await.expect_code(4).stderr.contains("context.json"));
     let _node = place.serve("").await;
@@ -122,7 +122,7 @@ async fn clients_reject_a_wrong_ca_and_foreign_host_names() {
 }
 
 #[tokio::test]
-async fn every_verb_accepts_the_same_cluster_options() {
+async fn subcommands_share_the_same_connection_options() {
     let workplace = Workplace::init(1).await;
     let _node = workplace.serve("").await;
     let [public, officer, ops] = [0, 1, 3].map(|offset| format!("127.0.0.1:{}", workplace.port + offset));

@@ -9,7 +9,7 @@ use tests::program::write_file;
 use super::Workplace;
 
 #[tokio::test]
-async fn forgotten_rollout_must_be_resumed_or_restarted_explicitly() {
+async fn stale_unfinished_rollout_is_not_resumed_automatically() {
     let workplace = Workplace::init(1).await;
     let _node = workplace.serve("").await;
     let url = format!("http://127.0.0.1:{}/api/v1/cluster", workplace.port + 3);

@@ -12,7 +12,7 @@ use tests::{process, wait};
 use super::{DAY_S, Workplace, logged, wrong_clock};
 
 #[tokio::test]
-async fn startup_waits_for_disk_clock_and_port() {
+async fn startup_waits_until_host_problems_are_fixed() {
     let place = Workplace::init(1).await;
     let clock = wrong_clock(place.folder.path()).await;
     write_file(&place.path("clock"), &(-2_000 * DAY_S).to_string());
@@ -35,7 +35,7 @@ async fn startup_waits_for_disk_clock_and_port() {
 }
 
 #[tokio::test]
-async fn sigterm_stops_a_node_that_waits_for_its_listen_address() {
+async fn sigterm_stops_a_node_waiting_for_a_listen_address() {
     let place = Workplace::init(1).await;
     // This address is reserved for documentation (RFC 5737), so no machine has it.
     let mut node = place.serving("--set listeners.peer.address=192.0.2.1:8082").spawn().unwrap();
@@ -46,7 +46,7 @@ async fn sigterm_stops_a_node_that_waits_for_its_listen_address() {
 }
 
 #[tokio::test]
-async fn public_pages_are_served_with_expired_certificates() {
+async fn public_pages_are_served_despite_expired_certificates() {
     let folder = tempfile::tempdir().unwrap();
     let clock = wrong_clock(folder.path()).await;
     let mut cluster = Cluster::with_settings(folder.path(), 3, clock.clone()).await;

@@ -13,7 +13,7 @@ use super::{World, key, name, named_photo, object_store, report, upload_photo};
 use crate::joining::join;
 
 #[tokio::test]
-async fn config_check_tries_the_bucket_and_shows_no_credential() {
+async fn config_check_tests_bucket_access_without_printing_credentials() {
     let (mut store, cluster) = (object_store().await, Cluster::single().await);
     let (settings, file) = (store.settings(), cluster.folder().join("kunci"));
     let check = async |more: &[(&str, &str)]| {
@@ -57,7 +57,7 @@ async fn move_to_a_bucket_needs_bucket_settings_and_level_9() {
 }
 
 #[tokio::test]
-async fn scrub_removes_only_uploads_that_no_form_names() {
+async fn scrub_removes_only_unreferenced_uploads() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
     let foreign = sha256(b"asing");
@@ -145,7 +145,7 @@ async fn only_requests_for_an_image_are_redirected_to_the_cdn() {
 }
 
 #[tokio::test]
-async fn new_voters_and_edges_serve_the_bucket_without_copying_it() {
+async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
     let store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
     let (cluster, officer) = (&world.cluster, world.cluster.admin(0).await);

@@ -107,7 +107,7 @@ async fn incremental_bucket_backup_restores_photos_stored_on_nodes() {
 }
 
 #[tokio::test]
-async fn damaged_bucket_backup_is_detected_and_repaired_by_the_next() {
+async fn next_backup_repairs_a_damaged_bucket_backup() {
     let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;
     back_up(&world, &store, BACKUPS).await.expect_code(0);

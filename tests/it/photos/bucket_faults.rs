@@ -34,7 +34,7 @@ async fn accepts_only_forms(world: &World, officer: &Officer, station: usize, ca
 }
 
 #[tokio::test]
-async fn forms_are_accepted_while_the_store_is_hung_dead_or_full() {
+async fn forms_are_accepted_during_an_object_store_outage() {
     let mut store = object_store().await;
     let world = World::in_bucket(3, &store, &[]).await;
     let (officer, public) = (world.cluster.admin(0).await, &world.cluster.nodes()[1].public);

@@ -32,7 +32,7 @@ async fn assert_whole(world: &World, store: &Seaweed) -> Value {
 }
 
 #[tokio::test]
-async fn site_upload_sends_only_changes_and_deletes_only_its_own_files() {
+async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     const SITE: &str = "s3://foto/situs";
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     let officer = world.cluster.admin(0).await;

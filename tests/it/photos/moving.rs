@@ -34,7 +34,7 @@ async fn interrupt_move(world: &World, to: &str) -> usize {
 }
 
 #[tokio::test]
-async fn move_to_the_bucket_and_back_survives_kills() {
+async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
     let mut store = object_store().await;
     let mut settings = store.settings();
     // At this rate, each node moves about four photos a second.
@@ -71,7 +71,7 @@ async fn move_to_the_bucket_and_back_survives_kills() {
 }
 
 #[tokio::test]
-async fn move_to_the_nodes_reads_every_page_of_the_bucket_listing() {
+async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
     let store = object_store().await;
     let world = World::in_bucket(1, &store, &[]).await;
     let contents =
@@ -86,7 +86,7 @@ async fn move_to_the_nodes_reads_every_page_of_the_bucket_listing() {
 }
 
 #[tokio::test]
-async fn photos_of_the_last_release_move_to_the_bucket() {
+async fn photos_stored_by_the_previous_release_migrate_to_the_bucket() {
     let (store, folder) = (object_store().await, tempfile::tempdir().unwrap());
     let recorded = unpack(&releases::all().pop().unwrap(), folder.path()).await;
     let node = Node { environment: store.settings(), ..node_on(folder.path(), &recorded).await };

@@ -81,7 +81,7 @@ async fn node_command(cluster: &Cluster, words: &[&str]) {
 }
 
 #[tokio::test]
-async fn one_retry_is_enough_while_a_node_is_drained_cut_off_or_removed() {
+async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
     if !installed(&[PROGRAM]) {
         return;
     }

@@ -50,7 +50,7 @@ fn changes(manifest: &Value) -> BTreeMap<String, u64> {
 }
 
 #[tokio::test]
-async fn published_photos_and_downloads_need_no_node() {
+async fn published_photos_and_downloads_are_served_while_all_nodes_are_down() {
     if !installed(&[nginx::PROGRAM]) {
         return;
     }

@@ -228,7 +228,7 @@ fn shaped(value: &Value, wanted: &str) -> bool {
 }
 
 #[test]
-fn validator_rejects_wrong_reports() {
+fn nist_validator_rejects_schema_violations() {
     let report = serde_json::json!({
         "@type": "ElectionResults.ElectionReport", "Format": "precinct-contest", "GeneratedDate": "2024-02-14",
         "Issuer": "A", "IssuerAbbreviation": "A", "SequenceStart": 1, "SequenceEnd": "1", "Colour": "red",

@@ -128,7 +128,7 @@ fn questions(regions: &[ShippedRegion]) -> [Vec<SearchCase>; 2] {
 }
 
 #[tokio::test]
-async fn mistyped_names_are_found_among_the_first_five() {
+async fn search_ranks_a_misspelt_village_in_the_top_five() {
     let cluster = Cluster::single().await;
     let regions = regions::shipped();
     let defined = serde_json::json!({"contests": regions::contest()["contests"]});

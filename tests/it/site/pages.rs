@@ -139,7 +139,7 @@ async fn result_page_is_small_and_refreshes_itself() {
 }
 
 #[tokio::test]
-async fn kiosk_can_reset_print_and_work_offline() {
+async fn kiosk_mode_works_in_a_browser() {
     play(None, "site-kiosk").await;
 }
 
@@ -151,7 +151,7 @@ fn drawn(path: &Path) -> bool {
 }
 
 #[tokio::test]
-async fn firefox_draws_the_same_pages() {
+async fn public_pages_render_in_firefox() {
     if !installed("/usr/bin/firefox-esr", "firefox-esr") {
         return;
     }
@@ -171,7 +171,7 @@ async fn firefox_draws_the_same_pages() {
 }
 
 #[tokio::test]
-async fn webkit_shows_the_same_pages() {
+async fn public_pages_render_in_webkit() {
     const SIZE: (u32, u32) = (1_280, 1_400);
     if !WebKit::is_installed() {
         return;

@@ -126,7 +126,7 @@ async fn photographed(scanner: &Clamd) -> Cluster {
 }
 
 #[tokio::test]
-async fn sirekap_scraper_gets_the_same_sums() {
+async fn totals_scraped_from_sirekap_files_match_the_results_api() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = photographed(&scanner).await;
     let scraper = Scraper { cluster: &cluster };

@@ -10,7 +10,7 @@ async fn run(bugs: &[&str]) -> CommandOutput {
 }
 
 #[tokio::test]
-async fn each_form_counts_once_through_a_faulty_network_and_killed_gateways() {
+async fn each_form_counts_once_despite_network_faults_and_gateway_crashes() {
     let output = run(&[]).await.expect_code(0);
     assert!(output.stdout.contains("kept   one form by SMS counts once"), "{output:?}");
 }

@@ -64,7 +64,7 @@ async fn gateway_receives_and_answers_sms_through_a_modem() {
 }
 
 #[tokio::test]
-async fn providers_get_the_answer_in_their_own_format() {
+async fn gateway_replies_in_the_format_of_each_sms_provider() {
     let (cluster, station) = (sms::cluster(1).await, &stations()[0]);
     let text = typed(&cluster, station).await;
     let gateway = Gateway::start(&cluster, &[]).await;
@@ -112,7 +112,7 @@ async fn message_is_stored_and_answered_after_gateway_and_node_are_killed() {
 }
 
 #[tokio::test]
-async fn gateway_refuses_a_wrong_account_a_wrong_spool_and_a_second_instance() {
+async fn gateway_refuses_to_start_when_misconfigured_or_already_running() {
     let cluster = sms::cluster(1).await;
     let start = async |password, flags: &[&str]| {
         run(&mut Gateway::command(&cluster, USERNAME, password, flags)).await

@@ -24,7 +24,7 @@ async fn define(cluster: &Cluster, accounts: &[Value]) {
 }
 
 #[tokio::test]
-async fn form_sent_by_sms_gets_the_same_receipt_once_online() {
+async fn entry_app_fetches_the_receipt_of_an_sms_form_when_back_online() {
     let scanner = Clamd::start().await.unwrap();
     let cluster = cluster(vec![scanner.setting()], None).await;
     sms::add_gateway_account(&cluster).await;
@@ -52,7 +52,7 @@ async fn form_sent_by_sms_gets_the_same_receipt_once_online() {
 }
 
 #[tokio::test]
-async fn sheets_get_their_sms_codes_when_the_import_runs_again() {
+async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
     let cluster = cluster(Vec::new(), Some(7)).await;
     // These accounts sort between the file's usernames, and fill more than one page of the account list.
     let other = |number| json!({"username": format!("m{number}"), "code_digest": "ab".repeat(32), "role": "officer", "scope": "32"});

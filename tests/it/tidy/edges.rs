@@ -186,7 +186,7 @@ fn crates_depend_only_on_allowed_crates() {
 }
 
 #[test]
-fn restricted_libraries_are_used_only_by_their_crates() {
+fn restricted_libraries_are_used_only_by_allowed_crates() {
     let mut complaints = Vec::new();
     for package in packages() {
         let name = package["name"].as_str().unwrap_or_default();
@@ -222,7 +222,7 @@ fn every_crate_takes_the_lints_of_the_workspace() {
 }
 
 #[test]
-fn tally_is_no_std_and_safe() {
+fn tally_crate_is_no_std_and_libraries_forbid_unsafe_code() {
     let text = std::fs::read_to_string(root().join("store/tally/src/lib.rs")).expect("tally has a lib.rs");
     assert!(text.contains("#![no_std]"), "tally must not be able to name a clock, a thread or a file");
     for library in
