@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn unsynced_writes_survive_a_crash_oldest_first() {
+    fn crash_keeps_a_prefix_of_unsynced_writes() {
         let (disk, engine) = disk_with(None);
         engine.write(&put(b"a")).unwrap();
         engine.sync().unwrap();

@@ -103,7 +103,7 @@ mod tests {
     use crate::MemoryDisk;
 
     #[test]
-    fn older_release_does_not_overwrite_the_mark_for_segments() {
+    fn sync_mark_of_segmented_log_survives_old_format_write() {
         let (disk, sequence) = (MemoryDisk::new(), SEQUENCE_BEFORE_FIRST + 1);
         MarkFile::create(&disk, Mark { sequence, ..Mark::default() }).unwrap();
         let slot = disk.read(MARK_FILE).unwrap().unwrap();

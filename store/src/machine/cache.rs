@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn cache_never_returns_row_of_another_index() {
+    fn cache_returns_only_rows_valid_at_the_requested_log_index() {
         let (cache, key) = (RowCache::new(1), RowKey::Account(AccountId(1)));
         let read = |index| cache.get(&key, index).map(|slot| slot.stored_hash);
         cache.offer(&key, &slot(10), 3);
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn changed_row_is_invalidated_even_while_its_cell_is_locked() {
+    fn write_invalidates_cached_row_despite_lock_contention() {
         let (cache, key) = (RowCache::new(1), RowKey::Ledger);
         cache.offer(&key, &slot(10), 1);
         let reader = cache.cells[0].content.lock();

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn bucket_sums_add_up_to_state_hash() {
+    fn state_hash_stays_consistent_with_bucket_hashes() {
         let mut sums = StateSums::default();
         sums.exchange(7, 0, u128::MAX);
         sums.exchange(9, 0, 3 << 64 | 5);

@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn version_number_grows_with_each_complaint_or_answer() {
+    fn complaint_list_version_grows_with_each_complaint_or_answer() {
         let version = |all, open| Complaints { all, open }.version();
         assert_eq!([version(0, 0), version(1, 1), version(1, 0), version(2, 1)], [0, 1, 2, 3]);
     }

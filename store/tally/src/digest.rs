@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn canonical_json_sorts_options_by_byte() {
+    fn canonical_json_sorts_option_ids_bytewise() {
         let first = fixtures::contest().options[0].clone();
         let options = ["9", "10", "B", "a"].map(|id| ContestOption { id: id.into(), ..first.clone() });
         let contest = Contest { options: options.into(), ..fixtures::contest() };

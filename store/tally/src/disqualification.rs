@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn disqualified_party_loses_its_candidates_votes() {
+    fn disqualifying_a_party_voids_candidate_votes_too() {
         assert_eq!(counted(&["Dua"]), [1, 20, 0, 0, 50_000]);
         assert_eq!(counted(&["Ani", "Satu"]), [0, 0, 300, 4_000, 50_000]);
     }

@@ -104,7 +104,7 @@ mod tests {
     use crate::tests::fixtures;
 
     #[test]
-    fn option_order_by_id_is_recomputed_after_list_changes() {
+    fn options_are_sorted_again_after_an_id_changes() {
         let first = fixtures::contest().options[0].clone();
         let mut options =
             Options::from(["9", "10", "B"].map(|id| ContestOption { id: id.into(), ..first.clone() }));

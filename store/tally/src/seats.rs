@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn seat_stays_open_only_on_an_exact_tie() {
+    fn seat_stays_unallocated_only_on_an_exact_tie() {
         assert_eq!(parties(&allocate(&[100, 301], 2).winners), [(1, 1), (1, 3)]);
         let tie = allocate(&[100, 300], 2);
         assert_eq!(parties(&tie.winners), [(1, 1)]);

@@ -58,7 +58,7 @@ mod tests {
     use super::StorageChoice;
 
     #[test]
-    fn storage_move_must_begin_before_it_can_finish() {
+    fn attachment_storage_switch_cannot_skip_the_migration_state() {
         let all = [Nodes, MovingToBucket, Bucket, MovingToNodes];
         let after = |storage, url| {
             let choice = StorageChoice { storage, url: "s3://a".into(), index: 1 };

@@ -234,7 +234,7 @@ fn every_row() -> Vec<(RowKey, Row)> {
 }
 
 #[test]
-fn level_4_frames_match_golden_bytes() {
+fn feature_level_4_frames_match_golden_bytes() {
     let (proposed, answers, rows) = (proposal(1, unkeyed(every_amendment())), every_obstacle(), every_row());
     golden_values("level-4-v1", &[proposed], &answers, &rows);
     assert_eq!(

@@ -285,7 +285,7 @@ fn disk_operations_do_not_grow_with_attachment_count() {
 }
 
 #[test]
-fn attachment_file_holds_content_then_trailer() {
+fn attachment_file_stores_content_followed_by_a_trailer() {
     let disk = MemoryDisk::new();
     let files = AttachmentFiles::open(disk.clone()).unwrap();
     let bytes = content(5, 70_000);

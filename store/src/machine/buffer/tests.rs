@@ -72,7 +72,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn cloned_buffer_keeps_the_rows_it_had_when_cloned(
+    fn buffer_clone_is_unaffected_by_later_writes(
         steps in proptest::collection::vec(step(), 0..50),
         table_keys in proptest::sample::select(&[0, 20, 400]),
     ) {
@@ -109,7 +109,7 @@ proptest! {
 }
 
 #[test]
-fn concurrent_readers_keep_their_version_during_writes() {
+fn readers_see_stable_snapshots_during_concurrent_writes() {
     let (engine, mut buffer) = (MemoryEngine::default(), Buffer::new(40_000, 1));
     std::thread::scope(|scope| {
         let readers = [(); 3].map(|()| {

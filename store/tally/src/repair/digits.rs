@@ -28,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn misread_table_returns_measured_counts() {
+    fn digit_confusion_matrix_returns_measured_counts() {
         assert_eq!((times(2, 1), times(4, 1), times(7, 3), times(9, 4)), (68, 62, 58, 5));
         assert_eq!((0..10).map(|digit| times(digit, digit)).sum::<u32>(), 0);
         assert_eq!(times(10, 1), 0);

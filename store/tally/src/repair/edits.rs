@@ -187,7 +187,7 @@ mod tests {
     use crate::tests::fixtures::whole_form;
 
     #[test]
-    fn edit_can_set_every_box() {
+    fn edit_changes_only_the_targeted_form_field() {
         let form = whole_form();
         for (field, count) in form.boxes() {
             let boxes = vec![(field, count + 1)];
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn edits_stay_within_box_limit() {
+    fn edited_counts_never_exceed_the_maximum() {
         let form = whole_form();
         let most = |count_max: u32| {
             let edits = edits(&form, &all_named(&form), count_max);

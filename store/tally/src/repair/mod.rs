@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn repair_that_fixes_the_most_sums_comes_first() {
+    fn top_ranked_repair_fixes_the_most_sums() {
         // The valid votes were misread. That breaks R07 and R08, and only this box fixes both.
         let form = Form { valid: Some(241), ..whole_form() };
         let found = repairs(&form, &contest(), &station());
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn repair_does_not_move_fault_to_another_row_of_the_form() {
+    fn misread_turnout_is_repaired_despite_an_unrelated_wrong_sum() {
         // The row of disabled voters is wrong on paper. A turnout box is misread too, which breaks a row and a column.
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;

@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn r27_flags_any_change_to_certified_or_unapproved_form() {
+    fn r27_flags_small_change_if_form_is_certified_or_awaits_approval() {
         let certified = Tally { certified: Some(Level::District), ..reported([42, 59, 2]) };
         assert_eq!(fields(&certified, [42, 60, 2]), Some([256, 257, 258].into()));
         let pending = Tally { approval_pending: true, ..reported([42, 59, 2]) };

@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn r07_holds_form_whose_votes_differ_by_fifty_or_more() {
+    fn r07_holds_form_if_vote_sum_is_off_by_fifty_or_more() {
         let severity = |missing: u32| {
             let mut form = whole_form();
             form.votes[0] -= missing;
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_skip_unknown_form_parts() {
+    fn rules_skip_missing_form_parts() {
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
         let mut form = published(row);
         form.turnout = None;

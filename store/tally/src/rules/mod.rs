@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn exemption_skips_rule_only_in_its_region() {
+    fn rule_exemption_applies_only_in_the_given_region() {
         let mut form = fixtures::whole_form();
         form.votes[0] += 1;
         let rule = check(&form, &fixtures::contest(), &fixtures::station())[0].rule;

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn r25_flags_outlier_in_village() {
+    fn r25_flags_outlier_among_stations_of_a_village() {
         // The village votes like station 2171101004176 (103, 104, 19). One form is misread in favour of option 3.
         let usual: Vec<Form> = (0..8).map(|off| votes([103 + off, 104 - off, 19 + off / 2])).collect();
         let misread = votes([30, 40, 184]);
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn r25_tolerates_small_deviation_from_identical_neighbours() {
+    fn r25_tolerates_small_deviation_when_village_has_zero_variance() {
         let usual: Vec<Form> = (0..12).map(|_| votes([200, 20, 30])).collect();
         assert_eq!(found(&votes([195, 22, 33]), &village(&usual), false), []);
         assert_eq!(found(&votes([100, 70, 80]), &village(&usual), false), [(25, Severity::Note)]);

@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn r16_is_skipped_without_register() {
+    fn r16_is_skipped_if_the_register_has_no_voter_count() {
         let station = Station { registered: None, ..station() };
         assert_eq!(check(&published(ROW), &contest(), &station), []);
     }

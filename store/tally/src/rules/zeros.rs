@@ -32,7 +32,7 @@ mod tests {
     }
 
     #[test]
-    fn r21_holds_form_with_turnout_but_no_votes() {
+    fn r21_holds_form_with_turnout_but_zero_vote_total() {
         // Station 1101042014003: 211 voters voted and the options have votes, but valid, invalid and total are zero.
         let row = [183, 18, 5, 250, 118, 132, 209, 91, 118, 1, 0, 1, 1, 1, 0, 211, 92, 119, 0, 0, 0];
         let votes = [22, 256, 257, 258];
@@ -41,7 +41,7 @@ mod tests {
     }
 
     #[test]
-    fn r21_is_skipped_without_total() {
+    fn r21_is_skipped_if_the_vote_total_is_missing() {
         let mut form = whole_form();
         form.total = None;
         assert_eq!(serious_flags_of(&form), []);

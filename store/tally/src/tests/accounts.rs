@@ -150,7 +150,7 @@ fn password_change_replaces_hash_and_ends_sessions() {
 }
 
 #[test]
-fn admin_manages_only_officers_reviewers_and_certifiers_in_scope() {
+fn admin_manages_only_subordinate_accounts_in_scope() {
     let mut world = World::new();
     let admin = account_definition("admin-wilayah", Role::Admin, "11");
     world.accept(ADMIN, define(admin));
@@ -184,7 +184,7 @@ fn admin_manages_only_officers_reviewers_and_certifiers_in_scope() {
 }
 
 #[test]
-fn super_admin_cannot_take_over_account_of_another_province() {
+fn provincial_super_admin_cannot_take_over_out_of_scope_account() {
     let mut world = World::new();
     world.accept(ADMIN, define(account_definition("petugas-12", Role::Officer, "12")));
     let stolen = define(account_definition("petugas-12", Role::Officer, "11"));
@@ -193,7 +193,7 @@ fn super_admin_cannot_take_over_account_of_another_province() {
 }
 
 #[test]
-fn only_existing_account_can_keep_its_credential() {
+fn only_new_accounts_require_a_credential() {
     let mut world = World::new();
     let kept = |scope| AccountDefinition {
         credential: NewCredential::Kept,

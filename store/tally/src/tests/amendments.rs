@@ -38,7 +38,7 @@ fn register(world: &mut World, voters: u32) -> TallyState {
 }
 
 #[test]
-fn amendments_require_feature_level_reason_and_scope() {
+fn amendment_is_refused_unless_authorized_and_justified() {
     let withdraw = |code| Amendment::WithdrawStation { station: station(code), merged_into: None };
     assert_eq!(World::new().refusal(ADMIN, amend(withdraw(FIRST))), Refusal::LevelTooLow { level: 1 });
     let mut world = at_level(4);
@@ -58,7 +58,7 @@ fn amendments_require_feature_level_reason_and_scope() {
 }
 
 #[test]
-fn contest_correction_keeps_votes_with_their_options() {
+fn contest_correction_preserves_the_votes_of_each_option() {
     let mut world = at_level(4);
     let mut shorter = fixtures::contest();
     shorter.options.pop();
@@ -96,7 +96,7 @@ fn contest_correction_keeps_votes_with_their_options() {
 }
 
 #[test]
-fn withdrawn_station_gets_form_back_when_restored() {
+fn restoring_a_withdrawn_station_counts_the_form_again() {
     let mut world = at_level(4);
     world.accept(OFFICER, report_of(FIRST, whole()));
     world.accept(Principal::Public, complaint_of(FIRST, 1));

@@ -201,7 +201,7 @@ fn complaint_retry_replays_first_receipt() {
 proptest! {
     /// For any sequence of complaints and answers, the limits hold and no form changes.
     #[test]
-    fn complaints_and_answers_in_any_order_keep_invariants(steps in vec((any::<bool>(), 0_u32..14), 0..60)) {
+    fn random_complaints_and_answers_preserve_invariants(steps in vec((any::<bool>(), 0_u32..14), 0..60)) {
         let mut world = reported();
         let before = forms(&world);
         for (complains, number) in steps {

@@ -17,7 +17,7 @@ fn nation(names: &[&str]) -> Command {
 }
 
 #[test]
-fn earlier_result_is_stored_replaced_and_removed() {
+fn past_election_result_can_be_replaced_or_removed() {
     let mut world = at_level(5);
     let steps: [(&[&str], _); 5] = [
         (&["A"], (1, 0, 0)),
@@ -32,7 +32,7 @@ fn earlier_result_is_stored_replaced_and_removed() {
 }
 
 #[test]
-fn earlier_result_requires_feature_level_rights_and_valid_names() {
+fn past_election_result_is_refused_if_forbidden_or_malformed() {
     assert_eq!(at_level(4).refusal(ADMIN, nation(&["A"])), Refusal::LevelTooLow { level: 4 });
     let mut world = at_level(5);
     assert_eq!(world.refusal(OFFICER, nation(&["A"])), Refusal::Forbidden);

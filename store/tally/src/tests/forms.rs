@@ -39,7 +39,7 @@ fn held(votes: u32) -> Submission {
 }
 
 #[test]
-fn report_adds_to_all_ancestor_regions() {
+fn reported_votes_are_added_to_all_ancestor_regions() {
     let mut world = World::new();
     let outcome = world.accept(OFFICER, report_of(HERE, form(150)));
     let Outcome::Tallied { receipt, state, flags, first, .. } = outcome else { panic!("no receipt") };
@@ -128,7 +128,7 @@ fn manual_hold_lasts_until_release() {
 }
 
 #[test]
-fn form_keeps_its_flags_when_an_automatic_hold_is_released() {
+fn form_stays_flagged_after_release_from_automatic_hold() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, held(100)));
     world.accept(CERTIFIER, release_of(HERE, 1));
@@ -138,7 +138,7 @@ fn form_keeps_its_flags_when_an_automatic_hold_is_released() {
 }
 
 #[test]
-fn item_sees_effects_of_earlier_items_in_entry() {
+fn command_sees_effects_of_earlier_commands_in_the_same_log_entry() {
     let mut world = World::new();
     let commands = [
         report_of(HERE, form(150)),
@@ -155,7 +155,7 @@ fn item_sees_effects_of_earlier_items_in_entry() {
 }
 
 #[test]
-fn underflow_of_damaged_sums_fails_the_decision() {
+fn apply_fails_if_a_corrupt_aggregate_underflows() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, form(150)));
     let key = RowKey::Aggregate(ppwp(), RegionCode::NATION);
@@ -174,7 +174,7 @@ fn underflow_of_damaged_sums_fails_the_decision() {
 }
 
 #[test]
-fn node_numbers_are_allocated_once() {
+fn node_ids_are_allocated_sequentially() {
     let mut world = World::new();
     let next = world.accept(Principal::Operator, Command::AllocateNode);
     assert_eq!(next, Outcome::NodeAllocated(NodeId(4)));

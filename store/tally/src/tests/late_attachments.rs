@@ -28,7 +28,7 @@ fn attach_to(code: &str, revision: u32, photo: u8) -> Command {
 }
 
 #[test]
-fn late_attachments_require_level_5() {
+fn late_attachments_require_feature_level_5() {
     let mut world = at_level(4);
     world.accept(OFFICER, report_of(FIRST, ahead()));
     assert_eq!(world.tally(FIRST).flags, []);
@@ -36,7 +36,7 @@ fn late_attachments_require_level_5() {
 }
 
 #[test]
-fn counted_form_accepts_late_attachments_once() {
+fn late_attachments_can_be_added_only_once() {
     let mut world = at_level(5);
     world.accept(OFFICER, report_of(FIRST, ahead()));
     assert!(world.tally(FIRST).awaits_photos() && !world.tally(FIRST).flagged() && world.votes("0") > 0);
@@ -52,7 +52,7 @@ fn counted_form_accepts_late_attachments_once() {
 }
 
 #[test]
-fn form_is_held_if_another_station_has_its_late_attachment() {
+fn late_photo_reused_from_another_station_puts_form_on_hold() {
     let mut world = at_level(5);
     for code in [FIRST, OTHER] {
         world.accept(ADMIN, report_of(code, ahead()));

@@ -102,7 +102,7 @@ fn dispute_stays_open_if_third_reading_matches_neither() {
 }
 
 #[test]
-fn review_requires_another_reviewer_in_scope() {
+fn review_requires_an_independent_reviewer_in_scope() {
     let mut world = World::new();
     world.accept(ADMIN, report_of(HERE, submission_of(202)));
     assert_eq!(world.refusal(ADMIN, review_of(HERE, 1, read(202))), Refusal::SamePerson);
@@ -117,7 +117,7 @@ fn review_requires_another_reviewer_in_scope() {
 }
 
 #[test]
-fn earlier_reviewer_cannot_settle_dispute_from_level_2() {
+fn feature_level_2_bars_earlier_reviewers_from_settling_disputes() {
     for level in [1, 2] {
         let mut world = reported();
         if level == 2 {
@@ -138,7 +138,7 @@ fn earlier_reviewer_cannot_settle_dispute_from_level_2() {
 }
 
 #[test]
-fn review_rejects_partial_oversized_or_stale_reading() {
+fn invalid_or_stale_review_is_refused() {
     let mut world = reported();
     let missing = Form { disabled: None, ..read(202) };
     let refused = world.refusal(READERS[0], review_of(HERE, 1, missing));
@@ -149,7 +149,7 @@ fn review_rejects_partial_oversized_or_stale_reading() {
 }
 
 #[test]
-fn review_leaves_held_form_held() {
+fn review_does_not_release_a_held_form() {
     let mut world = reported();
     world.accept(CERTIFIER, hold_of(HERE, 1));
     assert_eq!(review(&mut world, 0, 207).0, TallyState::Held);
@@ -158,7 +158,7 @@ fn review_leaves_held_form_held() {
 }
 
 #[test]
-fn certification_moves_only_to_higher_region_levels() {
+fn recertification_requires_a_higher_administrative_level() {
     let mut world = reported();
     // The certifier's scope is a province.
     let above = world.refusal(CERTIFIER, certification_of(HERE, 1, Some(Level::Nation)));
@@ -242,7 +242,7 @@ fn contest_can_require_reason_for_corrections() {
 }
 
 #[test]
-fn form_is_held_if_another_station_has_its_attachment() {
+fn photo_reused_from_another_station_puts_form_on_hold() {
     let mut world = World::new();
     let photo = Vec::from([crate::ids::AttachmentId([5; 32])]);
     let with_photo = |votes| Submission { attachments: photo.clone(), ..submission_of(votes) };

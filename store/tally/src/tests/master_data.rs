@@ -38,7 +38,7 @@ fn region_row(world: &World, code: &str) -> Region {
 }
 
 #[test]
-fn first_province_creates_nation() {
+fn defining_the_first_province_creates_the_national_region() {
     let mut world = World::empty();
     world.accept(Principal::Operator, super::world::found("Pemilu 2024"));
     let regions = Command::DefineRegions(["11", "1101"].map(region_definition).into());
@@ -63,7 +63,7 @@ fn region_requires_parent_and_name() {
 }
 
 #[test]
-fn stations_are_counted_in_every_region_above() {
+fn stations_are_counted_in_all_ancestor_regions() {
     let mut world = World::new();
     let station = |code: &str, registered| StationDefinition { registered, ..station_definition(code) };
     let stations = [
@@ -95,7 +95,7 @@ fn stations_are_counted_in_every_region_above() {
 }
 
 #[test]
-fn station_requires_village_and_matching_kind() {
+fn station_with_unknown_village_or_wrong_kind_is_refused() {
     let mut world = World::new();
     let villageless = [station_definition("1101012001009"), station_definition("1101012009001")];
     let problem = conflict(&mut world, Command::DefineStations(villageless.into()));
@@ -138,7 +138,7 @@ fn contest_redefinition_must_be_identical() {
 }
 
 #[test]
-fn contest_requires_regions_options_and_names() {
+fn malformed_contest_definition_is_refused() {
     let mut world = World::new();
     let new = || Contest { id: ContestId::parse("baru").unwrap(), ..fixtures::contest() };
     let mut define = |change: &dyn Fn(&mut Contest)| {
@@ -185,7 +185,7 @@ fn master_data_requires_operator_or_super_admin_in_scope() {
 }
 
 #[test]
-fn account_numbers_are_sequential_and_stable() {
+fn account_ids_are_sequential_and_stable() {
     let mut world = World::new();
     let definitions = [
         account_definition("petugas", Role::Officer, "11"),

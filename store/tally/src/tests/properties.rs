@@ -84,7 +84,7 @@ fn forms() -> impl Strategy<Value = Vec<(usize, Form)>> {
 
 proptest! {
     #[test]
-    fn same_history_gives_same_valid_state(steps in vec(step(), 1..30)) {
+    fn same_commands_produce_the_same_state(steps in vec(step(), 1..30)) {
         let (world, asked) = play(&steps);
         let (again, same) = play(&steps);
         prop_assert_eq!(asked, same);
@@ -92,7 +92,7 @@ proptest! {
     }
 
     #[test]
-    fn duplicate_items_in_one_entry_keep_invariants(steps in vec(step(), 1..20)) {
+    fn duplicate_commands_in_one_log_entry_preserve_invariants(steps in vec(step(), 1..20)) {
         let mut world = World::new();
         for (place, (principal, key, command)) in (1_u8..).zip(&steps) {
             let command = world.with_revision(command);
@@ -108,7 +108,7 @@ proptest! {
     }
 
     #[test]
-    fn retry_replays_answer_in_any_history(steps in vec(step(), 1..25)) {
+    fn retry_returns_the_original_outcome_after_random_commands(steps in vec(step(), 1..25)) {
         let (mut world, asked) = play(&steps);
         for PlayedStep { principal, request: first_request, command, answer: first } in asked {
             let Some(first_request) = first_request else { continue };
@@ -137,7 +137,7 @@ proptest! {
     }
 
     #[test]
-    fn corrected_sums_equal_directly_reported_sums(old in forms(), new in forms()) {
+    fn sums_depend_only_on_the_latest_revision_of_each_form(old in forms(), new in forms()) {
         let mut world = reported(&old);
         for (place, form) in new.iter().take(old.len()) {
             world.accept(ADMIN, correction_of(STATIONS[*place], 1, confirmed(form.clone())));
@@ -200,7 +200,7 @@ proptest! {
     }
 
     #[test]
-    fn request_expires_only_when_both_retention_limits_are_exceeded(
+    fn idempotency_key_expires_only_past_both_age_and_count_limits(
         // With a larger value, expiry would reach queue rows that this test never wrote.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,

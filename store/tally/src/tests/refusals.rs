@@ -31,7 +31,7 @@ fn missing(missing: u32) -> Submission {
 }
 
 #[test]
-fn cluster_refuses_ordinary_commands_until_it_is_founded() {
+fn uninitialized_cluster_refuses_ordinary_commands() {
     let mut world = World::empty();
     let define = Command::DefineRegions([region_definition("11")].into());
     assert_eq!(world.refusal(Principal::Operator, define), Refusal::LevelTooLow { level: 0 });
@@ -53,7 +53,7 @@ fn feature_level_rises_one_step_at_a_time() {
 }
 
 #[test]
-fn node_release_change_is_audited_from_level_2() {
+fn node_version_change_is_audited_at_feature_level_2() {
     let mut world = World::new();
     let started = |release: &str| Command::NoteStart { node: NodeId(3), release: release.into() };
     let events =
@@ -73,7 +73,7 @@ fn node_release_change_is_audited_from_level_2() {
 }
 
 #[test]
-fn housekeeping_is_forbidden_to_accounts() {
+fn user_accounts_cannot_run_cluster_maintenance_commands() {
     let mut world = World::new();
     let commands = [Command::Mark, Command::AllocateNode, Command::RaiseLevel { level: 2 }, found("x")];
     for command in commands {
@@ -97,7 +97,7 @@ fn report_requires_officer_or_super_admin_in_scope() {
 }
 
 #[test]
-fn only_certifiers_and_super_admins_hold_and_release() {
+fn holding_or_releasing_a_form_requires_certifier_rights() {
     let mut world = World::new();
     for code in [HERE, "1201012001001"] {
         world.accept(ADMIN, report_of(code, whole()));
@@ -201,7 +201,7 @@ fn impossible_forms_are_refused_as_invalid() {
 }
 
 #[test]
-fn officer_needs_whole_form_unless_contest_allows_partial() {
+fn officer_may_submit_partial_form_only_if_contest_allows() {
     let mut world = World::new();
     let votes_only = Submission {
         form: crate::form::Form { votes: [1, 2, 3].into(), ..crate::form::Form::default() },
@@ -246,7 +246,7 @@ fn broken_rule_requires_confirmation_with_reason() {
 }
 
 #[test]
-fn held_form_still_needs_confirmation_of_milder_flags() {
+fn hold_flag_does_not_waive_confirmation_of_milder_flags() {
     let mut world = World::new();
     let mut both = missing(60);
     both.form.disabled.as_mut().unwrap().total = 4;
@@ -263,7 +263,7 @@ fn held_form_still_needs_confirmation_of_milder_flags() {
 }
 
 #[test]
-fn contest_can_require_attachment_with_confirmation() {
+fn contest_can_require_a_photo_to_confirm_a_flagged_form() {
     let mut world = World::new();
     let id = ContestId::parse("foto").unwrap();
     let contest = Contest { id, photo_required: true, ..fixtures::contest() };

@@ -67,7 +67,7 @@ fn replay_returns_first_answer_after_later_changes() {
 }
 
 #[test]
-fn known_request_key_replays_even_after_session_is_closed() {
+fn retry_returns_the_original_outcome_even_after_sign_out() {
     let mut world = World::new();
     let first = world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     world.accept(OFFICER, Command::CloseSession);
@@ -86,7 +86,7 @@ fn key_reused_for_a_different_request_is_refused() {
 }
 
 #[test]
-fn request_keys_are_scoped_to_account() {
+fn idempotency_keys_are_scoped_per_account() {
     let mut world = World::new();
     world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
     let other = world.submit(STATION_OFFICER, Some(request(1, 2)), correction_of(HERE, 1, whole()));
@@ -94,7 +94,7 @@ fn request_keys_are_scoped_to_account() {
 }
 
 #[test]
-fn unauthenticated_refusal_is_not_remembered() {
+fn unauthenticated_request_does_not_consume_the_idempotency_key() {
     let mut world = World::new();
     world.accept(OFFICER, Command::CloseSession);
     let refused = world.submit(OFFICER, Some(request(1, 1)), report_of(HERE, whole()));
@@ -105,7 +105,7 @@ fn unauthenticated_refusal_is_not_remembered() {
 }
 
 #[test]
-fn duplicate_key_in_one_entry_is_replayed() {
+fn duplicate_request_in_one_log_entry_is_applied_once() {
     let mut world = World::new();
     let item = Item { request: Some(request(1, 1)), command: report_of(HERE, whole()) };
     let answers = world.entry(OFFICER, [item.clone(), item].into());
@@ -139,7 +139,7 @@ fn remembered(world: &World) -> usize {
 }
 
 #[test]
-fn old_requests_expire_a_few_at_a_time() {
+fn old_idempotency_keys_expire_in_small_batches() {
     let mut world = aged(REQUESTS_KEPT_MIN, REQUEST_AGE_MS_MIN);
     for left in [6, 2, 0] {
         mark(&mut world);
@@ -156,7 +156,7 @@ fn old_requests_expire_a_few_at_a_time() {
 }
 
 #[test]
-fn recent_requests_are_kept_beyond_count_limit() {
+fn recent_idempotency_keys_are_kept_despite_count_limit() {
     // The mark advances log time by 1 ms. Even then the oldest request is not past the 48-hour limit.
     let mut world = aged(REQUESTS_KEPT_MIN * 2, REQUEST_AGE_MS_MIN - 10);
     mark(&mut world);
@@ -164,7 +164,7 @@ fn recent_requests_are_kept_beyond_count_limit() {
 }
 
 #[test]
-fn newest_million_requests_are_kept_beyond_age_limit() {
+fn newest_million_idempotency_keys_never_expire() {
     let mut world = aged(REQUESTS_KEPT_MIN - 10, REQUEST_AGE_MS_MIN * 10);
     mark(&mut world);
     assert_eq!(remembered(&world), 10);
@@ -175,7 +175,7 @@ fn newest_million_requests_are_kept_beyond_age_limit() {
 }
 
 #[test]
-fn replay_does_not_remove_expired_requests() {
+fn replay_does_not_purge_expired_idempotency_keys() {
     let mut world = aged(REQUESTS_KEPT_MIN, REQUEST_AGE_MS_MIN);
     let item = Item { request: Some(request(1, 1)), command: Command::AllocateNode };
     assert!(world.entry(Principal::Operator, [item].into())[0].replay);
@@ -183,7 +183,7 @@ fn replay_does_not_remove_expired_requests() {
 }
 
 #[test]
-fn refused_request_replays_with_its_flags() {
+fn retry_of_refused_form_returns_the_same_flags() {
     let mut world = World::new();
     let mut form = whole().form;
     form.votes[0] -= 3;

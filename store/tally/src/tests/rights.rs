@@ -172,7 +172,7 @@ fn rights_match_expected_table() {
 }
 
 #[test]
-fn account_cannot_be_taken_over_by_keeping_its_credential() {
+fn provincial_user_cannot_take_over_a_national_account() {
     let mut world = World::new();
     let callers = callers(&mut world);
     for (name, principal) in callers

@@ -93,7 +93,7 @@ fn role_change_applies_to_open_session() {
 }
 
 #[test]
-fn open_session_is_refused_unless_password_hash_matches() {
+fn sign_in_is_refused_unless_password_hash_matches() {
     let mut world = World::new();
     let open = |account, username| open_session(30, account, username);
     for command in [open(2, "lain"), open(77, "petugas")] {

@@ -23,14 +23,14 @@ fn gateway() -> Command {
 }
 
 #[test]
-fn sms_needs_level_8() {
+fn sms_requires_feature_level_8() {
     let mut world = at_level(SMS_LEVEL - 1);
     assert_eq!(world.refusal(BY_SMS, report_of(FIRST, whole())), Refusal::LevelTooLow { level: 7 });
     assert_eq!(world.refusal(ADMIN, gateway()), Refusal::LevelTooLow { level: 7 });
 }
 
 #[test]
-fn officer_sets_sms_key_once_from_level_9() {
+fn officer_cannot_overwrite_an_existing_sms_key() {
     let set = |byte| Command::SetSmsKey([byte; 32]);
     assert_eq!(at_level(SMS_LEVEL).refusal(OFFICER, set(1)), Refusal::LevelTooLow { level: 8 });
     let mut world = at_level(SMS_KEY_LEVEL);
@@ -65,7 +65,7 @@ fn officer_may_send_partial_form_only_by_sms() {
 }
 
 #[test]
-fn sms_principal_may_only_submit_forms_as_an_officer() {
+fn sms_access_is_limited_to_form_submission_by_officers() {
     let mut world = at_level(SMS_LEVEL);
     assert_eq!(world.refusal(by_sms(ADMIN), report_of(FIRST, whole())), Refusal::Forbidden);
     for command in [hold_of(FIRST, 1), Command::SetSecondFactor(None), Command::CloseSession] {
