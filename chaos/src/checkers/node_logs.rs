@@ -13,7 +13,7 @@ struct Cause {
 }
 
 /// All allowed errors. Kills, pauses, leadership transfers and network faults are routine and must not log errors.
-const CAUSES: [Cause; 15] = [
+const CAUSES: &[Cause] = &[
     // If the disk fails before the process is killed, the node logs its first failed flush and exits.
     Cause { text: "the disk failed; this process ends now", fault: "power loss" },
     Cause { text: "the state could not be flushed", fault: "power loss" },
