@@ -1,10 +1,12 @@
 //! Log lines and command output about a lost peer and a cloned machine, and a log that is not read.
 
 use std::fs;
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
-use kit::country::stations;
+use kit::country::{VILLAGES, stations};
+use rustix::fs::statvfs;
 use rustix::process::Signal;
 use serde_json::json;
 use tests::client::{send, trusting};
@@ -17,9 +19,19 @@ use tokio::process::Command;
 
 use super::{Workplace, logged};
 
+/// Shared memory, or the temporary folder where shared memory is too small for three nodes, as in a container.
+fn memory_folder() -> PathBuf {
+    let shared = PathBuf::from("/dev/shm");
+    let fits = statvfs(&shared).is_ok_and(|space| space.f_bavail * space.f_frsize >= 1 << 30);
+    if fits { shared } else { std::env::temp_dir() }
+}
+
 #[tokio::test]
 async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
-    let mut cluster = Cluster::with_register().await;
+    // The lost peer must be the only fault. A shared disk can stall for 400 ms within a minute. The leader then logs
+    // warnings, refuses writes and transfers leadership.
+    let mut cluster = Cluster::with_settings(&memory_folder(), 3, Vec::new()).await;
+    cluster.load(&VILLAGES).await;
     let leader = cluster.leader().await;
     let (lost, other) = ((leader + 1) % 3, (leader + 2) % 3);
     let logs = [leader, other].map(|node| cluster.nodes()[node].log.clone());
