@@ -100,9 +100,11 @@ async fn check(response: Response<Body>, summary: &str) {
     let (parts, body) = response.into_parts();
     let status = parts.status.as_u16();
     let body = body.collect().await.expect("a body").to_bytes();
-    // The fixture's operations have no cluster and return 503.
+    // The fixture's operations have no cluster and return 503. It fails on purpose to raise any level but 2.
+    let is_injected = summary.contains(" /api/v1/cluster/level")
+        && String::from_utf8_lossy(&body).contains(r#""detail":"tidak berhasil""#);
     assert!(
-        status < 500 || matches!(status, 503 | 507),
+        status < 500 || matches!(status, 503 | 507) || is_injected,
         "{status} to {summary}: {}",
         String::from_utf8_lossy(&body)
     );
