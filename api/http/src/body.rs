@@ -13,6 +13,7 @@ use http_body::{Body, Frame, SizeHint};
 use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
 use tokio::sync::oneshot;
+use tokio::sync::oneshot::error::TryRecvError;
 use tokio::time::{Instant, Sleep, timeout};
 
 use super::stream::Activity;
@@ -20,10 +21,21 @@ use super::stream::Activity;
 /// The error type of request and response bodies.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-/// Limit on bytes read and discarded from the body of a refused request: four times the largest attachment.
-const DISCARD_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Time limit for discarding the body of a refused request.
-const DISCARD_TIME_MAX: Duration = Duration::from_secs(10);
+/// How much of an unread request body the server discards before it responds.
+#[derive(Clone, Copy)]
+pub(super) struct DiscardLimit {
+    bytes_max: usize,
+    time_max: Duration,
+}
+
+impl DiscardLimit {
+    /// Enough for a form that follows its head in another packet. For more, a new connection is cheaper.
+    pub(super) const HTTP1: Self = Self { bytes_max: 64 * 1024, time_max: Duration::from_millis(50) };
+    /// Four times the largest attachment. Some clients read the response only after sending everything, and would
+    /// otherwise report a stream reset.
+    pub(super) const HTTP2: Self = Self { bytes_max: 64 * 1024 * 1024, time_max: Duration::from_secs(10) };
+}
+
 /// Discarding stops when no data arrives for this time, because the client is then probably waiting for the response.
 const DISCARD_PAUSE_MAX: Duration = Duration::from_secs(1);
 
@@ -32,8 +44,9 @@ const DISCARD_PAUSE_MAX: Duration = Duration::from_secs(1);
 pub struct RequestBody {
     /// `None` only during `drop`.
     incoming: Option<Incoming>,
-    /// If the service drops the body before reading all of it, the unread rest is sent here.
-    unread: Option<oneshot::Sender<Incoming>>,
+    /// If the service drops the body before reading all of it, the unread rest is sent here. A body that
+    /// failed sends `None`.
+    unread: Option<oneshot::Sender<Option<Incoming>>>,
     deadline: Instant,
     /// Created on the first read that blocks; most requests never need it.
     timer: Option<Pin<Box<Sleep>>>,
@@ -60,29 +73,37 @@ impl RequestBody {
 
 impl Drop for RequestBody {
     fn drop(&mut self) {
-        if let Some((unread, incoming)) = self.unread.take().zip(self.incoming.take()) {
-            drop(unread.send(incoming));
+        if let Some((unread, incoming)) = self.unread.take().zip(self.incoming.take())
+            && !incoming.is_end_stream()
+        {
+            drop(unread.send(Some(incoming)));
         }
     }
 }
 
-/// The unread body of a refused request. The server must read it to its end: some HTTP/2 clients read the response only
-/// after sending everything, and would otherwise report a stream reset instead of the response.
-pub(super) struct UnreadBody(oneshot::Receiver<Incoming>);
+/// The part of a request body that the service did not read.
+pub(super) struct UnreadBody(oneshot::Receiver<Option<Incoming>>);
 
 impl UnreadBody {
-    /// Reads and discards the body, up to a byte limit and a time limit.
-    pub(super) async fn discard(mut self) {
-        let Ok(mut incoming) = self.0.try_recv() else { return };
+    /// Reads and discards the body within `limit`. Returns whether it reached the body's end.
+    pub(super) async fn discard(mut self, limit: DiscardLimit) -> bool {
+        let mut incoming = match self.0.try_recv() {
+            Ok(Some(incoming)) => incoming,
+            Err(TryRecvError::Closed) => return true,
+            Ok(None) | Err(TryRecvError::Empty) => return false,
+        };
         let reading = async {
             let mut bytes = 0_usize;
-            while bytes <= DISCARD_BYTES_MAX
-                && let Ok(Some(Ok(frame))) = timeout(DISCARD_PAUSE_MAX, incoming.frame()).await
-            {
-                bytes += frame.data_ref().map_or(0, Bytes::len);
+            while bytes <= limit.bytes_max {
+                match timeout(DISCARD_PAUSE_MAX, incoming.frame()).await {
+                    Ok(Some(Ok(frame))) => bytes += frame.data_ref().map_or(0, Bytes::len),
+                    Ok(None) => return true,
+                    Ok(Some(Err(_))) | Err(_) => break,
+                }
             }
+            false
         };
-        timeout(DISCARD_TIME_MAX, reading).await.ok();
+        timeout(limit.time_max, reading).await == Ok(true)
     }
 }
 
@@ -96,6 +117,9 @@ impl Body for RequestBody {
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
         let Some(incoming) = &mut self.incoming else { return Poll::Ready(None) };
         if let Poll::Ready(frame) = Pin::new(incoming).poll_frame(context) {
+            if let Some(unread) = self.unread.take_if(|_| matches!(frame, Some(Err(_)))) {
+                drop(unread.send(None));
+            }
             return Poll::Ready(frame.map(|result| result.map_err(Into::into)));
         }
         let deadline = self.deadline;

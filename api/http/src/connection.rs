@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{HeaderName, HeaderValue, Request, Response, StatusCode, Version, header};
+use futures_util::FutureExt as _;
+use http::{HeaderName, HeaderValue, Request, Response, StatusCode, header};
 use http_body::Body;
 use http_body_util::{Either, Full};
 use hyper::body::Incoming;
@@ -20,7 +21,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use tower::Service;
 
-use super::body::ResponseBody;
+use super::body::{DiscardLimit, ResponseBody};
 use super::conditions::{IfMatch, has_one_valid_host};
 use super::handshakes::Handshakes;
 use super::ready::{self, FastPathExit};
@@ -251,10 +252,8 @@ where
         let ending = RequestGuard(Arc::clone(&self.activity));
         let limits = self.shared.limits.of(request.method(), request.uri().path());
         let mut request = request.map(|body| RequestBody::new(body, limits.body_timeout));
-        let has_pending_body = request.version() == Version::HTTP_2
-            && !request.body().is_end_stream()
-            && !request.headers().contains_key(header::EXPECT);
-        let unread = has_pending_body.then(|| request.body_mut().unread());
+        let unread = (!request.body().is_end_stream()).then(|| request.body_mut().unread());
+        let expects_continue = request.headers().contains_key(header::EXPECT);
         request.extensions_mut().extend(self.peer.clone());
         let client = self.shared.proxies.client(self.client, request.headers());
         request.extensions_mut().insert(ClientAddress(client));
@@ -277,20 +276,29 @@ where
                     }
                 },
             };
-            if let Some(unread) = unread.filter(|_| !response.status().is_success()) {
-                unread.discard().await;
-            }
-            drop(ending);
-            match closing {
-                Some(closing) if *closing.borrow() => {
+            if let Some(closing) = closing {
+                let is_read = match unread.map(|unread| unread.discard(DiscardLimit::HTTP1)) {
+                    None => true,
+                    Some(discard) if !expects_continue => discard.await,
+                    // Waiting would make hyper ask for the body with `100 Continue`.
+                    Some(discard) => discard.now_or_never() == Some(true),
+                };
+                // hyper closes a connection with an unread body. Without this header, the client would send its next
+                // request there and lose it.
+                if *closing.borrow() || !is_read {
                     response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
                 }
+            } else {
+                if let Some(unread) = unread.filter(|_| !expects_continue && !response.status().is_success())
+                {
+                    unread.discard(DiscardLimit::HTTP2).await;
+                }
                 // HTTP/2 forbids the `Connection` header, so remove it and close with GOAWAY instead.
-                None if response.headers_mut().remove(header::CONNECTION).is_some() => {
+                if response.headers_mut().remove(header::CONNECTION).is_some() {
                     activity.closing.notify_one();
                 }
-                Some(_) | None => {}
             }
+            drop(ending);
             Ok(response.map(|body| ResponseBody { body, activity }))
         })
     }

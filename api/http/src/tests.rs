@@ -26,6 +26,7 @@ mod handshakes;
 mod pipelining;
 mod shares;
 mod stopping;
+mod unread_bodies;
 
 const LONG: Duration = Duration::from_mins(1);
 const SHORT: Duration = Duration::from_millis(40);
