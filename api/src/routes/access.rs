@@ -6,7 +6,7 @@ use super::health;
 
 /// Exempts a response from pacing: its request had a valid session, opened one, or could not be checked.
 #[derive(Clone, Copy)]
-pub(super) struct Authenticated;
+pub(super) struct PacingExemption;
 
 fn is_below(path: &str, root: &str) -> bool {
     path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))

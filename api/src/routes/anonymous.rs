@@ -18,7 +18,7 @@ use futures_util::future::BoxFuture;
 use tokio::task::JoinSet;
 use tower::Service;
 
-use super::access::{Authenticated, is_public};
+use super::access::{PacingExemption, is_public};
 use super::{Api, HandlerState, Listener, health, short_path};
 
 /// Runs a handler on the readers' thread, which serves the public pages. Dropping the future cancels the handler.
@@ -77,7 +77,7 @@ where
         Box::pin(async move {
             let api = &state.api;
             let response = if is_public { on_readers(api, handler).await } else { handler.await };
-            if response.extensions().get::<Authenticated>().is_none() {
+            if response.extensions().get::<PacingExemption>().is_none() {
                 // Health checks have their own queue. Otherwise they would time out behind large pages, and a flood
                 // would make the officers' load balancer drop every node.
                 let pacer = if is_check { &api.0.health_checks } else { &api.0.anonymous };

@@ -21,7 +21,7 @@ use futures_util::FutureExt as _;
 use tokio::time::Instant;
 use tracing::{Instrument as _, field};
 
-use super::access::Authenticated;
+use super::access::PacingExemption;
 use super::meters::ResponseSample;
 use super::slow::SLOW;
 use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compression};
@@ -151,9 +151,9 @@ fn with_problem_body(mut response: Response, id: &str) -> Response {
     replaced(&response, Problem { allow, ..Problem::new(code) }.respond(id))
 }
 
-/// Copies the `Authenticated` mark to `new`, so that an error response to an officer is not paced as anonymous traffic.
+/// Copies the `PacingExemption` to `new`, so that an error response to an officer is not paced as anonymous traffic.
 fn replaced(old: &Response, mut new: Response) -> Response {
-    if let Some(&mark) = old.extensions().get::<Authenticated>() {
+    if let Some(&mark) = old.extensions().get::<PacingExemption>() {
         new.extensions_mut().insert(mark);
     }
     new

@@ -62,7 +62,7 @@ async fn authenticated(
             if response.status().is_success() {
                 // Exempt a successful sign-in from pacing: a district's officers may share their address with a
                 // flooding client.
-                response.extensions_mut().insert(access::Authenticated);
+                response.extensions_mut().insert(access::PacingExemption);
             }
             Ok(response)
         }
@@ -77,7 +77,7 @@ async fn authenticated(
                 // This node cannot check sessions. An officer needs that answer at once, to fail over.
                 Err(problem) => problem.into_response(),
             };
-            response.extensions_mut().insert(access::Authenticated);
+            response.extensions_mut().insert(access::PacingExemption);
             Ok(response)
         }
     }
