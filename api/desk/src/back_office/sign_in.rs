@@ -72,9 +72,11 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
         return Ok(render_sign_in(&desk, Some(notice), &headers, uuid::Uuid::new_v4()));
     }
     let filled = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    // With an activation code, a password of spaces alone is a typo.
+    let password = if text("kode").is_empty() { typed("sandi") } else { text("sandi") };
     let body = SignInBody {
         username: text("akun").to_owned(),
-        password: filled(typed("sandi")),
+        password: filled(password),
         totp: filled(text("totp")),
         code: filled(text("kode")),
     };

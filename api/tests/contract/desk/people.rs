@@ -72,7 +72,8 @@ async fn sign_in_by_code_can_be_retried_after_a_lost_response() {
     assert_eq!(slip.status, 401, "{slip:?}");
     let elsewhere = Browser::new(&world.officer).fill("/meja/masuk", sign_in, &fields).await;
     assert_eq!(elsewhere.status, 401, "the code is used: {elsewhere:?}");
-    assert_eq!(witness.answer(&slip, sign_in, &fields).await.status, 303);
+    let with_stray_space = [fields[0], fields[1], ("sandi", " ")];
+    assert_eq!(witness.answer(&slip, sign_in, &with_stray_space).await.status, 303);
 }
 
 #[tokio::test]
