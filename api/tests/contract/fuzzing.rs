@@ -17,7 +17,7 @@ use tokio::runtime::Runtime;
 use tower::ServiceExt as _;
 
 use super::node::ModelNode;
-use super::world::{World, hashed};
+use super::world::{PASSWORD_HASH, World};
 
 /// Separator between two requests.
 const NEXT: u8 = 0x1e;
@@ -55,7 +55,7 @@ async fn signed_in() -> Arc<ModelNode> {
         let command = Command::OpenSession {
             session,
             account: AccountId(account.into()),
-            proof: Proof::Password(hashed().to_owned()),
+            proof: Proof::Password(PASSWORD_HASH.to_owned()),
             second_factor_step: None,
             lifetime_ms: 3_600_000,
             idle_ms: 3_600_000,

@@ -86,14 +86,17 @@ async fn five_failed_sign_ins_lock_account_for_one_address_only() {
 #[tokio::test]
 async fn abandoned_sign_ins_count_as_failures() {
     let world = World::new().await;
-    let wrong = json!({"username": "petugas", "password": "salah"});
-    let right = json!({"username": "petugas", "password": PASSWORD});
+    // These accounts get hashes at the node's own cost, so that a sign-in can be abandoned.
+    let account = |name| json!({"username": name, "password": PASSWORD, "role": "officer", "scope": "31"});
+    world.define("accounts", &json!({"accounts": [account("lambat"), account("lain")]})).await;
+    let wrong = json!({"username": "lambat", "password": "salah"});
+    let right = json!({"username": "lambat", "password": PASSWORD});
     for _ in 0..5 {
         let mut left = Box::pin(call(&world.officer, "POST", "/api/v1/session", &[], Some(&wrong)));
         assert!(futures_util::poll!(&mut left).is_pending(), "a hash takes its time");
     }
     // Hashes are computed one at a time, so this sign-in finishes after all the earlier ones.
-    let other = json!({"username": "jauh", "password": PASSWORD});
+    let other = json!({"username": "lain", "password": PASSWORD});
     assert_eq!(call(&world.officer, "POST", "/api/v1/session", &[], Some(&other)).await.status, 201);
     let closed = call(&world.officer, "POST", "/api/v1/session", &[], Some(&right)).await;
     refused(&closed, 429, "too-many-requests");

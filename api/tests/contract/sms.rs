@@ -10,7 +10,7 @@ use tally::ids::{AccountId, LogTime, RequestKey};
 use tally::sample;
 
 use super::world::{
-    FAR, Reply, SECOND, STATION, World, call, contest, form, hashed, misread, refused, tally, uuid,
+    FAR, PASSWORD_HASH, Reply, SECOND, STATION, World, call, contest, form, misread, refused, tally, uuid,
 };
 
 /// A country at a feature level that supports SMS, with a gateway for Jakarta and an officer of one station.
@@ -28,8 +28,7 @@ impl Network {
         world.raise_level();
         let settings = api::ApiSettings { sms_numbers: vec!["+628110000001".into()], ..Default::default() };
         let world = World::with_settings(world.node, settings);
-        let account =
-            json!({"username": "gerbang", "password_hash": hashed(), "role": "sms_gateway", "scope": "31"});
+        let account = json!({"username": "gerbang", "password_hash": PASSWORD_HASH, "role": "sms_gateway", "scope": "31"});
         world.define("accounts", &json!({"accounts": [account]})).await;
         let (gateway, admin) = (world.token("gerbang").await, world.token("admin").await);
         let mut network = Self { world, gateway, admin, code: String::new() };
@@ -311,7 +310,7 @@ async fn gateway_status_is_visible_in_metrics_and_to_admins() {
     let metrics = call(&world.ops, "GET", "/metrics", &[], None).await.text;
     assert!(metrics.contains("rakit_sms_waiting{gateway=\"gerbang\"} 7\n"), "{metrics}");
     let account =
-        json!({"username": "admin-bogor", "password_hash": hashed(), "role": "admin", "scope": "3201"});
+        json!({"username": "admin-bogor", "password_hash": PASSWORD_HASH, "role": "admin", "scope": "3201"});
     world.define("accounts", &json!({"accounts": [account]})).await;
     for (name, visible) in [("admin", 3), ("pemantau", 3), ("admin-bogor", 1)] {
         let list = world.by(&world.token(name).await, "GET", "/api/v1/sms/gateways", &[], None).await.body;

@@ -3,7 +3,7 @@
 //! The master data does not come from `tally::sample`: it goes through the routes, and its accounts have real passwords.
 
 use std::net::IpAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use api::Api;
 use api_http::address::ClientAddress;
@@ -25,6 +25,9 @@ pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";
 pub(crate) const FAR: &str = "3201011001001";
 pub(crate) const PASSWORD: &str = "kata sandi yang panjang";
+/// The hash of [`PASSWORD`] at the lowest cost. At the node's own cost, sign-ins would take most of these tests' time.
+pub(crate) const PASSWORD_HASH: &str =
+    "$argon2id$v=19$m=8,t=1,p=1$Z2FyYW0gdW50dWsgdWppIQ$hS75e/PTgx+NXHkYzuDJPV1ZjLrNB/XhnKWjlyuCOMs";
 /// If this environment variable is set, forms go through the router instead of bypassing it.
 pub(crate) const WITHOUT_SHORT_PATH: &str = "RAKIT_TEST_WITHOUT_SHORT_PATH";
 
@@ -72,11 +75,6 @@ pub(crate) fn refused(reply: &Reply, status: u16, code: &str) {
     assert_eq!(reply.headers.contains_key("retry-after"), waits, "{reply:?}");
     let retryable = matches!(status, 429 | 500 | 503 | 507);
     assert_eq!(reply.body["retryable"], retryable);
-}
-
-pub(crate) fn hashed() -> &'static str {
-    static HASH: OnceLock<String> = OnceLock::new();
-    HASH.get_or_init(|| api_contract::credentials::password::hash(PASSWORD).expect("a hash"))
 }
 
 pub(crate) fn uuid() -> String {
@@ -179,7 +177,7 @@ impl World {
         world.define("regions", &regions).await;
         let contests = json!({"contests": [contest("ppwp", "0"), contest("pdpr-3201", "3201")]});
         world.define("contests", &contests).await;
-        let account = |username: &str, role: &str, scope: &str| json!({"username": username, "password_hash": hashed(), "role": role, "scope": scope});
+        let account = |username: &str, role: &str, scope: &str| json!({"username": username, "password_hash": PASSWORD_HASH, "role": role, "scope": scope});
         let accounts = json!({"accounts": [
             account("admin", "super_admin", "0"), account("petugas", "officer", "3175"),
             account("jauh", "officer", "3201"), account("pengesah", "certifier", "31"),

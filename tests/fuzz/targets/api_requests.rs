@@ -1,6 +1,6 @@
 //! Fuzz target for the routers, on the contract tests' sample country. The `fuzzing` module documents the invariants.
 #![no_main]
-#![allow(dead_code, reason = "the contract tests use all of their country, this target a part of it")]
+#![allow(dead_code, unused_imports, reason = "this target uses only a part of the contract tests' code")]
 
 #[path = "../../../api/tests/contract/backup.rs"]
 mod backup;

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::signed_in;
-use crate::world::{FAR, SECOND, STATION, World, contest, form, hashed, misread, tally, uuid};
+use crate::world::{FAR, PASSWORD_HASH, SECOND, STATION, World, contest, form, misread, tally, uuid};
 
 async fn reported() -> World {
     let world = World::new().await;
@@ -112,7 +112,7 @@ async fn back_office_accepts_place_names_instead_of_codes() {
 #[tokio::test]
 async fn audit_log_pages_have_no_gap_or_repeat() {
     let world = reported().await;
-    let account = |number| json!({"username": format!("kpps-{number}"), "password_hash": hashed(), "role": "officer", "scope": "31"});
+    let account = |number| json!({"username": format!("kpps-{number}"), "password_hash": PASSWORD_HASH, "role": "officer", "scope": "31"});
     world.define("accounts", &json!({"accounts": (0..250).map(account).collect::<Vec<_>>()})).await;
     let mut admin = signed_in(&world, "admin").await;
     let (mut next, mut all) = (Some("/meja/catatan".to_owned()), Vec::new());

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::people::uploaded;
 use super::{PAGES, signed_in};
-use crate::world::{STATION, World, hashed};
+use crate::world::{PASSWORD_HASH, STATION, World};
 
 const NUMBER: &str = "+628110000001";
 
@@ -16,7 +16,7 @@ async fn with_sms() -> World {
     let settings = api::ApiSettings { sms_numbers: vec![NUMBER.into()], ..Default::default() };
     let world = World::with_settings(world.node, settings);
     let account =
-        json!({"username": "gerbang", "password_hash": hashed(), "role": "sms_gateway", "scope": "0"});
+        json!({"username": "gerbang", "password_hash": PASSWORD_HASH, "role": "sms_gateway", "scope": "0"});
     world.define("accounts", &json!({"accounts": [account]})).await;
     world
 }
