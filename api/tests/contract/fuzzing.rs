@@ -47,7 +47,7 @@ async fn country() -> World {
     World::over(TEMPLATE.get_or_init(|| node).copy())
 }
 
-/// Opens sessions for all accounts directly, because password checks are slow.
+/// Opens sessions for all accounts directly, so that inputs can use fixed tokens.
 async fn signed_in() -> Arc<ModelNode> {
     let world = World::new().await;
     for account in 1..=ACCOUNTS {
