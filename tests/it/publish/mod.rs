@@ -172,8 +172,11 @@ async fn published_files_match_the_nodes_pages() {
     assert_eq!(page, nginx.get(http, "/ppwp/31").await.text.into_bytes());
 
     // Dynamic requests go to the nodes, and get an error message when all are down.
-    let found = nginx.get(http, "/cari?q=3101011001").await.expect_status(200);
-    assert!(found.text.contains("/ppwp/3101011001"), "{}", found.text);
+    wait::until("a search result", async || {
+        let found = nginx.get(http, "/cari?q=3101011001").await.expect_status(200);
+        found.text.contains("/ppwp/3101011001").then_some(())
+    })
+    .await;
     let fresh = nginx.get(http, "/api/v1/results/ppwp/0?min_index=1").await.expect_status(200);
     assert!(!fresh.header("rakit-node").is_empty(), "{fresh:?}");
     assert_eq!(nginx.get(http, "/ppwp/99").await.status, 404);

@@ -134,14 +134,15 @@ async fn search_ranks_a_misspelt_village_in_the_top_five() {
     let defined = serde_json::json!({"contests": regions::contest()["contests"]});
     cluster.load_tables(&regions::table(&regions, |_| 0), &defined).await;
     let last = regions.last().expect("a region");
-    let every = SearchCase { text: last.code.clone(), right: ExpectedHit::Code(last.code.clone()) };
-    wait::until("the last region", async || answered(&cluster, &every).await.then_some(())).await;
+    // Searches get 503 until the background task has built the index.
     let path = format!("/api/v1/search?q={}", last.name.replace(' ', "+"));
     wait::until("the names of all regions", async || {
         let answer = cluster.public(0, &path).await.json();
         answer["results"].as_array()?.iter().any(|found| found["code"] == last.code.as_str()).then_some(())
     })
     .await;
+    let by_code = SearchCase { text: last.code.clone(), right: ExpectedHit::Code(last.code.clone()) };
+    assert!(answered(&cluster, &by_code).await);
     for (kind, questions) in ["by name", "with district and regency"].into_iter().zip(questions(&regions)) {
         let (right, microseconds) = found(&cluster, &questions).await;
         eprintln!(

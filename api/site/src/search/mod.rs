@@ -39,6 +39,8 @@ use tokio::time::Instant;
 const REST_FACTOR: u32 = 10;
 const REST_MIN: Duration = Duration::from_millis(100);
 const REST_MAX: Duration = Duration::from_secs(5);
+/// The pause between attempts while the node withholds its state.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum villages checked for a station number.
 const VILLAGES_MAX: usize = 200;
 
@@ -149,6 +151,14 @@ impl Search {
             // This reads a hundred thousand rows, so it runs on a blocking thread.
             let failure = match tokio::task::spawn_blocking(move || own.read(&*source)).await {
                 Ok(Ok(())) => None,
+                // The node is not a member yet, or is quarantined. Retry soon: without an index, searches get 503.
+                Ok(Err(ReadError::Stale | ReadError::Quarantined)) => {
+                    tokio::time::sleep(RETRY_INTERVAL).await;
+                    if changed.has_changed().is_err() {
+                        return;
+                    }
+                    continue;
+                }
                 Ok(Err(error)) => Some(error.to_string()),
                 Err(error) => Some(error.to_string()),
             };

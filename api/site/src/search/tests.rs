@@ -1,6 +1,8 @@
 //! Tests of search with realistic input and typos.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use api_reads::fixture::{Country, station};
 use api_reads::ports::Queries as _;
@@ -9,7 +11,7 @@ use tally::command::{Command, Principal, RegionDefinition, StationDefinition};
 use tally::region::{Level, RegionCode};
 use tally::station::StationKind;
 
-use super::Gazetteer;
+use super::{Gazetteer, RETRY_INTERVAL, Search};
 
 fn found(text: &str) -> Vec<String> {
     found_in(&Country::new(), text)
@@ -27,6 +29,19 @@ fn found_in(country: &Country, text: &str) -> Vec<String> {
 
 fn first(text: &str) -> Option<String> {
     found(text).into_iter().next()
+}
+
+#[tokio::test(start_paused = true)]
+async fn index_is_built_as_soon_as_the_node_has_joined() {
+    let (country, search) = (Country::new(), Arc::new(Search::default()));
+    country.joining.store(true, Ordering::Relaxed);
+    let (_master_data, changed) = tokio::sync::watch::channel(0);
+    tokio::spawn(Arc::clone(&search).run(Arc::<Country>::clone(&country), changed));
+    tokio::time::sleep(RETRY_INTERVAL * 3).await;
+    assert!(search.gazetteer.load().is_none());
+    country.joining.store(false, Ordering::Relaxed);
+    tokio::time::sleep(RETRY_INTERVAL * 2).await;
+    assert!(search.gazetteer.load().is_some());
 }
 
 #[test]
