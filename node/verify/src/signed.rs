@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use api_contract::dto::text::time;
+use bytes::Bytes;
 use node_setup::failure::Failure;
 use node_setup::text;
 use serde::Deserialize;
@@ -106,9 +107,9 @@ pub struct LogView {
     pub keys: KeyList,
 }
 
-async fn required(site: &Site, path: &str) -> Result<bytes::Bytes, Failure> {
+fn required(site: &Site, path: &str, file: Option<Bytes>) -> Result<Bytes, Failure> {
     let name = site.name();
-    site.get(path).await?.ok_or_else(|| {
+    file.ok_or_else(|| {
         Failure::unavailable(text!(
             "{name}: {path} tidak ada; log baru ada mulai tingkat fitur 7, setelah mayoritas menandatanganinya",
             "{name}: there is no {path}; the log exists from feature level 7 on, once a majority has signed it"
@@ -116,8 +117,8 @@ async fn required(site: &Site, path: &str) -> Result<bytes::Bytes, Failure> {
     })
 }
 
-async fn checkpoint_at(site: &Site, path: &str) -> Result<SignedCheckpoint, AuditError> {
-    let parsed = SignedCheckpoint::parse(&required(site, path).await?);
+fn parse_checkpoint(site: &Site, path: &str, file: Option<Bytes>) -> Result<SignedCheckpoint, AuditError> {
+    let parsed = SignedCheckpoint::parse(&required(site, path, file)?);
     let parsed = parsed.filter(|parsed| path != TOTALS || parsed.statement.totals.is_some());
     parsed.ok_or_else(|| {
         let text = text!("{path} bukan checkpoint bertanda tangan", "{path} is not a signed checkpoint");
@@ -140,15 +141,17 @@ impl LogView {
 
     async fn read_once(site: &Site) -> Result<Self, AuditError> {
         // A new log or key list gets one of its two checkpoints some seconds before the other.
+        let (mut totals, mut checkpoint) = (site.get(TOTALS).await?, site.get(CHECKPOINT).await?);
         for _ in 0..START_POLLS_MAX {
-            if !site.is_live() || site.get(TOTALS).await?.is_some() == site.get(CHECKPOINT).await?.is_some() {
+            if !site.is_live() || totals.is_some() == checkpoint.is_some() {
                 break;
             }
             tokio::time::sleep(POLL_PAUSE).await;
+            (totals, checkpoint) = (site.get(TOTALS).await?, site.get(CHECKPOINT).await?);
         }
-        let totals = checkpoint_at(site, TOTALS).await?;
-        let checkpoint = checkpoint_at(site, CHECKPOINT).await?;
-        let keys = required(site, KEYS).await?;
+        let totals = parse_checkpoint(site, TOTALS, totals)?;
+        let checkpoint = parse_checkpoint(site, CHECKPOINT, checkpoint)?;
+        let keys = required(site, KEYS, site.get(KEYS).await?)?;
         let named = [checkpoint.statement.keys, totals.statement.keys];
         let keys = std::str::from_utf8(&keys).ok().and_then(KeyList::parse);
         let Some(keys) = keys.filter(|keys| named.contains(&keys.hash())) else {
