@@ -68,7 +68,7 @@ async fn status_fails_when_no_node_answers() {
 
 #[tokio::test]
 async fn status_names_the_leader() {
-    let cluster = Cluster::empty().await;
+    let cluster = Cluster::with_slow_elections().await;
     for node in 0..3 {
         cluster.healthy(node, "/readyz").await;
     }

@@ -103,7 +103,7 @@ async fn printed_sheet_leads_an_officer_to_a_verifiable_receipt() {
         .await
         .expect_code(0)
         .stdout;
-    let village = cluster.public(0, &format!("/api/v1/regions/{VILLAGE}")).await.json();
+    let village = cluster.everywhere(&format!("/api/v1/regions/{VILLAGE}"), 0).await.swap_remove(0);
     let name = village["name"].as_str().unwrap();
     assert!(sheet.contains(&format!("{url}/entri/\n")) && sheet.contains(name), "{sheet}");
     let settings = json!({

@@ -41,7 +41,7 @@ async fn node_can_join_become_a_voter_rejoin_and_leave() {
 
     let process = guest.start().unwrap();
     node(&cluster, "promote", 4).await.expect_code(0);
-    assert_eq!(role(&cluster, 4).await.as_deref(), Some("voter"));
+    wait::until("node 4 as a voter", async || role(&cluster, 4).await.filter(|role| role == "voter")).await;
     officer.report(&stations()[0], [30, 20, 10], 1).await;
     let url = format!("{}/api/v1/results/{CONTEST}/0?consistency=linearizable", guest.public);
     let read = wait::until("a linearizable read at the new node", async || {
@@ -68,7 +68,10 @@ async fn node_can_join_become_a_voter_rejoin_and_leave() {
     let _process = guest.start().unwrap();
     node(&cluster, "promote", 5).await.expect_code(0);
     node(&cluster, "remove", 4).await.expect_code(0);
-    assert_eq!((role(&cluster, 4).await, role(&cluster, 5).await.as_deref()), (None, Some("voter")));
+    wait::until("node 5 in place of node 4", async || {
+        (role(&cluster, 4).await.is_none() && role(&cluster, 5).await? == "voter").then_some(())
+    })
+    .await;
     let refused = node(&cluster, "promote", 4).await.expect_code(5);
     assert!(refused.stderr.contains("not a member"), "{refused:?}");
     officer.report(&stations()[1], [30, 20, 10], 1).await;

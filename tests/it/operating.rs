@@ -38,7 +38,7 @@ fn codes(answer: &Value, id: u64) -> Vec<&str> {
 
 #[tokio::test]
 async fn rollout_is_refused_if_a_restart_would_lose_the_majority() {
-    let cluster = Cluster::empty().await;
+    let cluster = Cluster::with_slow_elections().await;
     for node in 0..3 {
         cluster.healthy(node, "/readyz").await;
     }
@@ -195,7 +195,11 @@ async fn status_watch_repeats_until_ctrl_c() {
 
 #[tokio::test]
 async fn logs_trace_a_form_by_its_idempotency_key() {
-    let settings = [("RAKIT_TELEMETRY_FILTER", "info,cluster=debug"), ("RAKIT_TELEMETRY_FORMAT", "json")];
+    let settings = [
+        ("RAKIT_TELEMETRY_FILTER", "info,cluster=debug"),
+        ("RAKIT_TELEMETRY_FORMAT", "json"),
+        ("RAKIT_TIMERS_PROFILE", "wan"),
+    ];
     let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, settings).await;
     cluster.load(&country::VILLAGES).await;

@@ -134,6 +134,11 @@ async fn restored(backup: &Path, recorded: &Value) {
     let served = node::parse(&path_of("rakit"), &rakit(words).await.expect_code(0).stdout).unwrap();
     let _processes = serve(&served).await;
     let http = client::trusting(&fs::read(folder.path().join("made/ca/ca.pem")).unwrap());
+    if recorded.get("log").is_some() {
+        for path in ["/log/checkpoint", "/log/totals"] {
+            wait::signed_note(&http, &format!("{}{path}", served[0].public), served.len(), None).await;
+        }
+    }
     answers_as(&served[0], &http, recorded, &[&MOMENT[..], &PHOTO].concat()).await;
 }
 

@@ -86,6 +86,16 @@ pub async fn send(request: RequestBuilder) -> Result<Answer, String> {
     Ok(Answer { status, headers, text })
 }
 
+/// Sends a write, and repeats it with the same key while the node answers `overloaded`, as the API requires of clients.
+/// One slow disk flush causes that answer.
+async fn send_write(request: RequestBuilder) -> Answer {
+    wait::until("a node that accepts writes", async || {
+        let answer = send(request.try_clone().expect("a body in memory")).await.expect("an answer");
+        (answer.code() != "overloaded").then_some(answer)
+    })
+    .await
+}
+
 /// A first report as an item of a batch, with a fresh key.
 pub fn batch_item(station: &str, form: &Value) -> Value {
     json!({
@@ -152,9 +162,7 @@ impl Officer {
     /// Sends a POST request with a fresh idempotency key.
     pub async fn post(&self, path: &str, body: &Value) -> Answer {
         let key = Uuid::new_v4().to_string();
-        send(self.request(Method::POST, path).header("Idempotency-Key", key).json(body))
-            .await
-            .expect("an answer")
+        send_write(self.request(Method::POST, path).header("Idempotency-Key", key).json(body)).await
     }
 
     /// `PUT /tallies`: revision 0 is the first report, any other a correction.
@@ -172,7 +180,7 @@ impl Officer {
 
     /// Sends [`Officer::put_request`] with a fresh key.
     pub async fn put(&self, station: &str, revision: u64, body: &Value) -> Answer {
-        send(self.put_request(station, revision, Uuid::new_v4(), body)).await.expect("an answer")
+        send_write(self.put_request(station, revision, Uuid::new_v4(), body)).await
     }
 
     /// Reports a valid first form with these votes, and returns its log index. Panics unless it is stored.
@@ -184,7 +192,7 @@ impl Officer {
     pub async fn step(&self, station: &str, step: &str, body: &Value) -> Answer {
         let request = self.request(Method::POST, &format!("/api/v1/tallies/{CONTEST}/{station}/{step}"));
         let request = request.header("Idempotency-Key", Uuid::new_v4().to_string());
-        send(request.header("If-Match", "\"1\"").json(body)).await.expect("an answer")
+        send_write(request.header("If-Match", "\"1\"").json(body)).await
     }
 
     /// Uploads an attachment of this media type.

@@ -34,6 +34,12 @@ impl Cluster {
         Self::with_settings(&std::env::temp_dir(), 3, Vec::new()).await
     }
 
+    /// [`Cluster::empty`] with long election timeouts, so that a busy machine rarely changes the leader.
+    pub async fn with_slow_elections() -> Self {
+        Self::with_settings(&std::env::temp_dir(), 3, vec![("RAKIT_TIMERS_PROFILE".into(), "wan".into())])
+            .await
+    }
+
     /// Three nodes that know the regions and the contest of [`kit::country`].
     pub async fn with_register() -> Self {
         Self::empty().await.registered().await
@@ -51,6 +57,7 @@ impl Cluster {
 
     async fn registered(self) -> Self {
         self.load(&VILLAGES).await;
+        self.equal_state().await;
         self
     }
 

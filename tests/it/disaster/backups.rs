@@ -38,6 +38,8 @@ async fn backup_of_stale_state_needs_the_allow_stale_flag() {
     assert!(stored_time(&cluster, 2).await > 1.0);
 
     report(&officer, &stations()[3]).await;
+    // A follower answers a write before it applies it. This linearizable read waits until the write is applied.
+    officer.get("/api/v1/status").await.expect_status(200);
     cluster.kill(2).await;
     let stale = take(&dir, &cluster, &[0, 1], &["--allow-stale"]).await.expect_code(0);
     assert!(stale.json()["current"] == false && stale.stderr.contains("no leader confirmed"), "{stale:?}");

@@ -101,6 +101,8 @@ async fn drill(cluster: Cluster) {
     damage_is_named(&cluster, &kept).await;
     restored(&cluster, &officer, &kept, &verified, &receipts).await;
     let officer = cluster.admin(0).await;
+    // The survivor must have this session, because the officer uses it after the recovery.
+    cluster.equal_state().await;
     for station in &stations()[150..155] {
         receipts.push(report(&officer, station).await);
     }

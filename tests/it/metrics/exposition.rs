@@ -26,17 +26,22 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
     for station in stations().iter().take(FORMS) {
         officer.report(station, [30, 20, 10], 1).await;
     }
-    let mut metrics = Vec::new();
-    for node in 0..3 {
-        let complete = wait::until(&format!("node {node} to report all metrics"), async || {
-            let metrics = scrape(&cluster, node).await?;
-            let forms = figure(&metrics, "rakit_forms_accepted_total")? >= 6.0;
-            let clock = figure(&metrics, "rakit_clock_deviation_seconds").is_some();
-            (forms && clock).then_some(metrics)
-        })
-        .await;
-        metrics.push(complete);
-    }
+    let metrics = wait::until("all metrics, with the same leader as before the writes", async || {
+        let mut metrics = Vec::new();
+        for node in 0..3 {
+            let own = scrape(&cluster, node).await?;
+            figure(&own, "rakit_clock_deviation_seconds")?;
+            (figure(&own, "rakit_forms_accepted_total")? >= 6.0).then_some(())?;
+            metrics.push(own);
+        }
+        if figure(&metrics[leader], "rakit_raft_is_leader")? < 1.0 {
+            // A slow flush moved the leadership. The checks need the node that took the writes as the leader.
+            cluster.rakit(&["node", "transfer", &cluster.nodes()[leader].id.to_string()]).await;
+            return None;
+        }
+        Some(metrics)
+    })
+    .await;
     (cluster, leader, metrics)
 }
 

@@ -49,6 +49,7 @@ async fn publishing_to_a_bucket_is_incremental_and_keeps_unrelated_files() {
     assert!(store.put("situs/.pending", "application/json", pending.to_string().into_bytes()).await);
     assert!(store.put("situs/tentang/index.html", "text/html", b"lain".to_vec()).await);
     named_photo(&officer, 1).await;
+    world.cluster.shows(0, "/api/v1/results/ppwp/0", r#""reported":2"#).await;
     let second = publish(&world, &store, SITE, &[]).await.expect_code(0).json();
     assert!(
         second["published"] == true && second["uploaded"].as_u64() < second["files"].as_u64(),

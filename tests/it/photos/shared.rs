@@ -41,7 +41,10 @@ async fn keeps_the_contract(world: &World, files_each: usize) {
     let index = report(&other, &stations()[0], &uploaded).await;
 
     let page = format!("/api/v1/stations/{}/{CONTEST}", stations()[0]);
-    for shown in world.cluster.everywhere(&page, index).await {
+    for node in 0..3 {
+        // A node omits the metadata if its lookup times out.
+        let shown = world.cluster.shows(node, &format!("{page}?min_index={index}"), "image/jpeg").await;
+        let shown: serde_json::Value = serde_json::from_str(&shown).unwrap();
         assert_eq!(shown["attachments"][0]["sha256"], uploaded["sha256"]);
         assert_eq!(shown["attachments"][0]["media_type"], "image/jpeg");
         assert_eq!(shown["attachments"][0]["size"], uploaded["size"]);

@@ -118,6 +118,7 @@ pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
     proxy.get(http, "/log/tile/0/000.p/2").await.expect_status(404);
     cluster.admin(0).await.report(&stations()[2], [10, 20, 30], 1).await;
     entries("2").await;
+    cluster.signed_by_all(2).await;
 
     for path in ["/log/keys", "/log/tile/0/000.p/2", "/log/tile/entries/000.p/2", "/log/forms/000.p/2"] {
         let passed = proxy.get(http, path).await.expect_status(200);

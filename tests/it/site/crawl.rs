@@ -11,6 +11,7 @@ use kit::form;
 use serde_json::Value;
 use tests::client::Officer;
 use tests::cluster::Cluster;
+use tests::wait;
 
 use super::sheet::{Sheet, Versions};
 use super::{counted, form_of};
@@ -87,8 +88,12 @@ async fn every_link_resolves_and_all_pages_add_up() {
 }
 
 /// Reports the remaining stations one by one.
-async fn write(officer: &Officer, done: &Cell<bool>) {
+async fn write(officer: &Officer, has_read: &Cell<bool>, done: &Cell<bool>) {
     for (place, station) in (100..).zip(stations()) {
+        // Pause halfway until one round of reads has ended, because the nodes give writes a higher priority.
+        if place == 220 {
+            wait::until("a round of reads", async || has_read.get().then_some(())).await;
+        }
         if station[10..].parse::<u32>().unwrap() > super::REPORTED {
             officer.put(&station, 0, &form::body(&form_of(place))).await.expect_status(201);
         }
@@ -97,7 +102,12 @@ async fn write(officer: &Officer, done: &Cell<bool>) {
 }
 
 /// Reads all regions at all nodes, as HTML and JSON, until the writes end. Returns the rounds and versions seen.
-async fn read(cluster: &Cluster, codes: &[String], done: &Cell<bool>) -> (usize, Versions) {
+async fn read(
+    cluster: &Cluster,
+    codes: &[String],
+    has_read: &Cell<bool>,
+    done: &Cell<bool>,
+) -> (usize, Versions) {
     let (mut rounds, mut versions) = (0, Versions::default());
     loop {
         let last = done.get();
@@ -115,6 +125,7 @@ async fn read(cluster: &Cluster, codes: &[String], done: &Cell<bool>) -> (usize,
             versions.note(&sheet);
         }
         rounds += 1;
+        has_read.set(true);
         if last {
             return (rounds, versions);
         }
@@ -128,7 +139,8 @@ async fn every_page_adds_up_while_forms_arrive() {
         stations().iter().flat_map(|code| [2, 4, 6, 10].map(|digits| code[..digits].to_owned())).collect();
     let codes: Vec<String> = std::iter::once("0".to_owned()).chain(codes).collect();
     assert_eq!(codes.len(), REGIONS);
-    let done = Cell::new(false);
-    let ((), (rounds, versions)) = tokio::join!(write(&officer, &done), read(&cluster, &codes, &done));
+    let (has_read, done) = (Cell::new(false), Cell::new(false));
+    let ((), (rounds, versions)) =
+        tokio::join!(write(&officer, &has_read, &done), read(&cluster, &codes, &has_read, &done));
     assert!(rounds > 2 && versions.again > 0, "{rounds} rounds during the writes are too few");
 }
