@@ -1,4 +1,4 @@
-//! Matches a request with its prepared response.
+//! Matches a request with its prepared response, for a connection's task (`ready`) and the event loop (`turn`).
 
 use std::mem::MaybeUninit;
 
@@ -7,6 +7,8 @@ use super::memfd::ReadyBody;
 
 /// Requests with more headers go to hyper.
 const HEADERS_MAX: usize = 48;
+/// Responses to pipelined requests are batched up to this size.
+pub(super) const BATCH_BYTES_MAX: usize = 32 * 1024;
 /// Bodies above this size are sent from their own buffer instead of being copied into the output buffer.
 const COPIED_BYTES_MAX: usize = 4 * 1024;
 

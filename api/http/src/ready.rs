@@ -17,14 +17,15 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, Sleep};
 
-use super::prepared::{ParseStep, Ready, parse};
+use super::keep_alive::KeepAliveHandle;
+use super::prepared::{BATCH_BYTES_MAX, ParseStep, Ready, parse};
 use super::writing::write;
 use super::{BoxedStream, Counters, Limits, ReadyBody};
 
 /// Buffer space reserved per read; enough for a browser's request.
 const READ_BYTES: usize = 2 * 1024;
-/// Responses to pipelined requests are batched up to this size.
-const BATCH_BYTES_MAX: usize = 32 * 1024;
+/// After this many responses, a connection moves to the shared event loop.
+pub(super) const BUSY_RESPONSES_MIN: u64 = 16;
 /// Idle time is measured in timer ticks, four per idle timeout, so that no response has to read the clock. A connection
 /// that stays quiet for four ticks in a row is closed.
 const IDLE_PARTS: u32 = 4;
@@ -41,6 +42,7 @@ pub(super) enum FastPathExit {
 pub(super) async fn serve(
     mut stream: BoxedStream,
     ready: &dyn Ready,
+    keep_alive: Option<&KeepAliveHandle>,
     limits: &Limits,
     counters: &Counters,
     stopping: &mut watch::Receiver<bool>,
@@ -55,6 +57,8 @@ pub(super) async fn serve(
     let mut timeouts = ReadTimeouts { interrupts, idle_part, header_timeout, idle_checks: 0, begun: None };
     // True until the first response.
     let mut fresh = true;
+    // Responses since the connection last returned from the event loop.
+    let mut task_responses = 0;
     loop {
         let (ending, body, answers) = io.answer(ready);
         if answers > 0 {
@@ -65,6 +69,7 @@ pub(super) async fn serve(
             io.out.clear();
             timeouts.renew();
             fresh = false;
+            task_responses += answers;
         }
         match ending {
             BatchEnd::Full => continue,
@@ -73,6 +78,19 @@ pub(super) async fn serve(
                 return FastPathExit::Other(ReplayStream { read: io.read, stream });
             }
             BatchEnd::Partial => {}
+        }
+        if let Some(handle) =
+            keep_alive.filter(|_| task_responses >= BUSY_RESPONSES_MIN && io.read.is_empty())
+        {
+            let Ok((returned, pending)) = handle.lend(stream).await else { return FastPathExit::Ended };
+            (stream, task_responses) = (returned, 0);
+            io.read.extend_from_slice(&pending.read);
+            if write(&mut stream, &pending.unsent, pending.body.as_ref(), limits.write_timeout).await.is_err()
+            {
+                return FastPathExit::Ended;
+            }
+            timeouts.renew();
+            continue;
         }
         match timeouts.wait(&mut stream, &mut io.read).await {
             InputEvent::Bytes => {}

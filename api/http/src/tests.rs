@@ -23,7 +23,7 @@ use super::{
 
 mod backpressure;
 mod handshakes;
-mod pipelining;
+mod keep_alive;
 mod shares;
 mod stopping;
 mod unread_bodies;
