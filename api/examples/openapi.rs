@@ -4,8 +4,8 @@ use std::io::Write as _;
 
 use serde_json::Value;
 
-/// Values at this depth, such as a parameter, a response or a property, are printed on one line each. Indenting them
-/// too would make the file 50 % larger.
+/// Nesting depth at which each JSON value, such as a parameter, a response or a property, is printed on a single line.
+/// Indenting these values too would make the file 50 % larger.
 const LINE_DEPTH: usize = 5;
 
 fn format(value: &Value, depth: usize) -> String {

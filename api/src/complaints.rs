@@ -1,8 +1,8 @@
 //! Rate limits for complaints, per address and per node.
 //!
 //! The table of counters has a fixed size and stores no addresses, only hashes keyed with a per-process secret. On a
-//! collision the later address replaces the earlier one, so no client is refused for another's complaints. A complaint
-//! over a limit is refused immediately.
+//! collision the later address replaces the earlier one, so no client is refused because of another client's
+//! complaints. A complaint that exceeds a limit is refused immediately.
 
 use std::net::IpAddr;
 
@@ -14,7 +14,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::throttle::{Window, Windows};
 
-/// Limit of complaints per node and window.
+/// Maximum number of complaints that one node accepts per window.
 pub(crate) const PER_NODE_MAX: u32 = 600;
 /// Length of the window, in milliseconds.
 pub(crate) const WINDOW_MS: u64 = 10 * 60 * 1_000;

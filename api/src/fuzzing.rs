@@ -180,7 +180,7 @@ pub fn texts(data: &[u8]) {
     }
 }
 
-/// Checks that formatting does not change an activation code, and that an extra letter does.
+/// Checks that an activation code's digest ignores formatting, and that a code with an extra letter is invalid.
 fn activation(name: &str, text: &str) {
     let Some(digest) = code::digest(name, text) else { return };
     let typed = text.to_lowercase().replace('-', " ").replace('0', "o").replace('1', "l");

@@ -21,7 +21,8 @@ struct Entry {
     expires_at: LogTime,
     request: Option<JoinBody>,
     answer: Option<JoinAnswer>,
-    /// Whether the new node has started to join and not finished. It is still read after the invitation expires.
+    /// Whether the new node has started to join but has not finished. A cleanup task reads this flag after the
+    /// invitation expires.
     unfinished: Arc<AtomicBool>,
 }
 

@@ -1,7 +1,8 @@
-//! The routes of the three HTTP listeners, and accounts: from request to port to response.
+//! The routes of the three HTTP listeners, and account handling. A handler turns a request into port calls and a
+//! response.
 //!
-//! It does not depend on Raft or storage, and reaches the node only through [`api_reads::ports`]. Invariant: only the
-//! officer and ops routers can change the state, and every response names its node and log index.
+//! This crate does not depend on Raft or storage, and reaches the node only through [`api_reads::ports`]. Invariant:
+//! only the officer and ops routers can change the state, and every response names its node and log index.
 #![forbid(unsafe_code)]
 
 pub mod auth;
@@ -35,7 +36,7 @@ pub fn ops_router(api: &Api) -> Router {
     routes::ops::router(api)
 }
 
-/// Like [`ops_router`], for a listener without TLS. Serves only requests that name this machine by IP address or as
+/// Like [`ops_router`], for a listener without TLS. Refuses requests addressed to any host other than an IP address or
 /// `localhost`.
 pub fn ops_router_on_loopback(api: &Api) -> Router {
     routes::ops::router_on_loopback(api)

@@ -18,7 +18,8 @@ use tally::ids::{Fingerprint, RequestKey};
 
 /// Batching interval, in milliseconds.
 const GATHER_MS: u64 = 2_000;
-/// The table reserves one entry per kind of rejection, for the counts that do not fit once it is full.
+/// Number of rejection kinds. The table reserves one overflow entry per kind, which counts new sightings once the table
+/// is full.
 const KINDS: usize = RejectionKind::ALL.len();
 
 type SightingCounts = BTreeMap<(RejectionKind, String, Address), u32>;

@@ -50,7 +50,8 @@ impl Window {
 /// is keyed with a secret, so clients cannot choose collisions.
 pub(crate) struct Windows {
     secret: [u8; 16],
-    /// Each window with a tag that identifies its key. The tag is taken from other bits of the hash than the index.
+    /// Each cell holds a tag that identifies its key, and that key's window. The tag and the cell index come from
+    /// different bits of the key's hash.
     cells: Vec<(u64, Window)>,
 }
 
@@ -95,7 +96,7 @@ impl Windows {
     }
 }
 
-/// Counts failed sign-ins by (account, address) and by address in memory of a fixed size.
+/// Counts failed sign-ins per (account, address) pair and per address. Uses a fixed amount of memory.
 pub(crate) struct FailureTable(Mutex<Failures>, AddressLimits);
 
 /// Separate tables, so that address entries cannot evict account entries.
@@ -132,7 +133,7 @@ impl FailureTable {
         }
     }
 
-    /// Forgets the failures of an account from an address after a success.
+    /// After a successful sign-in, clears the failure count for this account and address.
     pub(crate) fn succeeded(&self, username: &str, address: IpAddr) {
         let address = subscriber(address).to_string();
         if let Some(window) = self.0.lock().accounts.counted(&[username, &address]) {

@@ -13,7 +13,7 @@ pub(crate) const WRITES_MAX: u64 = 600;
 pub(crate) const CORRECTIONS_MAX: u64 = 300;
 /// Length of the window, in milliseconds.
 pub(crate) const WINDOW_MS: u64 = 10 * 60 * 1_000;
-/// Cells of the table.
+/// Number of cells in the table.
 const CELLS: usize = 1 << 14;
 
 /// A window of time and the writes counted in it.

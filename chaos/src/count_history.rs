@@ -77,7 +77,7 @@ pub struct CountHistory {
     regions: BTreeMap<String, Vec<(u64, Sums)>>,
 }
 
-/// Records the value from `index` on. The last value for an index wins.
+/// Records that `value` is in effect from `index` on. The last value for an index wins.
 fn note<V>(history: &mut Vec<(u64, V)>, index: u64, value: V) {
     if history.last().is_some_and(|(last, _)| *last == index) {
         history.pop();
@@ -154,7 +154,8 @@ pub(crate) mod tests {
         FeedChange { index, station, revision, kind, votes: vec![votes, 1, 0] }
     }
 
-    /// Two stations of one village and one of another: reported, corrected, held and released.
+    /// A sample history of three stations, two of them in the same village. Forms are reported, corrected, held and
+    /// released.
     pub(crate) fn some() -> CountHistory {
         let mut history = CountHistory::default();
         for change in [

@@ -37,9 +37,10 @@ enum Verb {
     Members(members::Plan),
     /// Send a large snapshot to an empty node under load and interrupt it; the transfer must resume.
     Snapshot(snapshot::Plan),
-    /// Back up and restore under load, then destroy a majority; the loss must be as announced.
+    /// Back up and restore under load, then destroy a majority; the data loss must match what `rakit recover`
+    /// announces.
     Backup(backup::Plan),
-    /// Use every feature, and follow each runbook under load; all users must be able to go on.
+    /// Use every feature, and follow each runbook under load; all users must be able to keep working.
     Drill(drill::Plan),
     /// Inject bugs into the transparency log; witnesses and `rakit verify` must notice each.
     Log(log::Plan),
@@ -59,7 +60,8 @@ enum Verb {
     Soak(chaos::soak::Plan),
     /// Measure how long writes stall after a leadership transfer or a leader kill.
     Gaps(gaps::Plan),
-    /// Flood each listener without an account; forms may take at most three times as long.
+    /// Flood each listener with anonymous clients; submitting a form may take at most three times as long as without
+    /// the flood.
     Flood(flood::Plan),
 }
 

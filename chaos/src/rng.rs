@@ -45,7 +45,7 @@ impl Rng {
         usize::try_from(self.below(length as u64)).unwrap_or(0)
     }
 
-    /// A random item; `None` if the list is empty. Either way it draws one number.
+    /// A random item; `None` if the list is empty. Consumes one random number in both cases.
     pub(crate) fn pick<'l, T>(&mut self, list: &'l [T]) -> Option<&'l T> {
         list.get(self.index(list.len()))
     }

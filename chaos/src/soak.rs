@@ -36,7 +36,7 @@ pub struct Plan {
     /// Use only this cluster size; may be repeated
     #[arg(long, value_name = "N", value_parser = three_or_five)]
     pub nodes: Vec<usize>,
-    /// Simulated seeds after each run
+    /// Number of seeds to simulate after each live run
     #[arg(long, value_name = "N", default_value_t = 20)]
     pub simulated: u64,
     /// Write each run's report below this directory
@@ -60,7 +60,7 @@ pub struct Total {
     missing_us: u64,
     operations: u64,
     unknown: u64,
-    /// Longest waits around faults, by fault.
+    /// The longest write gap of each injection, in milliseconds, grouped by kind of fault.
     waits: BTreeMap<String, Vec<u64>>,
     /// For each promise, the numbers of runs in which it was kept, broken and undecided.
     verdicts: BTreeMap<String, [u64; 3]>,

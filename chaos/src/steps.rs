@@ -23,7 +23,7 @@ pub(crate) struct FormSnapshot {
     pub(crate) state: String,
     pub(crate) revision: u32,
     pub(crate) value: u64,
-    /// A reviewer's reading of the form. Kept only while it differs from the stored value.
+    /// The value that a reviewer read from the form. Kept only while it differs from the stored value.
     read: Option<u64>,
     pub(crate) author: u64,
     /// Whether the form was corrected, so that a large change may be waiting for approval.
@@ -54,7 +54,7 @@ impl FormSnapshot {
         (self.state, self.revision) = (state.to_owned(), revision);
     }
 
-    /// Chooses the next step. `new` is an unused value, for a step that writes or reads a different form.
+    /// Chooses the next step. `new` is an unused value, for a write or a reading that must differ from the stored form.
     pub(crate) fn next(&self, new: u64, rng: &mut Rng) -> FormAction {
         let level = Level::UPWARDS.get(rng.index(4)).copied().unwrap_or(Level::District);
         let write = FormAction::Write { value: new, reason: rng.percent(70) };

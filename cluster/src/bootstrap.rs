@@ -21,7 +21,8 @@ use crate::propose::{Proposals, system_outcome};
 /// Longest wait for the first leader.
 const LEADER_DEADLINE: Duration = Duration::from_secs(10);
 
-/// Makes `members` the first voters, names the cluster and applies the caller's first items in the same entry.
+/// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and the caller's
+/// first items.
 pub(crate) async fn initialize<E: Engine>(
     raft: &RaftHandle<E>,
     node: &LocalNode<E>,

@@ -92,8 +92,8 @@ impl<E: Engine> DiskMonitor<E> {
         short > voters.len() / 2
     }
 
-    /// Whether disk space allows a write by `principal`. Refreshes old disk reports before refusing. If one disk was
-    /// freed while another filled up, old reports could show both as full.
+    /// Whether disk space allows a write by `principal`. Refreshes stale disk reports before refusing: if space was
+    /// freed on one disk while another filled up, stale reports could show both disks as full.
     pub(crate) async fn allows_write_by(&self, principal: Principal, deadline: Instant) -> bool {
         if !is_client(principal) || !self.majority_is(DiskLevel::Scarce) {
             return true;

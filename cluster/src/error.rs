@@ -2,7 +2,7 @@
 
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The settings contradict themselves or the data directory; the text says how.
+    /// The settings conflict with each other or with the data directory. The text says how.
     #[error("{0}")]
     Settings(String),
     /// The store failed or contains unreadable data.
@@ -10,7 +10,8 @@ pub enum StartError {
     Storage(String),
 }
 
-/// Why an item was not answered. Whatever the reason, the same item with the same key may be sent again.
+/// Why a proposed item got no answer. In every case it is safe to send the same item again with the same idempotency
+/// key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum ProposeError {
     /// There is no leader, or none was reached within the deadline; nothing was written.

@@ -49,7 +49,8 @@ impl Obstacles {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Sets or clears an obstacle. Returns whether it changed, and whether no obstacle is left.
+    /// Sets or clears an obstacle. Returns two flags: whether the obstacle changed, and whether all obstacles are now
+    /// clear.
     fn set(&self, obstacle: Obstacle, present: bool) -> (bool, bool) {
         let before = if present {
             self.0.fetch_or(obstacle.bit(), Ordering::Relaxed)

@@ -1,8 +1,10 @@
-//! An upper bound on the age of this node's state: the time since it last provably held every acknowledged write.
+//! An upper bound on the age of this node's state: the time since the state was last known to include every
+//! acknowledged write.
 //!
 //! Invariant: the age is never underestimated, whatever the network delay or this node's lag. Each message from the
-//! leader echoes the time of the follower's last response. The follower measures from that time, not from the message's
-//! arrival. The message also carries the leader's applied index, and counts only once the follower has reached it.
+//! leader echoes the timestamp of the follower's last response. The follower measures the age from that timestamp, not
+//! from the message's arrival. The message also carries the leader's applied index. It lowers the follower's age only
+//! after the follower has applied that index.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -14,22 +16,23 @@ use tokio::sync::watch;
 
 use crate::runtime::{self, Instant};
 
-/// Assumed bound on clock drift between two machines: one part in this many.
+/// Assumed maximum clock drift between two machines, as the fraction `1 / DRIFT_PARTS`.
 const DRIFT_PARTS: u64 = 1_000;
-/// Number of a stamp's low bits that hold the uptime in milliseconds. The high bits are random and change at a restart.
+/// Number of low bits in a stamp that hold the uptime in milliseconds. The high bits are random and change at a
+/// restart.
 const STAMP_BITS: u32 = 40;
 const STAMP_MASK: u64 = (1 << STAMP_BITS) - 1;
 
 /// Tracks the age of this node's state.
 pub(crate) struct Freshness {
     started: Instant,
-    /// The high bits of this run's stamps.
+    /// The random high bits of every stamp that this process creates.
     run_bits: u64,
     applied: watch::Receiver<u64>,
-    /// A confirmation that takes effect once an index is applied: that index, and the new `confirmed_us`.
+    /// A log index, and the time to store in `confirmed_us` once that index is applied.
     pending: Mutex<Option<(u64, u64)>>,
-    /// Every write acknowledged before this time is known to be applied here. In microseconds since this node started,
-    /// plus one. Zero means that no such time is known.
+    /// Every write acknowledged before this time is known to be applied here. The value is the microseconds since this
+    /// node started, plus one, so that zero can mean "unknown".
     confirmed_us: AtomicU64,
 }
 
@@ -70,13 +73,13 @@ impl Echo {
     /// Builds the pulse for the next message to the peer.
     pub(crate) fn pulse(&self, freshness: &Freshness) -> Pulse {
         let newest = *self.0.lock();
-        // Read `held_ms` before the age. A pause between the two reads then overestimates the peer's age, which is
-        // safe.
+        // Read `held_ms` before `age_ms`. If this thread pauses between the two reads, the peer overestimates the age
+        // of its state, which is safe.
         let (stamp, held_ms) =
             newest.map_or((0, 0), |(stamp, at)| (stamp, units::millis(runtime::since(at))));
         let age_ms = u32::try_from(freshness.age_ms()).unwrap_or(u32::MAX);
         let held_ms = u32::try_from(held_ms).unwrap_or(u32::MAX);
-        // Read the applied index after the age, so that a pause between the two reads is safe too.
+        // Read the applied index after `age_ms`, so that a pause between these two reads is safe too.
         Pulse { age_ms, stamp, held_ms, applied: freshness.applied() }
     }
 }
@@ -128,8 +131,8 @@ impl Freshness {
         if let Some((_, then_us)) = pending.take_if(|(index, _)| *index <= applied) {
             self.raise(then_us);
         }
-        // Do not replace a pending confirmation. Otherwise, under constant writes, each would be replaced before its
-        // index is applied, and none would take effect.
+        // Do not replace a pending confirmation. Otherwise, under constant writes, every confirmation would be replaced
+        // before its index is applied, and none would take effect.
         pending.get_or_insert((pulse.applied, at_us));
     }
 
@@ -173,7 +176,7 @@ mod tests {
         runtime::sleep(Duration::from_millis(ms)).await;
     }
 
-    /// A node whose applied index the returned sender controls.
+    /// Creates a node's `Freshness`, and the sender that sets its applied index.
     fn node() -> (watch::Sender<u64>, Freshness) {
         let (sender, applied) = watch::channel(1);
         (sender, Freshness::new(applied))
@@ -184,7 +187,8 @@ mod tests {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
-        // A pulse counts only once the leader has a response to echo and a majority has acknowledged the leader.
+        // A pulse is ignored until two conditions hold: the leader has a response to echo, and a majority has
+        // acknowledged the leader.
         follower.count(echo.pulse(&leader));
         echo.record(follower.stamp());
         follower.count(echo.pulse(&leader));
@@ -214,7 +218,8 @@ mod tests {
         let pulse = echo.pulse(&leader);
         pass(2_000).await;
         follower.count(pulse);
-        // The response's 40 ms count too: the follower cannot separate the two directions of the round trip.
+        // The age includes the 40 ms that the response took, because the follower cannot separate the two directions of
+        // the round trip.
         assert_eq!(follower.age_ms(), 40 + 40 + 2_000 + 1 + 1);
     }
 

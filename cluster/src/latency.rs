@@ -1,8 +1,8 @@
-//! Fits the election timers to the measured disk and network latency.
+//! Adapts the election timers to the measured disk and network latency.
 //!
-//! Invariant: unreachable peers are ignored. Measuring delays startup, so it ends after [`MEASURE_MAX`] or after the
-//! first round that is fast enough. A follower flushes before it answers an append, so flush time and round trip time
-//! add up.
+//! Invariant: unreachable peers are ignored. The measurement delays startup, so it ends after [`MEASURE_MAX`], or as
+//! soon as one series of round trips is fast enough. A follower flushes before it answers an append, so flush time and
+//! round trip time add up.
 
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use crate::types::named_members;
 
 /// Time limit for the measurement at startup.
 const MEASURE_MAX: Duration = Duration::from_millis(300);
-/// Round trips per measuring round.
+/// Number of round trips in one series of measurements.
 const ANSWERS: usize = 4;
 const ROUNDS: usize = 6;
 
@@ -65,8 +65,8 @@ async fn slowest_round_trip(others: &[Member], peers: &Peers, enough: Duration) 
     futures_util::future::join_all(asked).await.into_iter().flatten().max()
 }
 
-/// Measures several rounds of round trips, and returns the slowest trip of the fastest round. Stops early once all
-/// trips of a round take at most `enough`.
+/// Times several series of round trips. Takes the slowest trip of each series, and returns the shortest of those times.
+/// Stops early once every trip of a series takes at most `enough`.
 async fn round_trip(link: &Link, enough: Duration) -> Option<Duration> {
     // The first request opens the connection and is not measured.
     hello::request(link).await.ok()?;

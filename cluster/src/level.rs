@@ -1,8 +1,9 @@
 //! The feature level, which selects the active rules and formats.
 //!
 //! Invariant: the level is raised only when every member, including learners and edges, has just reported that its
-//! release supports it. The log never holds a command above the active level, because a member with an older release
-//! could not read the command. Only the founding entry sets a level without this check: no member has data to lose yet.
+//! release supports the new level. The log never holds a command above the active level, because a member with an older
+//! release could not read the command. Only the entry that founds the cluster sets a level without asking the members,
+//! because none of them has data to lose yet.
 
 use std::sync::Arc;
 

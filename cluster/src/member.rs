@@ -7,7 +7,7 @@ use tally::ids::NodeId;
 /// What a member may do.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum MemberRole {
-    /// May vote once promoted, take officers' writes and lead.
+    /// May accept officers' writes and lead. It votes once it is promoted.
     #[default]
     Voter,
     /// Read-only: never votes or forwards writes.
@@ -19,7 +19,7 @@ pub enum MemberRole {
 pub struct Member {
     pub id: NodeId,
     pub role: MemberRole,
-    /// The incarnation of its log. Peers refuse any other.
+    /// The incarnation of this member's log. Peers refuse the member if it presents a different incarnation.
     pub incarnation: [u8; 16],
     pub peer_address: String,
     pub officer_url: String,
@@ -36,7 +36,7 @@ pub(crate) enum Change {
     Promote(NodeId),
     Remove {
         id: NodeId,
-        /// Remove it even if the remaining voters cannot tolerate a failure.
+        /// Remove the member even if the remaining voters cannot tolerate a failure.
         forced: bool,
     },
     /// Replace a voter with a learner in one joint change.

@@ -44,8 +44,8 @@ impl<E: Engine> Monitor<E> {
         Self { node, fitness, transfer }
     }
 
-    /// Tracks when a majority last acknowledged this leader; heartbeats carry that age. Transfers leadership when the
-    /// watchdog requests it.
+    /// Tracks how long ago a majority last acknowledged this leader. Heartbeats carry that age to the followers. Also
+    /// transfers leadership when the watchdog requests it.
     pub(crate) async fn watch_quorum(self, tracker: Arc<LeaderTracker<E>>, drain: Arc<Drain<E>>) {
         let interval = Duration::from_millis(self.node.settings().timers.heartbeat_ms);
         while !self.node.should_stop() {

@@ -26,13 +26,13 @@ pub struct KnownMembers {
 /// The proposed recovery and its possible losses.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RecoveryPlan {
-    /// Position of the survivor to recover from. `None` if no survivor has a sound state.
+    /// Position in the survivor list of the node to recover from. `None` if no survivor has a usable state.
     pub best: Option<usize>,
     /// Voters that did not survive.
     pub missing: BTreeSet<u64>,
     /// Whether the survivors are a majority. If so, the operator should start them instead of recovering.
     pub majority_lives: bool,
-    /// Whether an entry may have been acknowledged that no survivor has.
+    /// Whether an acknowledged entry may be missing from every survivor.
     pub acknowledged_may_be_lost: bool,
     /// The last entry that the recovery keeps.
     pub kept: LogId,
@@ -59,8 +59,8 @@ impl KnownMembers {
         self.configurations.iter().flatten().copied().collect()
     }
 
-    /// Whether these nodes alone may have committed an entry. A majority of one configuration suffices, because an
-    /// unfinished change may have been rolled back.
+    /// Whether `nodes` could have committed an entry without any other node. A majority of either configuration
+    /// suffices, because an unfinished membership change may have been rolled back.
     fn may_have_acknowledged(&self, nodes: &BTreeSet<u64>) -> bool {
         self.configurations.is_empty() || self.configurations.chunks(1).any(|one| is_majority(one, nodes))
     }

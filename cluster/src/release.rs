@@ -18,7 +18,7 @@ use crate::runtime;
 const LEVEL: u32 = 2;
 /// Retry interval while the level is too low or there is no leader.
 const PAUSE: Duration = Duration::from_secs(5);
-/// Length of one wait for this node to catch up.
+/// Timeout of each attempt to wait until this node has caught up.
 const RECOVERY_ROUND: Duration = Duration::from_secs(5);
 
 /// How the recorded release compares with the running one.
@@ -58,7 +58,7 @@ async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
             Ok(ReleaseRecord::Unsupported) => {}
             Ok(ReleaseRecord::Current) => return,
             Ok(ReleaseRecord::Outdated) => {
-                // The next iteration checks in the state whether this write succeeded.
+                // The next iteration reads the state to check whether this write succeeded.
                 let noted =
                     proposals.system(Command::NoteStart { node: node.id(), release: release.clone() }).await;
                 if let Err(error) = noted {

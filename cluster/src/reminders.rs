@@ -1,6 +1,7 @@
-//! Limits how often a lasting condition is logged: once when it begins, then once in ten minutes.
+//! Limits how often a lasting condition is logged: once when it begins, then once every ten minutes.
 //!
-//! Invariant: memory is bounded. While [`KEYS_MAX`] conditions last, further ones are not logged.
+//! Invariant: memory is bounded. At most [`KEYS_MAX`] conditions are tracked at a time, and further ones are not
+//! logged.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -12,13 +12,14 @@ use crate::timers::Timers;
 /// When to snapshot and how much log to keep. In each pair of limits, the first one reached applies.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct LogRetention {
-    /// Entries beyond the last snapshot that cause a new one.
+    /// Number of entries since the last snapshot that triggers a new snapshot.
     pub entries_max: u64,
-    /// Bytes of entries beyond the last snapshot that cause a new one.
+    /// Total entry size since the last snapshot that triggers a new snapshot, in bytes.
     pub bytes_max: u64,
-    /// Entries kept behind the snapshot, so that a follower can catch up from the log after a short absence.
+    /// Number of entries kept from before the snapshot, so that a follower can catch up from the log after a short
+    /// absence.
     pub entries_kept: u64,
-    /// Most bytes of entries kept behind the snapshot.
+    /// Maximum total size of the entries kept from before the snapshot, in bytes.
     pub bytes_kept: u64,
 }
 
@@ -124,35 +125,36 @@ impl std::fmt::Debug for Settings {
     }
 }
 
-/// Longest a proposal may take, forwarding and retries included, in milliseconds.
+/// Time limit for a proposal, including forwarding and retries, in milliseconds.
 pub const PROPOSE_DEADLINE_MS: u64 = 5_000;
 /// Longest wait for `min_index`, in milliseconds.
 pub const MIN_INDEX_DEADLINE_MS: u64 = 5_000;
-/// Longest a linearizable read may take, in milliseconds.
+/// Time limit for a linearizable read, in milliseconds.
 pub const LINEARIZABLE_DEADLINE_MS: u64 = 2_000;
-/// Bytes of encoded items at which a proposal is split.
+/// A proposal is split when its encoded items exceed this many bytes.
 pub const SPLIT_BYTES: usize = 128 * 1024;
-/// Most items in flight at one node.
+/// Maximum number of items in flight at one node.
 pub const ITEMS_IN_FLIGHT_MAX: usize = 4_096;
 /// Public writes are admitted only up to this many items in flight, which is a few milliseconds of work.
 pub const IDLE_ITEMS_MAX: usize = ITEMS_IN_FLIGHT_MAX / 64;
-/// Most bytes in flight at one node.
+/// Maximum number of bytes in flight at one node.
 pub const BYTES_IN_FLIGHT_MAX: usize = 64 * 1024 * 1024;
-/// Entries that may be committed but not applied before new proposals are refused.
+/// New proposals are refused while more than this many entries are committed but not yet applied.
 pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
-/// Most bytes of entries in one append.
+/// Maximum total size of the entries in one append, in bytes.
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
-/// Most appends in flight to one peer.
+/// Maximum number of appends in flight to one peer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
-/// Longest wait of a proposal for the previous group of proposals, in milliseconds. On a slow link, groups overlap.
+/// Maximum time that a proposal waits for the previous group of proposals to complete, in milliseconds. On a slow link
+/// the wait times out, so groups overlap.
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
 /// From this feature level on, followers forward writes over one stream.
 pub const FORWARD_STREAM_LEVEL: u32 = 6;
-/// Most bytes of a snapshot file in one request.
+/// Maximum number of bytes of a snapshot file in one request.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 /// Largest frame that a peer may send, in bytes. Fits a full append plus one largest entry, with a margin.
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Most concurrent inbound peer connections.
+/// Maximum number of concurrent inbound peer connections.
 pub const PEER_CONNECTIONS_MAX: usize = 128;
 pub const EDGES_MAX: usize = 16;
 
@@ -160,19 +162,19 @@ pub const EDGES_MAX: usize = 16;
 pub const ATTACHMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Bytes of an attachment in one request between nodes.
 pub const ATTACHMENT_PART_BYTES: usize = 256 * 1024;
-/// Most concurrent foreground fetches of attachments.
+/// Maximum number of concurrent foreground fetches of attachments.
 pub const ATTACHMENT_FETCHES_MAX: usize = 4;
-/// Most concurrent background fetches of attachments.
+/// Maximum number of concurrent background fetches of attachments.
 pub const ATTACHMENT_PULLS_MAX: usize = 2;
-/// Most concurrent attachment reads for peers.
+/// Maximum number of concurrent attachment reads for peers.
 pub const ATTACHMENT_ANSWERS_MAX: usize = 8;
-/// Most attachment ids in one request.
+/// Maximum number of attachment ids in one request.
 pub const ATTACHMENT_NAMES_MAX: usize = 4_096;
-/// Most missing attachments that are tracked. The next sweep finds the rest.
+/// Maximum number of missing attachments that are tracked. The next sweep finds the rest.
 pub const ATTACHMENTS_MISSING_MAX: usize = 50_000;
-/// Log time after which an unreferenced attachment is removed, in milliseconds: 48 hours.
+/// Age at which an unreferenced attachment is removed, in milliseconds of log time: 48 hours.
 pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;
-/// A hold request renews an attachment's timestamp once that is older than this, in milliseconds.
+/// A request to hold an attachment renews its timestamp if the timestamp is older than this, in milliseconds.
 pub const ATTACHMENT_RENEW_MS: u64 = 12 * 60 * 60 * 1000;
 
 const _: () = assert!(ATTACHMENT_PART_BYTES <= store::attachments::PART_BYTES_MAX);

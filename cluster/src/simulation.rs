@@ -71,8 +71,8 @@ impl Process {
         self.resume_parked().into_iter().for_each(Waker::wake);
     }
 
-    /// Resumes the process, and returns the wakers of the tasks that became ready during the pause. The caller wakes
-    /// them in any order and at any time, like real threads.
+    /// Resumes the process, and returns the wakers of the tasks that became ready during the pause. The caller may wake
+    /// them in any order and at any time, to mimic the scheduling of real threads.
     pub fn resume_parked(&self) -> Vec<Waker> {
         self.change(PAUSED, RUNNING);
         self.take_parked()

@@ -1,7 +1,7 @@
-//! Clock skew: decides whether this node's clock may stamp log time.
+//! Clock skew: decides whether this node's clock may be used to timestamp log entries.
 //!
-//! Invariant: a node whose clock is more than a second from the voters' median stamps nothing and does not stand for
-//! election. If it leads, it transfers leadership to a node with a correct clock. No clock counts as wrong unless a
+//! Invariant: a node whose clock is more than a second from the voters' median timestamps no entries and does not stand
+//! for election. If it leads, it transfers leadership to a node with a correct clock. No clock counts as wrong unless a
 //! majority of the clocks is known.
 
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::types::voters;
 
 /// Largest allowed distance from the median.
 pub(crate) const DEVIATION_MS_MAX: u64 = 1_000;
-/// Consecutive checks that must find a clock wrong. A single one may be caused by a stall.
+/// Number of consecutive failed checks before a clock counts as wrong. A single failure may be caused by a stall.
 const ROUNDS_MIN: u32 = 2;
 
 /// This node's clock minus the median of the voters' clocks. `offsets_ms` has the other voters' offsets from this
@@ -39,7 +39,7 @@ fn deviation_ms(offsets_ms: &[i64], voters: usize) -> Option<i64> {
     Some(median.saturating_neg())
 }
 
-/// A wall time that a majority of the voters had reached, and when that was observed.
+/// A wall time that a majority of the voters' clocks had reached, and when that was observed.
 #[derive(Clone, Copy, Debug)]
 struct MajorityTime {
     ms: u64,
@@ -70,7 +70,7 @@ impl<E: Engine> ClockSkew<E> {
     }
 
     /// The timestamp for a new entry: this node's clock, capped at the time that a majority has reached. Log time never
-    /// goes back, so a clock that jumps ahead must not advance it before the jump is detected.
+    /// goes back, so the cap keeps a clock that jumps ahead from advancing log time before the jump is detected.
     pub(crate) fn stamp(&self) -> LogTime {
         let reached = *self.reached.lock();
         let now = self.node.now();

@@ -2,7 +2,7 @@
 
 use store::engine::disk::Space;
 
-/// Extra free space needed to lift a restriction, in percent of the disk.
+/// Extra free space needed to lift a restriction, in percent of the disk. Scaled down where the limit in bytes applies.
 const HYSTERESIS_PERCENT: u64 = 3;
 
 /// The free space level of a disk. Each level adds a restriction. The numbers are part of the wire format.
@@ -13,7 +13,7 @@ pub enum DiskLevel {
     Plenty,
     /// No new attachments.
     NoUploads,
-    /// No client writes, once a majority is at this level.
+    /// Client writes are refused once a majority of the voters is at this level.
     Scarce,
     /// A follower accepts no client entries and fetches no attachments.
     Critical,
@@ -32,7 +32,7 @@ impl DiskLevel {
         }
     }
 
-    /// The threshold in free bytes, raised by `extra_percent` percent for hysteresis.
+    /// The threshold in free bytes. For hysteresis, the level's percentage is raised by `extra_percent` points.
     fn bytes(self, total_bytes: u64, extra_percent: u64) -> u64 {
         let (percent, bytes) = self.limit();
         let raised_percent = percent + extra_percent;

@@ -12,9 +12,9 @@ use crate::space::DiskLevel;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Role {
     Voter,
-    /// Follows, may be promoted.
+    /// A non-voting follower that may be promoted.
     Learner,
-    /// Follows, serves reads only.
+    /// A non-voting follower that serves only reads.
     Edge,
 }
 

@@ -1,6 +1,6 @@
 //! The leader removes expired sessions, so that daily logins do not fill the state.
 //!
-//! Invariant: every node checks the expiry again at log time, so a valid session is never removed. Each round scans a
+//! Invariant: every node rechecks each expiry against log time, so a valid session is never removed. Each round scans a
 //! bounded number of rows. A leader change only restarts the scan.
 
 use std::sync::Arc;

@@ -17,14 +17,15 @@ use crate::propose::Proposals;
 use crate::runtime::{self, Instant};
 use crate::skew::ClockSkew;
 
-/// Largest lag of log time behind the clock.
+/// A mark is due when log time lags behind the clock by more than this.
 const LAG_MS_MAX: u64 = 10_000;
 const ROUND: Duration = Duration::from_secs(1);
 /// A mark is due after this many entries.
 const POINT_ENTRIES: u64 = 1_000;
 /// A mark is due after this time, if anything was written.
 const POINT_INTERVAL: Duration = Duration::from_secs(10);
-/// Most marks per round. After a month of downtime, log time catches up in a minute or two. Logins fail until then.
+/// Maximum number of marks written per round. After a month of downtime, log time catches up in a minute or two. Logins
+/// fail until then.
 const MARKS_MAX: usize = 1_000;
 
 /// The task that writes time marks and hash points while this node leads.
@@ -67,7 +68,7 @@ impl<E: Engine> Timekeeper<E> {
         }
     }
 
-    /// Waits until a mark is due by entry count, for at most one round.
+    /// Waits until enough entries are applied for a mark to be due, but no longer than `ROUND`.
     async fn wait_for_entries(&self) {
         let wanted = self.last_point().saturating_add(POINT_ENTRIES);
         let mut applied = self.node.applied();
@@ -77,7 +78,7 @@ impl<E: Engine> Timekeeper<E> {
             return;
         }
         let reached = async { applied.wait_for(|applied| *applied >= wanted).await.is_ok() };
-        // Which of the two ends first does not matter: the caller checks whether a mark is due.
+        // It does not matter which future finishes first: the caller checks whether a mark is due.
         select(std::pin::pin!(reached), std::pin::pin!(self.node.pause(ROUND))).await;
     }
 
@@ -98,7 +99,8 @@ impl<E: Engine> Timekeeper<E> {
         self.node.machine().hash_points().last().map_or(0, |point| point.index)
     }
 
-    /// How far log time is behind what this node would stamp; `None` before the cluster was founded.
+    /// How far log time lags behind the timestamp that this node would assign to a new entry. `None` before the cluster
+    /// is founded.
     fn log_time_lag_ms(&self) -> Option<u64> {
         let ledger = self.node.view().ledger().ok()?;
         (ledger.epoch != 0).then(|| self.skew.stamp().0.saturating_sub(ledger.log_time.0))

@@ -1,7 +1,8 @@
 //! Raft timers, and whether disk and network are fast enough for them.
 //!
 //! Invariant: heartbeat x 3 <= election minimum < election maximum, as [`Timers::check`] enforces. `Timers::fitting`
-//! never slows the heartbeat: peers keep their configured timeouts, and would start an election between heartbeats.
+//! never slows the heartbeat. Peers keep their configured timeouts, so with a slower heartbeat they would start
+//! elections.
 
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ pub struct Timers {
 impl Timers {
     /// For idle disks and nodes on one network switch.
     pub const FAST: Self = Self { heartbeat_ms: 30, election_min_ms: 100, election_max_ms: 150 };
-    /// One site, shared disks: the default.
+    /// The default, for nodes at one site with shared disks.
     pub const LAN: Self = Self { heartbeat_ms: 50, election_min_ms: 150, election_max_ms: 200 };
     /// Several sites.
     pub const WAN: Self = Self { heartbeat_ms: 250, election_min_ms: 1_000, election_max_ms: 1_500 };

@@ -40,7 +40,7 @@ impl fmt::Display for ProposalBytes {
     }
 }
 
-/// The answers to one entry's items, in their order; none for blanks and memberships.
+/// One answer per item of a log entry, in item order. Empty for blank entries and membership entries.
 #[derive(Debug, Default)]
 pub(crate) struct Answers(pub(crate) Vec<Answer>);
 
@@ -74,7 +74,7 @@ pub(crate) fn voters(membership: &RaftMembership) -> BTreeSet<u64> {
     membership.voter_ids().collect()
 }
 
-/// The voters after any running joint change: those of the last configuration.
+/// The voters of the last configuration. During a joint membership change, these are the new voters.
 pub(crate) fn next_voters(membership: &RaftMembership) -> BTreeSet<u64> {
     membership.get_joint_config().last().cloned().unwrap_or_default()
 }
@@ -83,12 +83,12 @@ pub(crate) fn members(membership: &RaftMembership) -> BTreeMap<u64, Member> {
     membership.nodes().map(|(id, member)| (*id, member.clone())).collect()
 }
 
-/// All members, ordered by id. Each has the id under which the membership lists it.
+/// All members, ordered by id. Each member's `id` field is set from its key in the membership.
 pub(crate) fn named_members(membership: &RaftMembership) -> Vec<Member> {
     membership.nodes().map(|(id, member)| Member { id: NodeId(*id), ..member.clone() }).collect()
 }
 
-/// Last index known to be on a peer.
+/// The last log index that is known to be replicated to peer `id`.
 pub(crate) fn matched(metrics: &RaftMetrics, id: u64) -> Option<u64> {
     metrics.replication.as_ref()?.get(&id).copied().flatten().map(|id| id.index)
 }

@@ -19,12 +19,12 @@ const ROUND: Duration = Duration::from_millis(50);
 /// Check interval while all writes are synced. It can be long, because the watchdog reacts only to stalls of at least
 /// 300 ms (twice the election timeout).
 const IDLE_ROUND: Duration = Duration::from_millis(200);
-/// A check that is this late means that the process was paused. Load alone does not explain such a delay.
+/// If a check is this late, the process must have been paused. Load alone does not explain such a delay.
 const PAUSE_MIN: Duration = Duration::from_millis(500);
 /// The process exits when a write has stalled for this long. Only an exit guarantees that another node takes over.
 const EXIT_MS: u64 = 10_000;
 
-/// The reaction to the age of the oldest unsynced write.
+/// The watchdog's action, chosen by the age of the oldest unsynced write.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 enum Step {
     Fine,

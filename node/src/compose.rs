@@ -1,7 +1,8 @@
 //! Wires the parts of a serving node together.
 //!
-//! Invariant: four groups share no thread: Raft and peers, officers, operators, and the public on any listener. Public
-//! threads are niced, so that heavy read traffic does not slow down writes (P8 in `docs/start/promises.md`).
+//! Invariant: each of four groups has its own threads: Raft and peers; officers; operators; and public requests, on
+//! whichever listener they arrive. Public threads run at low priority, so that heavy read traffic does not slow down
+//! writes (P8 in `docs/start/promises.md`).
 
 use std::io;
 use std::net::TcpListener;
@@ -32,11 +33,12 @@ use crate::telemetry::LogControl;
 
 /// At shutdown: how long the officer and public listeners keep serving while ops requests finish.
 const OPS_FIRST_MAX: Duration = Duration::from_millis(500);
-/// Cores per thread for Raft and peers, and the thread limit. Flush and apply have their own threads, so only short
-/// tasks remain. On few cores a second thread costs more in wake-ups than it gains (a fifth of a write's CPU time).
+/// Raft and peers get one thread per this many cores, up to `RAFT_THREADS_MAX`. They run only short tasks, because
+/// flush and apply have their own threads. On a machine with few cores, a second thread costs more in wake-ups (a fifth
+/// of a write's CPU time) than it gains.
 const CORES_PER_RAFT_THREAD: usize = 4;
 const RAFT_THREADS_MAX: usize = 2;
-/// Cores per thread for officers, and the thread limit.
+/// Officer requests get one thread per this many cores, up to `OFFICER_THREADS_MAX`.
 const CORES_PER_OFFICER_THREAD: usize = 2;
 const OFFICER_THREADS_MAX: usize = 4;
 /// Niceness of the threads of officers and operators.
@@ -51,12 +53,13 @@ pub struct Runtimes {
     ops: Runtime,
     /// Runs the peer listener's TLS handshakes, so that unauthenticated clients cannot load Raft's threads.
     handshakes: Runtime,
-    /// Signs the vote totals. It also recomputes them when they are overdue; otherwise a low-priority thread does.
+    /// Signs the vote totals. Overdue totals are also recomputed here; other recomputations run on a low-priority
+    /// thread.
     totals: Runtime,
     /// Renders public pages that are requested on the officer listener, so that a flood of such requests delays neither
     /// officers nor the publisher.
     readers: Runtime,
-    /// Talks to the object store, and checks its hashes.
+    /// Sends requests to the object store, and checks the hashes of the objects.
     bucket: Runtime,
     /// Renders the cached public pages, and builds the search index.
     publisher: Runtime,
@@ -164,7 +167,8 @@ pub fn start(
     configuration.name.clone_from(&settings.node.name);
     configuration.run = getrandom::u64().ok();
     configuration.timers = Timers::profile(&settings.timers.profile).unwrap_or_default();
-    // A flush may take half of the answer timeout. The other half is for the round trip to the peers.
+    // A disk flush is fast enough if it takes at most half of `answer_max`. The other half is for the round trip to the
+    // peers.
     let enough = configuration.timers.answer_max() / 2;
     let flush = store::slowest_flush(&settings.node.data, enough);
     configuration.slowest_flush = flush.map_err(|error| Failure::precondition(error.to_string()))?;

@@ -1,22 +1,23 @@
-//! Raises the file descriptor limit and divides it among listeners and store at startup.
+//! At startup, raises the file descriptor limit and divides the descriptors between the listeners and the store.
 //!
-//! Invariant: connections never use up the store's descriptors, because a failed open in the store ends the node. If
-//! descriptors are scarce, the public listener's connection limit is lowered first.
+//! Invariant: connections never use up the store's descriptors, because the node stops if the store cannot open a file.
+//! If descriptors are scarce, the public listener's connection limit is lowered first.
 
 use node_setup::failure::Failure;
 use node_setup::settings::{Limits, Settings};
 use node_setup::text;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Descriptors reserved for the store, peers, the scanner and the rest. A whole country has a few hundred table files.
+/// Descriptors reserved for the store, peers, the scanner and other uses. With the data of a whole country, the store
+/// has a few hundred table files.
 const RESERVED: u64 = 512;
 /// Descriptors for the connections to a bucket.
 const BUCKET: u64 = 192;
 /// The lowest useful connection limit of a listener.
 const CONNECTIONS_MIN: usize = 64;
 
-/// Raises the descriptor limit to the system's maximum and lowers the connection limits to fit. The error names the
-/// limit to raise.
+/// Raises the descriptor limit to the system's maximum and lowers the connection limits to fit. If they cannot fit, the
+/// error tells the operator which limit to raise.
 pub fn allocate(settings: &mut Settings) -> Result<(), Failure> {
     let allowed = getrlimit(Resource::Nofile);
     let all = Rlimit { current: allowed.maximum, maximum: allowed.maximum };
@@ -58,7 +59,7 @@ fn uploads_within(limits: &Limits, available: usize) -> usize {
     available.saturating_sub(connections).min(limits.officer_connections * 3 / 4)
 }
 
-/// Lowers the limits until all fit; `false` when they cannot.
+/// Lowers the connection limits until their sum fits in `available`. Returns `false` if that is impossible.
 fn fit(limits: &mut Limits, available: usize) -> bool {
     let available = available.saturating_sub(limits.ops_connections);
     let officer = limits.officer_connections.min(available.saturating_sub(CONNECTIONS_MIN));

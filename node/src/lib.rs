@@ -1,6 +1,6 @@
-//! The serving process: joins the cluster and the HTTP routes, and starts and stops them.
+//! The server process: connects the cluster to the HTTP routes, and starts and stops both.
 //!
-//! Invariant: it defines no counting rule and no storage format of the replicated data.
+//! Invariant: this crate defines no counting rule and no storage format of the replicated data.
 
 pub mod attachments;
 pub mod compose;

@@ -1,6 +1,7 @@
-//! The sockets of a node: four, or three on an edge.
+//! The listeners of a node. An edge has three; other nodes have four.
 //!
-//! Invariant: all are bound before anything else is touched, so a port in use causes only an error message.
+//! Invariant: all sockets are bound before anything else is changed, so a port that is already in use causes only an
+//! error message.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
@@ -24,11 +25,11 @@ use tokio::task::{AbortHandle, JoinSet};
 use crate::inherited::InheritedSockets;
 use crate::waiting::{Halt, Waiter};
 
-/// Connections waiting to be accepted.
+/// Maximum number of connections waiting to be accepted.
 const BACKLOG: i32 = 1_024;
 /// Limit for unfinished handshakes at the peer listener. `cluster` limits the authenticated connections.
 const PEER_HANDSHAKES_MAX: usize = 128;
-/// Longest handshake of a peer.
+/// Timeout of a peer's TLS handshake.
 const PEER_HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 /// Pause after `accept` failed for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -129,8 +130,8 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
     )))
 }
 
-/// Finds the address with the most unfinished handshakes, and picks its oldest. So a flood from other hosts cannot
-/// evict a slow peer's handshake.
+/// Picks the oldest handshake of the address that has the most unfinished handshakes. That way, a flood from other
+/// hosts cannot evict a slow peer's handshake.
 fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
     for (place, (address, _)) in unfinished.iter().enumerate() {
@@ -140,8 +141,8 @@ fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     sources.into_values().max().map(|(_, oldest)| oldest.0)
 }
 
-/// Serves peers until stopped. Stop it only after the last client request is answered: a forwarded write is answered
-/// only once this node has received and applied it.
+/// Serves peers until stopped. Stop this listener only after the last client request is answered: the node answers a
+/// write that it forwarded only after it has received and applied the log entry.
 pub async fn serve_peers<E: Engine>(
     listener: TcpListener,
     tls: Arc<LiveTls>,
@@ -182,7 +183,7 @@ pub async fn serve_peers<E: Engine>(
             let Ok(handshake) = handshake.await else { return };
             match handshake.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
                 Ok((io, identity)) => cluster.serve_peer(io, identity).await,
-                // The other side gave up, or was a port check.
+                // The client gave up, or was only checking that the port is open.
                 Err(error)
                     if matches!(
                         error.kind(),

@@ -15,7 +15,7 @@ const START_FIELD: usize = 19;
 /// Source of the `process_*` metrics.
 #[derive(Clone, Copy, Debug)]
 pub struct Process {
-    /// Milliseconds since 1970.
+    /// Start time of the process, in milliseconds since 1970.
     started_ms: u64,
 }
 
@@ -81,7 +81,7 @@ mod tests {
     fn process_metrics_report_start_time_and_usage() {
         let now = LogTime(1_700_000_000_000);
         let process = Process::of(now);
-        // The test program is younger than an hour.
+        // The test process started less than an hour ago.
         assert!((now.0 - 3_600_000..=now.0).contains(&process.started_ms), "{process:?}");
         let mut output = Exposition::default();
         process.export(&mut output);

@@ -1,7 +1,7 @@
-//! A client of one or more `clamd`, which scan every upload.
+//! A client for one or more `clamd` virus scanners. Every upload is scanned.
 //!
-//! Invariant: a verdict is returned only if all bytes were sent and `clamd` replied with one. A broken connection, an
-//! unknown reply or a timeout is an error.
+//! Invariant: a verdict is returned only if all bytes were sent and `clamd` replied with a verdict. A broken
+//! connection, an unknown reply or a timeout is an error.
 
 use std::cmp::Reverse;
 use std::io;
@@ -26,7 +26,8 @@ const PART_BYTES: usize = 64 * 1024;
 /// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
 
-/// The reply of `clamd` 1.5 and later with `EnableVersionCommand no`. The engine is then recorded as `UNKNOWN_ENGINE`.
+/// The reply to the version command from `clamd` 1.5 and later with `EnableVersionCommand no`. The engine is then
+/// recorded as `UNKNOWN_ENGINE`.
 const VERSION_REFUSED: &str = "COMMAND UNAVAILABLE";
 const UNKNOWN_ENGINE: &str = "ClamAV";
 const NO_SCANNER: &str = "no scanner is set (scanner.address)";
@@ -57,7 +58,7 @@ struct Daemon {
 }
 
 impl Clamd {
-    /// The scanners that the settings name. They need not run yet.
+    /// Creates a client for the scanners in the settings. They need not be running yet.
     pub fn new(settings: &settings::Scanner) -> Self {
         let addresses = ScannerAddress::parse_list(&settings.address).unwrap_or_default();
         let daemon = |address| Daemon {
@@ -132,7 +133,8 @@ impl Daemon {
     async fn ask(&self, content: &dyn Content) -> Result<Finding, ScannerError> {
         let _permit = self.permits.acquire().await.map_err(|error| ScannerError(error.to_string()))?;
         match self.session(content, true).await {
-            // `clamd` closes the session after refusing the version command, so open a new one without it.
+            // `clamd` closes the session after refusing the version command, so open a new session and skip that
+            // command.
             Err(error) if error.0 == VERSION_REFUSED => self.session(content, false).await,
             verdict => verdict,
         }
@@ -146,7 +148,7 @@ impl Daemon {
             }
             ScannerAddress::Tcp(place) => {
                 let stream = TcpStream::connect(place).await.map_err(failed)?;
-                // Otherwise each short write waits for the delayed acknowledgement of the one before.
+                // Without `TCP_NODELAY`, each short write waits for the delayed acknowledgement of the previous write.
                 stream.set_nodelay(true).map_err(failed)?;
                 run_session(stream, content, with_version).await
             }
@@ -170,7 +172,7 @@ async fn run_session<S: AsyncRead + AsyncWrite + Unpin>(
         return Err(ScannerError(engine));
     }
     let sent = send(&mut writing, content).await?;
-    // Read the reply even if the scanner closed during the upload, because it gives the reason.
+    // Read the reply even if the scanner closed the connection during the upload, because the reply says why.
     let verdict = reply(&mut replies, if with_version { 2 } else { 1 }).await;
     sent.map_err(|error| match &verdict {
         Ok(said) | Err(ScannerError(said)) => {
@@ -212,7 +214,7 @@ async fn send_chunk<W: AsyncWrite + Unpin>(writing: &mut W, length: u32, part: &
     writing.flush().await
 }
 
-/// The reply to the command of that number in the session.
+/// Reads the next reply, which must belong to command `number` of the session.
 async fn reply<R: AsyncRead + Unpin>(
     replies: &mut BufReader<R>,
     number: u32,
@@ -228,7 +230,7 @@ async fn reply<R: AsyncRead + Unpin>(
     said.ok_or_else(|| ScannerError(format!("clamd said {text:?}")))
 }
 
-/// Parses a verdict: `None` if clean, the finding's name, or an error.
+/// Parses a verdict. Returns `None` if the file is clean, or the name of the finding. Any other reply is an error.
 fn parse(said: &str) -> Result<Option<String>, ScannerError> {
     let strange = || ScannerError(format!("clamd said {said:?}"));
     let verdict = said.strip_prefix("stream: ").ok_or_else(strange)?;

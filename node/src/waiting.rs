@@ -80,7 +80,7 @@ impl<'r> Waiter<'r> {
         }
     }
 
-    /// Hands over the listener for stop signals. A signal that arrived since the last wait is not lost.
+    /// Returns the listener for stop signals, including any signal that it has received since the last wait.
     pub fn into_signals(mut self) -> Result<Signals, Failure> {
         self.take_signals()
     }

@@ -31,7 +31,8 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 const ROUND_ENTRIES: usize = 16;
 const FLUSH_ENTRIES: usize = 20_000;
 
-/// Ten stations a village, ten villages a district, ten districts a regency, ten regencies a province.
+/// The code of the station with this number. There are ten stations per village, ten villages per district, ten
+/// districts per regency and ten regencies per province.
 fn station(number: u64) -> StationCode {
     let digit = |place: u32| number / 10_u64.pow(place) % 10 + 1;
     let district = (11 + number / 10_000) * 10_000 + digit(3) * 100 + digit(2);
@@ -62,7 +63,7 @@ fn report(number: u64, options: u32) -> Item {
     Item { request, command: FormStep::Report { submission }.on(ppwp(), station(number)) }
 }
 
-/// The entries that define the country, and one report for each station.
+/// Two lists of log entries: the first sets up the country, the second reports one form per station.
 fn entries(forms: u64, options: u32) -> [Vec<LogEntry>; 2] {
     let mut country = Country::with_stations((0..forms).map(station));
     let first = country.contest.options[0].clone();

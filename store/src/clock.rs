@@ -27,15 +27,15 @@ impl Stopwatch {
     }
 }
 
-/// Microseconds since some moment of this process; never zero, never going back.
+/// Microseconds since an arbitrary start time in this process. Never zero, and never decreases.
 pub(crate) fn monotonic_us() -> u64 {
     tally::units::micros(now().duration_since(*STARTED)) + 1
 }
 
-/// The clock of a log and its wake-up hook. Simulations replace both.
+/// A log's clock and wake-up hook. Simulations replace both.
 #[derive(Clone)]
 pub struct LogClock {
-    /// Microseconds since some moment; never zero, never going back.
+    /// Returns microseconds since an arbitrary start time. Never zero, and never decreases.
     pub now_us: fn() -> u64,
     /// Called when a flush or a deletion becomes pending. For callers that drive the log themselves.
     pub on_work: Arc<dyn Fn() + Send + Sync>,

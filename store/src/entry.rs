@@ -33,16 +33,16 @@ pub struct Vote {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Payload {
-    /// Nothing: the first entry of a leader.
+    /// No payload. Used for a leader's first entry.
     Blank,
-    /// A frame of [`crate::codec::encode_proposal`].
+    /// A frame produced by [`crate::codec::encode_proposal`].
     Proposal(Bytes),
-    /// The members from here on: a frame of the cluster layer, opaque here.
+    /// The cluster's membership from this entry on. The cluster layer encodes the frame; it is opaque to this crate.
     Membership(Bytes),
 }
 
 impl Payload {
-    /// Bytes of the frame.
+    /// Size of the frame, in bytes.
     pub fn size(&self) -> usize {
         match self {
             Self::Blank => 0,
@@ -57,5 +57,5 @@ pub struct LogEntry {
     pub payload: Payload,
 }
 
-/// Called once, when its write is durable or has failed.
+/// The callback of a write. Called once, when the write is durable or has failed.
 pub type FlushCallback = Box<dyn FnOnce(std::io::Result<()>) + Send>;

@@ -113,7 +113,7 @@ pub enum StoreError {
         "the log is broken at index {index}: {detail}; remove the node from the cluster, delete its data, and let it join again under a new number"
     )]
     LogBroken { index: u64, detail: &'static str },
-    /// No decision could be made: a bug or rows that contradict each other.
+    /// The rules could not decide on an entry, because of a bug or of rows that contradict each other.
     #[error("entry {index} cannot be applied: {source}")]
     Rules { index: u64, source: tally::DecideError },
     #[error(transparent)]
@@ -125,7 +125,7 @@ pub enum StoreError {
         what: String,
         source: std::io::Error,
     },
-    /// The disk failed to flush a received snapshot. It may later report success for data that it has lost.
+    /// The disk failed to flush a received snapshot. A later flush may report success although the data is lost.
     #[error("flushing {path} failed: {cause}; check the disk before starting this node again")]
     FlushFailed {
         /// The file or database.

@@ -18,11 +18,12 @@ const FLUSHES: usize = 5;
 /// Time limit of the probe, not counting a flush in progress.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
-/// Times a few rounds of flushes and returns the slowest flush of the best round, which approximates an otherwise idle
-/// disk. Stops after the first round with no flush slower than `enough`. `None` if the disk has no space for one block.
+/// Measures a few rounds of flushes and returns the duration of the slowest flush in the best round. That round
+/// approximates an otherwise idle disk. Stops after the first round with no flush slower than `enough`. `None` if the
+/// disk has no space for one block.
 ///
 /// # Errors
-/// Any other I/O error.
+/// Any I/O error other than a full disk.
 pub fn slowest_flush(directory: &Path, enough: Duration) -> io::Result<Option<Duration>> {
     let path = directory.join(FILE);
     let measured = measure(&path, enough);

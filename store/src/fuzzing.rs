@@ -1,7 +1,8 @@
 //! Fuzz targets for every stored format. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
-//! Invariant: a panic here means a broken promise, whatever the input. Every decoded value must survive a round trip.
-//! The input gets a valid checksum first, or the decoders would reject nearly all of it. Not part of any release.
+//! Invariant: no input may cause a panic. Every decoded value must survive a round trip. The targets first add a valid
+//! checksum to the input; otherwise the decoders would reject nearly every input. This module is not part of any
+//! release.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use std::fmt::Debug;
@@ -97,7 +98,7 @@ fn backup(body: &[u8]) {
     assert!(manifest.objects.iter().all(|object| manifest.object(&object.sha256).is_some()));
 }
 
-/// Fuzzes a log entry: index, kind, term, payload. An entry has exactly one encoding.
+/// Fuzzes a log entry. The input is its index, term, kind and payload. An entry has exactly one encoding.
 fn entry(body: &[u8]) {
     let Some((index, rest)) = body.split_first_chunk::<8>() else { return };
     let index = u64::from_be_bytes(*index);

@@ -16,7 +16,7 @@ pub struct Identity {
     pub edge: bool,
 }
 
-/// The identity that the caller expects of a data directory, from its certificate.
+/// The identity that the caller expects a data directory to have. It comes from the node's certificate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ExpectedIdentity {
     /// The cluster it must belong to.

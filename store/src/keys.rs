@@ -21,7 +21,8 @@ pub(crate) const COMMITTED: [u8; 2] = [0x00, 0x04];
 pub(crate) const PURGED: [u8; 2] = [0x00, 0x05];
 /// State: last entry applied, membership, running hash.
 pub(crate) const APPLIED: [u8; 2] = [0x00, 0x06];
-/// State: prefix of the state hashes saved at a hash point, where nodes compare them. The log index follows (8 bytes).
+/// State: prefix of the state hashes saved at hash points (log indexes at which nodes compare their hashes). The log
+/// index follows (8 bytes).
 pub(crate) const HASH_POINT: [u8; 2] = [0x00, 0x07];
 /// State: exclusive upper bound of the hash points.
 pub(crate) const HASH_POINT_END: [u8; 2] = SUMS;
@@ -35,7 +36,8 @@ pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
 /// Exclusive upper bound of the hashed rows.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
-/// The families in the state machine's own Bloom filter, in order. A station's first form reads absent rows of each.
+/// The key families that the state machine's own Bloom filter covers, in order. Applying a station's first form looks
+/// up absent rows in each family.
 pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
@@ -103,7 +105,7 @@ const fn length(family: u8) -> Option<usize> {
     }
 }
 
-// The table of docs/developing/data-format.md; a change here is a new data format.
+// These assertions repeat the table in docs/developing/data-format.md. Changing one means a new data format.
 const _: () = {
     assert!(matches!(length(REGION), Some(10)));
     assert!(matches!(length(STATION), Some(9)));
@@ -159,7 +161,7 @@ pub(crate) fn entry(index: u64) -> Vec<u8> {
     Key::of(ENTRY).number(index).0
 }
 
-/// The key after that of the last possible log entry.
+/// Exclusive upper bound of the log entries.
 pub(crate) const ENTRIES_END: [u8; 1] = [ENTRY + 1];
 
 pub(crate) fn entry_index(key: &[u8]) -> Option<u64> {
@@ -167,14 +169,14 @@ pub(crate) fn entry_index(key: &[u8]) -> Option<u64> {
     (*family == ENTRY).then_some(u64::from_be_bytes(index.try_into().ok()?))
 }
 
-/// The key of the hash at an index.
+/// The key of the hash point at a log index.
 pub(crate) fn hash_point(index: u64) -> Vec<u8> {
     let mut key = HASH_POINT.to_vec();
     key.extend_from_slice(&index.to_be_bytes());
     key
 }
 
-/// The index in the key of a hash.
+/// The log index in the key of a hash point.
 pub(crate) fn hash_point_index(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(&HASH_POINT)?.try_into().ok()?))
 }
@@ -310,8 +312,8 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
     })
 }
 
-/// Whether a row is content that restore and recovery leave unchanged: all but the ledger, sessions, epoch records,
-/// node releases and the transparency log.
+/// Whether a row is content, which restore and recovery leave unchanged. All rows are content except the ledger,
+/// sessions, epoch records, the records of each node's release, and the transparency log.
 pub(crate) fn is_content(key: &[u8]) -> bool {
     key.first()
         .is_some_and(|family| ![LEDGER, SESSION, EPOCH, NODE, LOG, LOG_NODE, SIGNATURES].contains(family))

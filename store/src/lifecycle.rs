@@ -64,7 +64,7 @@ fn open_locked<D: Disk>(
     evict(disk)?;
     let (identity, state) = inspect(disk)?;
     check_expected(disk, &identity, expected)?;
-    // Opening turns the write-ahead logs into tables, so list them first for error messages.
+    // Opening turns the write-ahead logs into tables. List their files first, so that error messages can name them.
     let replayed = write_ahead_logs(disk, LOG);
     let log_engine = disk.open(LOG, Purpose::Log, OpenMode::Open);
     let log_engine = log_engine.map_err(|source| unopenable(disk, "log", LOG, source))?;
@@ -93,8 +93,8 @@ fn open_locked<D: Disk>(
     Ok((log, machine))
 }
 
-/// Refuses a state that ends before the log begins, since the entries between are lost. Log and machine do not know
-/// each other, so the caller that uses both must call this.
+/// Refuses a state that ends before the log begins, because the entries in the gap are lost. `Log` and `Machine` are
+/// independent, so a caller that uses both must run this check.
 pub fn check_together<E: Engine>(log: &Log<E>, machine: &Machine<E>) -> Result<(), StoreError> {
     let applied = machine.applied().id.map_or(0, |id| id.index);
     match log.state().purged {

@@ -28,11 +28,11 @@ pub(crate) const SEGMENT_BYTES_DEFAULT: u32 = 4 * 1024 * 1024;
 pub struct StateMemory {
     /// Limit for unflushed rows, in bytes. Above it, applying waits for a flush.
     pub buffer_bytes_max: usize,
-    /// Most account and session rows in the cache of decoded rows.
+    /// Maximum number of account and session rows in the cache of decoded rows.
     pub cached_rows_max: usize,
     /// Size limit of the cache of recently changed sums, in bytes.
     pub recent_sums_bytes_max: usize,
-    /// Size of the filter of stored keys.
+    /// Size of the Bloom filter of stored keys, in bytes.
     pub filter_bytes: usize,
     /// Rows that one call of [`Machine::preload`](crate::Machine::preload) reads.
     pub preload_rows: usize,

@@ -1,6 +1,7 @@
-//! Disk space reserved for writes that must succeed on a full disk: Raft votes, log marks, the rest of a running flush.
+//! Disk space reserved for writes that must succeed on a full disk: Raft votes, the log's `SYNCED` mark, and the rest
+//! of a running flush.
 //!
-//! Invariant: the reserve is released before it is needed, and recreated only when there is plenty of space.
+//! Invariant: the reserve is released before its space is needed, and recreated only when there is plenty of space.
 
 use crate::engine::disk::Space;
 use crate::engine::{Disk, Engine};
@@ -9,7 +10,7 @@ use crate::machine::Machine;
 
 pub(crate) const FILE: &str = "RESERVE";
 const BYTES_MAX: u64 = 64 << 20;
-/// Size of the reserve on a small file system, in percent.
+/// Size of the reserve as a percentage of the file system, up to `BYTES_MAX`.
 const PERCENT: u64 = 2;
 
 /// Size of the reserve on a file system.

@@ -10,7 +10,8 @@ pub const ROWS_BETWEEN_RESTS: u64 = 1_000;
 /// Niceness of the threads that scrub or verify data.
 const BACKGROUND_NICENESS: i32 = 15;
 
-/// Called after each [`ROWS_BETWEEN_RESTS`] rows. It may sleep to throttle the pass, or end it.
+/// Called after every [`ROWS_BETWEEN_RESTS`] rows. It may sleep to throttle the pass, or return `Break` to end the
+/// pass.
 pub type Rest<'a> = &'a mut dyn FnMut() -> ControlFlow<()>;
 
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -28,7 +28,8 @@ const END_STREAM: u8 = 1;
 const ACKNOWLEDGEMENT: u8 = 1;
 const END_HEADERS: u8 = 4;
 const FRAME_HEADER_BYTES: usize = 9;
-/// The HTTP/2 flow-control window. It exceeds what a connection receives in a run, so one update is enough.
+/// The HTTP/2 flow-control window. It exceeds the bytes that a connection receives in a run, so one window update is
+/// enough.
 const WINDOW_BYTES: u32 = 1 << 30;
 
 /// The HTTP version of a connection.

@@ -17,7 +17,8 @@ const STATIONS: [u32; 2] = [1_000, 820_161];
 const STATIONS_PER_VILLAGE: u32 = 10;
 /// Distinct pages requested to fill the page cache before memory is measured.
 const PAGES: usize = 90;
-/// Minimum growth of the cache, in pages. It is below `PAGES` because earlier pages expire meanwhile.
+/// Minimum number of pages by which the cache must grow. It is less than `PAGES` because older pages expire while the
+/// cache fills.
 const PAGES_MIN: u32 = 80;
 const ROUNDS: usize = 3;
 const KEPT: &str = "rakit_kept_pages";
@@ -68,8 +69,8 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
         rests(pid).await;
         let before = mib(pid);
         let section = format!("{stations} stations");
-        // The village's answer is identical in both countries except for its log index. The nation's page is longer in
-        // the larger country.
+        // The village's response is identical in both countries except for its log index. The national page is longer
+        // in the larger country.
         let small = format!("{base}/api/v1/results/ppwp/{}", villages[0].0);
         for (what, url) in [("a village's figures", small), ("the nation's page", page)] {
             let length =

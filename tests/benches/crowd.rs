@@ -53,7 +53,7 @@ pub(crate) struct FloodTotals {
     pub(crate) answered: u64,
     /// Answers that asked the client to retry later.
     pub(crate) put_off: u64,
-    /// Pipelined requests, and the answers received.
+    /// Number of pipelined requests sent, and number of answers received.
     pub(crate) piled: u64,
     pub(crate) pile_answers: u64,
     /// Pipelined searches, and how many of them got a 200.
@@ -233,7 +233,8 @@ impl FloodGenerator {
         self.sends(number, b"HTTP/1.1 200", counts, pile).await;
     }
 
-    /// Pipelines bursts as fast as the connection allows, and counts the answers that start with the given text.
+    /// Sends bursts of pipelined requests as fast as the connection allows, and counts the answers that start with
+    /// `text`.
     async fn sends(
         &self,
         number: u32,

@@ -21,7 +21,7 @@ pub(crate) fn must_not_be_memory(folder: &Path) {
     assert!(!MEMORY.contains(&kind), "{} is in memory; name a folder on a disk with --dir", folder.display());
 }
 
-/// Appends and flushes block by block.
+/// Measures the time to append one block to a file and flush it.
 pub(crate) fn measure(folder: &Path, report: &mut Report) {
     let folder = tempfile::tempdir_in(folder).expect("a folder for the probe");
     let mut file = File::create(folder.path().join("probe")).expect("a file for the probe");

@@ -9,7 +9,7 @@ use crate::load::Writer;
 
 const FLUSHES: &str = "etcd_disk_wal_fsync_duration_seconds_count ";
 
-/// Log flushes of all members.
+/// Total number of log flushes across all members.
 pub(crate) async fn flushes(etcd: &Etcd) -> Option<u64> {
     let http = trusting(&etcd.authority);
     let mut sum = 0;
@@ -26,7 +26,7 @@ pub(crate) struct PutWriter<'a> {
     pub(crate) share: Share<'a>,
 }
 
-/// A length-delimited field of a protobuf message; all numbers used here fit one tag byte.
+/// Appends a length-delimited field to a protobuf message. All field numbers used here fit in one tag byte.
 fn field(number: u8, bytes: &[u8], message: &mut Vec<u8>) {
     message.push(number << 3 | 2);
     let mut length = bytes.len();

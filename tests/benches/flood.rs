@@ -19,7 +19,7 @@ use crate::officers::{forms, report_latency};
 use crate::report::{Report, Row};
 use crate::servers::Rakit;
 
-/// Number of officers, and forms per second in total.
+/// Number of officers, and the number of forms that they send per second in total.
 const OFFICERS: usize = 100;
 const FORMS: u32 = 50;
 /// Number of simulated visitors. Each requests one page a second, on a new connection.
@@ -115,7 +115,7 @@ async fn term(rakit: &Rakit) -> u64 {
     term.and_then(|term| term.trim().parse().ok()).expect("a term")
 }
 
-/// Floods one listener after the other with its most expensive paths.
+/// Floods each listener in turn with requests for its most expensive paths.
 async fn each_listener(rakit: &Rakit, seconds: u64, quiet: &mut Sample, report: &mut Report) {
     let authority = std::fs::read(rakit.cluster.authority_path()).expect("the authority");
     for listener in Listener::ALL {

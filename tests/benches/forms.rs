@@ -1,4 +1,5 @@
-//! The load of the write benchmark: a register shaped like the country, and clients that report its forms.
+//! The workload of the write benchmark: a station register with a realistic region hierarchy, and clients that report
+//! the forms.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -65,7 +66,7 @@ pub(crate) fn stations() -> Vec<Station> {
 /// The stations that one client writes to, in round-robin order.
 pub(crate) struct Share<'a> {
     stations: &'a mut [Station],
-    /// The stations' positions, shuffled. Stations with the fewest forms come first.
+    /// Indexes into `stations`, sorted by revision, lowest first. Stations with the same revision are in random order.
     shuffled: Vec<usize>,
     place: usize,
 }

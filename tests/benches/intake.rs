@@ -31,7 +31,7 @@ const ROUND_PHOTOS: u32 = 96;
 const UPLOADERS: usize = 12;
 /// Uploads that one account may have open.
 const PHONES_PER_ACCOUNT: usize = 16;
-/// A slow phone sends this much four times a second, which is 64 kbit/s.
+/// Bytes that a slow phone sends at a time. At four sends a second, that is 64 kbit/s.
 const DRIP_BYTES: usize = 2_000;
 const DRIP_INTERVAL: Duration = Duration::from_millis(250);
 /// All slow phones connect within this time. One upload takes longer than this, so all uploads overlap.
@@ -59,7 +59,7 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
     }
 }
 
-/// Runs a shell command on some bytes.
+/// Pipes `input` through a shell command and returns the output.
 fn filter(command: &str, input: &[u8]) -> Vec<u8> {
     let mut child = Command::new("sh")
         .args(["-c", command])
@@ -88,7 +88,7 @@ fn page(number: u32) -> Vec<u8> {
     filter("cjpeg -quality 70", &pixels)
 }
 
-/// Processor time of this process's ended children, in milliseconds.
+/// CPU time of the child processes that have exited, in milliseconds.
 fn children_ms() -> f64 {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
     let fields: Vec<&str> = stat.rsplit(") ").next().unwrap().split(' ').collect();

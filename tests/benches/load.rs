@@ -15,7 +15,7 @@ pub(crate) trait Writer {
 pub(crate) struct Sample {
     /// Acknowledged records: forms, etcd keys, or successful requests in a benchmark of reads or sign-ins.
     pub(crate) rows: u32,
-    /// Requests that failed, and the last reason.
+    /// Number of failed requests, and the reason for the last failure.
     pub(crate) failures: u32,
     pub(crate) reason: Option<String>,
     /// Latency of each acknowledged request, in microseconds.

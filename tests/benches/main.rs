@@ -39,23 +39,24 @@ use clap::Parser;
 
 use report::Report;
 
-/// Compares writes with etcd and PostgreSQL and public pages with nginx, and measures the disk.
+/// Benchmarks writes against etcd and PostgreSQL, and public pages against nginx. Also measures the disk.
 #[derive(Parser)]
 #[command(name = "rakit-bench")]
 struct Arguments {
-    /// Of the writes, measure only this load, such as "64 clients"; may be repeated
+    /// Run only this load of the write benchmark, such as "64 clients"; may be repeated
     #[arg(long, value_name = "NAME")]
     load: Vec<String>,
     /// Rounds of each comparison
     #[arg(long, default_value_t = 5)]
     rounds: u32,
-    /// Seconds per side and round; with less than 10, writes miss flushes and signed totals
+    /// Seconds per system in each round; rounds under 10 s hide the cost of flushes and signed totals
     #[arg(long, default_value_t = 10, value_name = "SECONDS")]
     seconds: u64,
     /// Directory for all data of the run; must be on a disk
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
-    /// Only these parts: disk, writes, pages; writes-journal, photos, intake, forms, logins, flood, country and election only when named
+    /// Parts to run. The default is disk, writes and pages; the others are writes-journal, photos, intake, forms,
+    /// logins, flood, country and election
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
     /// Forms and election: rate per second
@@ -73,7 +74,7 @@ struct Arguments {
     /// Election: stations, with five ballots each
     #[arg(long, default_value_t = 823_366, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=823_366))]
     stations: u64,
-    /// Election: keep the demo in this directory; a later run then skips the count
+    /// Election: keep the demo in this directory, so that a later run need not load the forms again
     #[arg(long, value_name = "DIR")]
     demo: Option<PathBuf>,
     /// Crowd: public addresses
@@ -91,7 +92,7 @@ struct Arguments {
     /// Intake: where photos are stored
     #[arg(long, value_delimiter = ',', default_value = "nodes,bucket", value_parser = ["nodes", "bucket"])]
     storage: Vec<String>,
-    /// Intake: phones that upload at 64 kbit/s at once
+    /// Intake: number of phones that upload concurrently, each at 64 kbit/s
     #[arg(long, default_value_t = 2_000, value_name = "N")]
     phones: usize,
 }

@@ -27,9 +27,9 @@ const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const ACCOUNTS_PER_CALL: usize = 2_000;
 /// Source addresses of sign-ins.
 const ADDRESSES: u32 = 500;
-/// Concurrent sign-ins. Further ones wait, and the wait counts as latency.
+/// Maximum number of concurrent sign-ins. Further ones wait, and the wait counts as latency.
 const SIGN_INS_MAX: usize = 400;
-/// Sessions revoked to measure how soon all nodes refuse them.
+/// Number of sessions to revoke when measuring how soon all nodes refuse a revoked session.
 const REVOCATIONS: u32 = 20;
 
 /// The load to put on the officer listener.
@@ -216,7 +216,8 @@ pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report:
     ));
 }
 
-/// Revokes a session. Returns for how many microseconds after the acknowledgement some node still accepted its token.
+/// Revokes a session. Returns how long any node still accepted its token after the revocation was acknowledged, in
+/// microseconds.
 async fn revoked(rakit: &Rakit) -> u32 {
     let nodes = rakit.cluster.nodes();
     let officer = Officer::login(rakit.cluster.http(), &nodes[0].officer, ADMIN, PASSWORD).await;

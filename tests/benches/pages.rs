@@ -89,7 +89,8 @@ pub(crate) struct WrkResult {
     bytes: f64,
 }
 
-/// Waits until the server is idle, so that background work from loading data is not counted as the cost of a load.
+/// Waits until the server is idle, so that background work left over from importing data does not count towards the
+/// next measurement.
 pub(crate) async fn rests(pid: i32) {
     const LOOK: Duration = Duration::from_secs(1);
     const BUSY_MS_MAX: u64 = 80;
@@ -130,7 +131,7 @@ pub(crate) async fn requests_per_second(url: &str, tag: Option<&str>, seconds: u
     }
 }
 
-/// Reads `173685 requests in 3.00s, 99.69MB read`.
+/// Parses a wrk summary line such as `173685 requests in 3.00s, 99.69MB read`.
 fn requests_and_bytes(line: &str) -> Option<(f64, f64)> {
     let (requests, rest) = line.trim().split_once(" requests in ")?;
     let size = rest.split_once(", ")?.1.strip_suffix("B read")?;
@@ -144,10 +145,11 @@ fn requests_and_bytes(line: &str) -> Option<(f64, f64)> {
     Some((requests.parse().ok()?, bytes))
 }
 
-/// Maximum attempts to get a wrk run of 304 answers. The first attempts can fail: under load the node raises the
-/// polling interval in the page, which changes its `ETag`.
+/// Maximum number of attempts to get a wrk run in which the answers have status 304. The first attempts can fail: under
+/// load the node raises the polling interval in the page, which changes the page's `ETag`.
 const ATTEMPTS_MAX: usize = 8;
-/// Maximum mean answer size in a run of 304 answers: the headers, plus 2 % full pages from before the `ETag` settled.
+/// Limit on the mean answer size in a wrk run that expects status 304. It allows for the headers, plus 2 % of full
+/// pages sent before the `ETag` stopped changing.
 const UNCHANGED_BYTES_MAX: f64 = 800.0;
 
 /// Measures conditional requests with the `ETag` that the page has under this load.

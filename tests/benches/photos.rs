@@ -24,7 +24,7 @@ const FILLING_BYTES: usize = 9_500_000;
 const FILLINGS_PER_GIGABYTE: u32 = 105;
 /// Concurrent filler uploads.
 const FILLERS: usize = 2;
-/// Photos that are timed at the start of each gigabyte.
+/// Number of photos timed in the empty store, and again after each gigabyte.
 const PROBES: u32 = 12;
 /// Number of fetches of each timed photo.
 const FETCHES: u32 = 4;

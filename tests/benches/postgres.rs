@@ -1,4 +1,4 @@
-//! The PostgreSQL side of the write benchmark. `postgres.sh` has the servers and the load.
+//! The PostgreSQL side of the write benchmark. `postgres.sh` starts the servers and generates the load.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -9,7 +9,7 @@ use tokio::process::Command;
 /// Names of the two PostgreSQL workloads, in the order of the rates that a round returns.
 pub(crate) const LOADS: [&str; 2] = ["only inserts", "keeps the sums"];
 
-/// Forms a second, for each of [`LOADS`], on new servers.
+/// Runs one round on new servers. Returns the forms per second for each of [`LOADS`].
 pub(crate) async fn round(parent: &Path, time: Duration, clients: usize, form: &str) -> [f64; 2] {
     let (folder, port) = (tempfile::tempdir_in(parent).unwrap(), kit::ports::free(1).unwrap());
     let mut script = Command::new("bash");

@@ -26,7 +26,7 @@ pub(crate) struct Rakit {
     pub(crate) tls: bool,
 }
 
-/// Districts and their village counts. They get no forms, so their pages have known sizes.
+/// Districts and the number of villages in each. These districts get no forms, so their pages have known sizes.
 const WIDE: [(&str, u32); 2] = [("339001", 40), ("339002", 140)];
 
 fn villages() -> Vec<(String, u32)> {
@@ -107,7 +107,7 @@ impl Rakit {
             .collect()
     }
 
-    /// The value of the `Authorization` header for its session.
+    /// The value of the `Authorization` header for the admin's session.
     pub(crate) fn authorization(&self) -> String {
         let request = self.admin.request(Method::GET, "/").build().expect("a request");
         request.headers()["authorization"].to_str().expect("a token is text").to_owned()
@@ -118,7 +118,7 @@ impl Rakit {
         (0..3).filter_map(|node| process::cpu_ms(self.cluster.pid(node)?)).sum()
     }
 
-    /// Log flushes of all nodes.
+    /// Total number of log flushes across all nodes.
     pub(crate) async fn flushes(&self) -> Option<u64> {
         let mut sum = 0;
         for node in 0..3 {
@@ -135,7 +135,7 @@ const FLUSHES: &str = "rakit_log_fsync_duration_seconds_count ";
 /// Writes first reports to the stations it owns, then corrections of them.
 pub(crate) struct FormWriter {
     officer: Officer,
-    /// Station and its current revision, when that is known.
+    /// Each station's code and, if known, its current revision.
     stations: Vec<(String, Option<u64>)>,
     next: usize,
 }

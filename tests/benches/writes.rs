@@ -22,7 +22,7 @@ use crate::servers::Rakit;
 
 /// Unmeasured load that warms up caches and flow-control windows.
 const WARM_UP: Duration = Duration::from_millis(300);
-/// Threads below this share of the servers' time are not listed.
+/// Threads that use less than this fraction of the servers' CPU time are left out of the report.
 const THREAD_SHARE_MIN: f64 = 0.005;
 
 /// The load on one system.

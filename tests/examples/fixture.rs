@@ -143,7 +143,7 @@ async fn amend(cluster: &Cluster) {
     change(cluster, &["import", "contests", &file, "--corrections"]).await;
 }
 
-/// Size and root hash of the transparency log, once its totals are signed for every event.
+/// Waits until the signed totals cover every event, then returns the size and root hash of the transparency log.
 async fn signed_tree(cluster: &Cluster) -> Value {
     let (index, _) = cluster.equal_state().await;
     let feed = cluster.public(0, &format!("/api/v1/changes?limit=1000&min_index={index}")).await.json();

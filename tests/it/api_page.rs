@@ -1,7 +1,7 @@
 //! Runs the examples of `docs/using/api.md` against a real cluster and compares the answers with those on the page.
 //!
-//! All `sh` blocks run in order in one Bash. A block in another language shows the shortened answer of the preceding
-//! `sh` block. An `sse` answer never ends, so its example must be the last.
+//! All `sh` blocks run in order in one Bash process. A block in any other language shows the expected output of the
+//! preceding `sh` block, shortened. An `sse` block shows a stream that never ends, so its example must be the last.
 
 use std::mem::discriminant;
 use std::process::Stdio;
@@ -39,7 +39,8 @@ fn examples(page: &str) -> Vec<Example<'_>> {
     examples
 }
 
-/// Whether `actual` has all of `documented`. Objects may have more fields; arrays must have the same length.
+/// Whether `actual` contains everything in `documented`. Objects may have more fields; arrays must have the same
+/// length.
 fn includes(actual: &Value, documented: &Value, name: &str) -> bool {
     match (actual, documented) {
         (Value::Object(actual), Value::Object(documented)) => documented
@@ -120,7 +121,7 @@ async fn documented_api_examples_match_real_responses() {
     let mut input = shell.stdin.take().unwrap();
     let mut lines = BufReader::new(shell.stdout.take().unwrap()).lines();
     for Example { script, answer, streams } in examples {
-        // `exec` makes the endless command the child that is killed on drop.
+        // A streaming command never ends. With `exec` it replaces the shell, so it is killed on drop.
         let typed = if streams { format!("exec {script}") } else { format!("{script}echo; echo {END}\n") };
         input.write_all(typed.as_bytes()).await.unwrap();
         let mut output = String::new();

@@ -16,7 +16,7 @@ fn changed(change: impl FnOnce(&mut Value)) -> Value {
     body
 }
 
-/// Bodies that get 400, each with its fault.
+/// Request bodies that must get a 400, each with a description of its fault.
 fn malformed_bodies() -> [(&'static str, Value); 9] {
     let remove = |object: &mut Value, key: &str| drop(object.as_object_mut().unwrap().remove(key));
     [

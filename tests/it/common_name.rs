@@ -15,7 +15,8 @@ use crate::joining::join;
 
 const VILLAGE: &str = "3101011001";
 
-/// Makes `root.pem`, `issuer.pem`, and `chain.pem` with `site.key` for the name `localhost`.
+/// Creates a root CA (`root.pem`), an intermediate CA (`issuer.pem`), and a certificate chain and key for `localhost`
+/// (`chain.pem`, `site.key`).
 async fn public_authority(folder: &Path) {
     let script = "set -e; new='openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30'
         [ -e root.pem ] || $new -subj /CN=root -keyout root.key -out root.pem

@@ -4,7 +4,7 @@
 use kit::command::CommandOutput;
 use tests::program::chaos;
 
-/// Exit code of a run that passed but skipped faults this machine does not allow.
+/// Exit code of a run that passed, but skipped some faults because this machine cannot inject them.
 const SKIPPED: i32 = 4;
 
 /// Whether the run skipped power losses. If so, prints the reason, so that the gap in coverage is visible.

@@ -1,7 +1,8 @@
-//! The entry app in a real browser against a real cluster. `tests/browser` plays the officer; this module owns the
-//! nodes.
+//! Tests the entry app in a real browser against a real cluster. A script in `tests/browser` acts as the officer; this
+//! module owns the nodes.
 //!
-//! Invariant: the script uses only the officer listener, like a phone. `tests::browser` kills and starts nodes for it.
+//! Invariant: the script uses only the officer listener, like a phone. `tests::browser` kills and starts nodes on the
+//! script's behalf.
 
 use std::path::PathBuf;
 

@@ -15,7 +15,7 @@ use tests::wait;
 /// Forms counted before the corruption, enough to fill several blocks of the file.
 const FORMS: usize = 120;
 
-/// All files below a directory with size and time of change.
+/// The size and modification time of every file below a directory.
 fn files(directory: &Path) -> BTreeMap<PathBuf, (u64, std::time::SystemTime)> {
     let entry = |path: PathBuf| {
         let meta = fs::metadata(&path).unwrap();
@@ -24,8 +24,8 @@ fn files(directory: &Path) -> BTreeMap<PathBuf, (u64, std::time::SystemTime)> {
     files_below(directory).into_iter().map(entry).collect()
 }
 
-/// Flips a bit in a block of stored forms. A node reads that block neither at startup nor when other stations report.
-/// Returns the damaged file and the report of `rakit fsck`.
+/// Flips a bit in a block of stored forms. Picks a block that a node does not read at startup or when other stations
+/// report. Returns the damaged file and the report of `rakit fsck`.
 async fn damage(data: &Path) -> (PathBuf, Value) {
     let state = fs::read_to_string(data.join("CURRENT")).unwrap();
     let tables = files(&data.join(state.split(' ').next().unwrap()));

@@ -45,7 +45,7 @@ async fn rollout_is_refused_if_a_restart_would_lose_the_majority() {
     let whole = cluster.rakit_json(&["cluster", "check"]).await.expect_code(0).json();
     assert!((1..=3).all(|id| codes(&whole, id).is_empty()), "{whole}");
     let leader = cluster.nodes()[cluster.leader().await].id;
-    // Only one node is queried. The others are unknown, which is not an error.
+    // Only one node is queried. The state of the others is unknown, which is not an error.
     let one = rakit(["status", "--json", "--ops", &cluster.nodes()[0].ops]).await.expect_code(0).json();
     assert_eq!(
         (&one["leader"], &one["alarms"], &one["nodes"][1]["asked"]),
@@ -236,7 +236,8 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     assert!(
         levels["members"].as_array().unwrap().iter().all(|member| member["newest"] == levels["possible"])
     );
-    // An offline node blocks the raise even if it supported the level before: it may return with another release.
+    // An offline node prevents raising the level, even if it supported that level before: it may come back running
+    // another release.
     let away = (cluster.leader().await + 1) % 3;
     cluster.kill(away).await;
     let refused = cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(PRECONDITION);
@@ -309,7 +310,7 @@ async fn debug_bundle_contains_no_secrets() {
     }
 }
 
-/// Starts a node by socket activation, passing a file that is not a socket under `name`.
+/// Starts a node by socket activation. The inherited file descriptor is called `name` and is not a socket.
 async fn passed(cluster: &Cluster, name: &str) -> CommandOutput {
     let mut command = Command::new("sh");
     command.args(["-c", "LISTEN_PID=$$ exec \"$@\" 3</dev/null", "sh"]).args(cluster.nodes()[0].command());
@@ -383,7 +384,8 @@ async fn long_polls_are_answered_at_shutdown() {
     })
     .await;
     process::signal(cluster.pid(node).unwrap(), Signal::TERM);
-    // An abrupt stop would fail both: the stream in mid-chunk and the request without an answer.
+    // An abrupt stop would break both requests: the event stream would end in mid-chunk, and the long poll would get no
+    // answer.
     let answer = waiting.await.unwrap().expect("an answer");
     assert_eq!((answer.status, answer.json()["changes"].as_array().unwrap().len()), (200, 0));
     let pieces: Vec<_> = events.collect().await;

@@ -20,9 +20,9 @@ const HEAD_PATIENCE: Duration = Duration::from_secs(25);
 const BODY_PATIENCE: Duration = Duration::from_secs(50);
 /// Deadline for a normal request while slow clients are connected.
 const ANSWER_PATIENCE: Duration = Duration::from_secs(5);
-/// Exceeds any allowed header size. A node's buffer is 64 KiB, and a single read may overshoot it.
+/// Larger than any header that a node accepts. A node's buffer is 64 KiB, but a single read may exceed that size.
 const HEAD_BYTES: usize = 256 * 1024;
-/// Concurrent slow connections.
+/// Number of concurrent slow connections.
 const SLOW_CONNECTIONS: usize = 12;
 
 /// The officer listener of the only node.

@@ -20,7 +20,7 @@ async fn rollout_to_another_release_and_back_fails_no_request() {
     let said = rakit(["--version"]).await.expect_code(0).stdout;
     let here = said.split_whitespace().last().unwrap();
     for release in releases::with_programs() {
-        // The level at which clusters of that release run.
+        // Use the feature level at which clusters of that release run.
         let (level, other) = (release.level.to_string(), release.program());
         let scenario = ["live", "upgrades", "--seconds", "20", "--unjudged", "--json"];
         let arguments = [&scenario[..], &["--level", &level, "--other", text(&other)]].concat();

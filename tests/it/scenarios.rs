@@ -89,7 +89,7 @@ async fn checkers_catch_bugs_injected_into_photos() {
     }
 }
 
-/// An injected bug, the report line of the promise it breaks, and the checker's expected text.
+/// An injected bug, the promise that it breaks (as named in the report), and the text expected from the checker.
 type InjectedBug = (&'static str, &'static str, &'static str);
 
 /// Injects each bug. The right checker must detect it, and no other promise may break.

@@ -95,8 +95,8 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
-    // No route returns the SMS key, so search the Raft log. The key follows its command's tag byte (32). Try each such
-    // position until the bytes there derive the app's secret.
+    // No route returns the SMS key, so search the Raft log. There the key follows the tag byte (32) of its command. Try
+    // the bytes after each 32 as the key, until the derived secret equals the app's.
     let numbers =
         [own["account"].as_u64().unwrap(), 0, own["expires_day"].as_u64().unwrap()].map(u64::to_be_bytes);
     let gives_secret = |key: &&[u8]| {
@@ -166,7 +166,8 @@ fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
     calls
 }
 
-/// Checks a call's answer for secrets. Pages through a list with `limit=1` too. Returns the number of 2xx answers.
+/// Checks a call's answer for secrets. If the answer is a list, also fetches it page by page with `limit=1`. Returns
+/// the number of 2xx answers.
 async fn search(cluster: &Cluster, secrets: &Secrets, method: &Method, url: &str, token: &str) -> usize {
     let (mut query, mut successes) = (String::new(), 0);
     for page in 0..12 {

@@ -28,8 +28,8 @@ async fn invariants_hold_for_a_dozen_seeds() {
     assert!(ended.stdout.contains("12 runs"), "{ended:?}");
 }
 
-/// These seeds found two bugs. Without a leader, proposals were retried with no pause. And when a follower reported the
-/// time since it had heard from the leader, it left out the wait for its own disk.
+/// These seeds found two bugs. First, proposals were retried with no pause while there was no leader. Second, a
+/// follower reported the time since its last contact with the leader without counting the wait for its own disk.
 #[tokio::test]
 async fn regression_seeds_pass() {
     for seed in ["1", "10030"] {

@@ -1,4 +1,5 @@
-//! The data and backups that each release wrote (`tests/fixtures`) open whole, and give the same answers.
+//! This build can open the data and backups that each release wrote (`tests/fixtures`). They are intact and give the
+//! recorded answers.
 
 use std::fs;
 use std::path::Path;
@@ -47,7 +48,8 @@ pub(crate) async fn unpack(release: &releases::Release, folder: &Path) -> Value 
     serde_json::from_str(&recorded).unwrap()
 }
 
-/// Checks that answers equal the recorded ones, except for the keys in `but_for`, and that the log has the same tree.
+/// Checks that answers equal the recorded ones, except for the keys in `but_for`. Also checks that the transparency log
+/// has the recorded size and root.
 async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_for: &[&str]) {
     for (path, before) in recorded["answers"].as_object().unwrap() {
         let answer = client::send(http.get(format!("{}{path}", node.public))).await.unwrap();
@@ -68,7 +70,7 @@ async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_f
     rakit(["verify", "results", &node.public]).await.expect_code(0);
 }
 
-/// A node of this release on the unpacked data. Its authority is in `folder/authority`.
+/// Prepares a node of this release that uses the unpacked data. Its CA is in `folder/authority`.
 pub(crate) async fn node_on(folder: &Path, recorded: &Value) -> Node {
     let (made, port) = (folder.join("made"), kit::ports::free(1).unwrap());
     let mut nodes = node::init(&path_of("rakit"), (&made, "rakit"), (1, port), &[]).await.unwrap();

@@ -1,4 +1,5 @@
-//! The spans of one write from all nodes reach the collector as one trace, identified by the write's key.
+//! All nodes send their spans of one write to the collector as a single trace. The trace ID is the write's idempotency
+//! key.
 
 use std::sync::{Arc, Mutex};
 

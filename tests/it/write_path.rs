@@ -97,7 +97,7 @@ async fn inconsistent_form_needs_confirmation_or_is_held() {
     let stored = officer.put(station, 0, &confirmed).await.expect_status(201);
     assert_eq!((stored.json()["state"].as_str(), rules(&stored)), (Some("reported"), vec!["R07".to_owned()]));
 
-    // If the two differ by 50 or more, the form is held: stored, but left out of the sums.
+    // If the options' sum and `valid` differ by 50 or more, the form is held: stored, but left out of the totals.
     let station = &stations()[2];
     let wide = form::with(&form::with(&good, "/votes/100025", 20), "/valid", 200);
     let held = officer.put(station, 0, &form::body(&wide)).await.expect_status(201);

@@ -32,7 +32,7 @@ fn started(file: &str, settings: &Value) -> Child {
         .unwrap_or_else(|error| panic!("node does not start ({error}): run `.ci/setup acceptance`"))
 }
 
-/// Kills or starts a node as the line requests. `None` if the line is no such request.
+/// Kills or starts a node, as requested by a line of the script's output. Returns `None` for any other line.
 async fn served(cluster: &mut Cluster, line: &Value) -> Option<Value> {
     let node = |key: &str| line[key].as_u64().and_then(|node| usize::try_from(node).ok());
     if let Some(node) = node("kill") {

@@ -31,7 +31,7 @@ impl Answer {
         self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
     }
 
-    /// The stable code of a problem; empty for anything else.
+    /// The stable error code of a problem response; empty for any other answer.
     pub fn code(&self) -> String {
         self.json()["code"].as_str().unwrap_or_default().to_owned()
     }
@@ -96,7 +96,7 @@ async fn send_write(request: RequestBuilder) -> Answer {
     .await
 }
 
-/// A first report as an item of a batch, with a fresh key.
+/// Builds a batch item for a station's first report, with a fresh idempotency key.
 pub fn batch_item(station: &str, form: &Value) -> Value {
     json!({
         "key": Uuid::new_v4().to_string(), "contest": CONTEST, "station": station, "if_revision": 0,
@@ -143,7 +143,7 @@ impl Officer {
         Self { base: base.to_owned(), ..self.clone() }
     }
 
-    /// The same account on a connection of its own.
+    /// The same account with another HTTP client, and thus a separate connection.
     #[must_use]
     pub fn over(&self, http: Client) -> Self {
         Self { http, ..self.clone() }
@@ -188,7 +188,8 @@ impl Officer {
         self.put(station, 0, &form::body(&form::of_votes(votes, invalid))).await.expect_status(201).index()
     }
 
-    /// Takes a step such as `reviews` or `holds` on the first revision of a form, with a fresh key.
+    /// Posts to a workflow endpoint such as `reviews` or `holds` for the first revision of a form, with a fresh
+    /// idempotency key.
     pub async fn step(&self, station: &str, step: &str, body: &Value) -> Answer {
         let request = self.request(Method::POST, &format!("/api/v1/tallies/{CONTEST}/{station}/{step}"));
         let request = request.header("Idempotency-Key", Uuid::new_v4().to_string());

@@ -106,7 +106,7 @@ impl Cluster {
         cluster
     }
 
-    /// Describes the cluster as `rakit demo` does, for the flag `--cluster`.
+    /// Writes the cluster description that `--cluster` reads, in the same format as `rakit demo`.
     fn write_cluster_file(&self) {
         let entry = |(place, node): (usize, &Node)| {
             json!({
@@ -122,7 +122,7 @@ impl Cluster {
 
     /// Waits until the first account exists and every node knows a leader.
     async fn founded(&mut self) {
-        // The first node removes this file after the founding. Poll it, because a sign-in would show in the audit log.
+        // The first node removes this file once the cluster is founded. Polling a sign-in would add to the audit log.
         let plan = self.nodes[0].dir.join("data/founding.json");
         for node in 0..self.nodes.len() {
             wait::until(&format!("a leader at node {node}"), async || {
@@ -174,7 +174,7 @@ impl Cluster {
         client::send(self.http.get(url)).await.expect("an answer of the public listener")
     }
 
-    /// Waits until a node's public page contains `text`, and returns the page. Cached pages follow a write shortly.
+    /// Waits until a node's public page contains `text`, and returns the page. Cached pages lag briefly behind a write.
     pub async fn shows(&self, node: usize, path: &str, text: &str) -> String {
         wait::until(&format!("{text} in {path}"), async || {
             Some(self.public(node, path).await.text).filter(|page| page.contains(text))
@@ -271,7 +271,7 @@ impl Cluster {
         .await;
     }
 
-    /// Raises the feature level as far as the nodes' release goes.
+    /// Raises the feature level to the highest one that the nodes' release supports.
     pub async fn raise_level_fully(&self) {
         wait::until("the newest level", async || {
             self.rakit(&["level", "raise", "--all", "--yes"]).await.done().then_some(())
@@ -279,8 +279,8 @@ impl Cluster {
         .await;
     }
 
-    /// Waits until all nodes have signed the checkpoint and the totals at the log size `entries`. The log's files then
-    /// stay the same until the next form.
+    /// Waits until all nodes have signed the checkpoint and the totals of a transparency log with `entries` entries.
+    /// The log's files then stay the same until the next form arrives.
     pub async fn signed_by_all(&self, entries: usize) {
         for node in 0..self.nodes.len() {
             for path in ["/log/checkpoint", "/log/totals"] {
@@ -386,7 +386,7 @@ pub async fn ready(node: &Node) {
     .await;
 }
 
-/// Prints the tail of every log below `folder`, except the databases' own.
+/// Prints the tail of every log file below `folder`, except those in database directories.
 #[expect(clippy::print_stderr, reason = "the output of a failing test")]
 fn print_logs(folder: &Path) {
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {

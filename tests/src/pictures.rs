@@ -9,7 +9,7 @@ use image::codecs::jpeg::JpegEncoder;
 use image::{DynamicImage, ImageEncoder as _, ImageFormat, Rgb, RgbImage};
 use sha2::{Digest as _, Sha256};
 
-/// Exif data of a phone: rotate 90 degrees clockwise, and a GPS position.
+/// Exif data as a phone writes it: an orientation (rotate 90 degrees clockwise) and a GPS position.
 fn note() -> Vec<u8> {
     let mut bytes = b"II*\0\x08\0\0\0\x02\0".to_vec();
     // EXIF tag Orientation: type SHORT, count 1, value 6.

@@ -1,4 +1,4 @@
-//! Processes by their ID: signals, waiting for their end, and their use of processor and memory.
+//! Signals a process by its PID, waits for it to exit, and measures its CPU and memory use.
 
 use std::fs;
 

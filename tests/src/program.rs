@@ -20,7 +20,7 @@ pub fn path_of(name: &str) -> PathBuf {
 fn build_folder() -> PathBuf {
     let this = std::env::current_exe().expect("a program knows where it is");
     let folder = this.parent().expect("a program lies in a folder");
-    // Test binaries are one folder deeper than the others.
+    // Test binaries are in `deps`, one folder below the programs.
     if folder.ends_with("deps") {
         folder.parent().expect("deps has a parent").to_path_buf()
     } else {

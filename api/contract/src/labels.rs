@@ -55,7 +55,7 @@ const COMMON_PREFIXES: &str =
 pub struct OptionLabel {
     /// Its key in `votes`.
     pub id: String,
-    /// A party's acronym, the first names of a pair, or a name without titles.
+    /// A party's acronym, the first names of a candidate and running mate, or a name without titles.
     pub short_name: String,
     /// `#RRGGBB`. A candidate on a list has the colour of the party.
     pub color: String,
@@ -126,8 +126,8 @@ fn people_name(name: &str) -> String {
             (head, deputy) if head.is_empty() || deputy.is_empty() => String::new(),
             (head, deputy) => format!("{head}\u{2013}{deputy}"),
         },
-        // Do not shorten: this may be two people with an unknown separator. Cutting at the comma before the first
-        // person's degrees would then drop the second person too.
+        // Do not shorten: the name may be two people joined by an unknown separator. Shortening cuts at the first comma
+        // to drop academic degrees, which could drop the second person too.
         None if name.contains(['-', '/', '&', '\u{2013}']) => String::new(),
         None => without_titles(name).collect::<Vec<_>>().join(" "),
     }

@@ -11,7 +11,7 @@ pub const COMPLAINT_BODY_BYTES_MAX: usize = 8 * 1024;
 /// Longest time a body may take to arrive, in milliseconds.
 pub const BODY_MS_MAX: u64 = 20_000;
 pub const BATCH_ITEMS_MAX: usize = 500;
-/// Longest wait of the change feed, in milliseconds.
+/// Longest time that a change feed request waits for changes, in milliseconds.
 pub const CHANGES_WAIT_MS_MAX: u64 = 30_000;
 /// Longest CPU profile, in seconds. Must stay below the listener's request timeout.
 pub const PROFILE_S_MAX: u64 = 30;
@@ -19,7 +19,8 @@ pub const PROFILE_S_MAX: u64 = 30;
 pub const LIST_MAX: usize = 1_000;
 /// Default number of entries in one page of a list.
 pub const LIST_DEFAULT: usize = 100;
-/// Maximum reads that wait for the cluster. The public listener and the officer listener each allow this many.
+/// Maximum concurrent reads that wait for the cluster (linearizable, or with `min_index`). The public and officer
+/// listeners each have this limit.
 pub const WAITING_READS_MAX: usize = 256;
 /// Maximum waiting reads per address on the public listener.
 pub const WAITING_READS_PER_ADDRESS_MAX: u32 = 64;
@@ -42,7 +43,7 @@ pub const SEARCHES_MAX: usize = 64;
 pub const SEARCHES_PER_ADDRESS_MAX: u32 = 16;
 /// Maximum running searches.
 pub const SEARCHERS_MAX: usize = 4;
-/// Maximum queued and running station scans of one kind. Each reads thousands of RocksDB rows.
+/// Maximum queued and running station scans. Each reads thousands of RocksDB rows.
 pub const WALKS_MAX: usize = 64;
 /// Maximum queued and running station scans per address.
 pub const WALKS_PER_ADDRESS_MAX: u32 = 16;
@@ -149,7 +150,7 @@ impl Default for AddressLimits {
 /// Pages show a staleness warning after this many milliseconds without contact with the leader.
 pub const LEADER_AGE_MS_MAX: i64 = 10_000;
 
-/// Default limit of complaints per address and window.
+/// Default number of complaints allowed per address in a ten-minute window.
 pub const COMPLAINTS_PER_ADDRESS_MAX: u32 = 5;
 
 /// Maximum stations in a workbook: the 1,048,576 rows of a sheet, minus the headings. All of Indonesia fits.

@@ -1,4 +1,4 @@
-//! The OpenAPI 3.1 document, generated from the table of routes and the wire types that it names.
+//! The OpenAPI 3.1 document, generated from the table of routes and the wire types that the routes use.
 //!
 //! A snapshot test catches every change of the contract.
 
@@ -134,7 +134,7 @@ fn access(route: &Route) -> String {
     format!("Akses: {}.", at_each.collect::<Vec<_>>().join("; "))
 }
 
-/// The example request as a command, for the operation's first listener.
+/// The example request as a `curl` command, addressed to the operation's first listener.
 fn curl(route: &Route) -> String {
     let Some((listener, access)) = route.listeners.first() else { return String::new() };
     let mut options = Vec::new();

@@ -29,10 +29,11 @@ pub(super) struct DiscardLimit {
 }
 
 impl DiscardLimit {
-    /// Enough for a form that follows its head in another packet. For more, a new connection is cheaper.
+    /// Enough for a form body that arrives in a later packet than the request head. For a larger body, reconnecting is
+    /// cheaper than discarding.
     pub(super) const HTTP1: Self = Self { bytes_max: 64 * 1024, time_max: Duration::from_millis(50) };
-    /// Four times the largest attachment. Some clients read the response only after sending everything, and would
-    /// otherwise report a stream reset.
+    /// The byte limit is four times the size of the largest attachment. Some clients read the response only after
+    /// sending the whole body. If it were not discarded, they would report a stream reset.
     pub(super) const HTTP2: Self = Self { bytes_max: 64 * 1024 * 1024, time_max: Duration::from_secs(10) };
 }
 
@@ -44,8 +45,8 @@ const DISCARD_PAUSE_MAX: Duration = Duration::from_secs(1);
 pub struct RequestBody {
     /// `None` only during `drop`.
     incoming: Option<Incoming>,
-    /// If the service drops the body before reading all of it, the unread rest is sent here. A body that
-    /// failed sends `None`.
+    /// If the service drops the body before reading all of it, the unread part is sent on this channel. If reading the
+    /// body fails, `None` is sent instead.
     unread: Option<oneshot::Sender<Option<Incoming>>>,
     deadline: Instant,
     /// Created on the first read that blocks; most requests never need it.

@@ -1,4 +1,4 @@
-//! Checks of request headers that hold for every route: `Host`, and `If-Match` on a read.
+//! Request header checks that apply to every route: `Host`, and `If-Match` on GET and HEAD requests.
 
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Version, header};
 
@@ -16,7 +16,8 @@ pub(super) fn has_one_valid_host<B>(request: &Request<B>) -> bool {
     }
 }
 
-/// Whether the fast path may ignore a header: it changes neither framing, keep-alive nor the status.
+/// Whether the fast path may ignore a header. True if the header does not affect framing, keep-alive or the response
+/// status.
 pub(super) fn is_plain(header: &httparse::Header<'_>) -> bool {
     const OTHERS: [&str; 6] =
         ["content-length", "transfer-encoding", "expect", "upgrade", "trailer", "if-match"];

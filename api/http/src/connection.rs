@@ -139,8 +139,8 @@ where
         result = connection.as_mut() => return log_end(&result),
         () = stopped(&mut stopping) => {}
     }
-    // On graceful shutdown hyper closes a connection whose first request head is incomplete. A client that has just
-    // connected is about to send one, so wait briefly for it. The response then closes the connection.
+    // On graceful shutdown, hyper closes a connection whose first request head is incomplete. A client that has just
+    // connected is about to send a request, so wait briefly for that request. Its response then closes the connection.
     if activity.begun() == 0 {
         match timeout(FIRST_REQUEST_MAX, connection.as_mut()).await {
             Ok(result) => return log_end(&result),
@@ -187,7 +187,8 @@ where
             () = old.as_mut() => break,
             () = activity.closing.notified() => break,
             () = tokio::time::sleep(limits.idle_timeout) => {
-                // Idle means no request in flight and none since the last check. Pings do not count.
+                // The connection is idle if no request is in flight and none has started since the last check. Pings do
+                // not count.
                 if !activity.busy() && begun.replace(activity.begun()) == Some(activity.begun()) {
                     break;
                 }
@@ -229,7 +230,7 @@ struct Requests<S> {
     closing: Option<watch::Receiver<bool>>,
 }
 
-/// Counts a request as ended on drop, so that cancelled requests count too.
+/// Records the end of a request when dropped, so that cancelled requests are recorded too.
 struct RequestGuard(Arc<Activity>);
 
 impl Drop for RequestGuard {
@@ -284,11 +285,11 @@ where
                 let is_read = match unread.map(|unread| unread.discard(DiscardLimit::HTTP1)) {
                     None => true,
                     Some(discard) if !expects_continue => discard.await,
-                    // Waiting would make hyper ask for the body with `100 Continue`.
+                    // Poll only once: waiting for the body would make hyper request it with `100 Continue`.
                     Some(discard) => discard.now_or_never() == Some(true),
                 };
-                // hyper closes a connection with an unread body. Without this header, the client would send its next
-                // request there and lose it.
+                // hyper closes the connection if the request body is unread. Without `Connection: close`, the client
+                // would send its next request on that connection, and the request would be lost.
                 if *closing.borrow() || !is_read {
                     response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
                 }

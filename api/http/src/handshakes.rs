@@ -26,7 +26,7 @@ pub(super) struct Handshakes {
 pub(super) type Handshake<'a> = (SemaphorePermit<'a>, Option<SemaphorePermit<'a>>);
 
 impl Handshakes {
-    /// Allows `capacity` concurrent handshakes, an eighth of them per address.
+    /// Allows `capacity` concurrent handshakes. One address may run an eighth of them, but at least `SHARE_MIN`.
     pub(super) fn new(capacity: usize) -> Self {
         let share = (capacity / 8).max(SHARE_MIN);
         let by_address = std::iter::repeat_with(|| Semaphore::new(share)).take(CELLS).collect();

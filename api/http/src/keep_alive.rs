@@ -1,11 +1,11 @@
 //! One epoll loop that serves all busy keep-alive connections of a listener. Part of the fast path (see `ready`).
 //!
 //! A connection's task lends its cleartext socket to the loop and waits to get it back. The loop never waits for a
-//! client. It returns the socket when a request is incomplete or has no prepared response, when a write would block, or
-//! when the connection goes quiet. All unanswered input and unsent output return with it, and the task enforces the
-//! deadlines.
+//! client. It hands the socket back when a request is incomplete or has no prepared response, when a write would block,
+//! or when the connection goes idle. The task also gets back all unanswered input and unsent output. Deadlines are
+//! enforced by the task.
 //!
-//! This saves one task wake-up per request. Without the loop, a page takes 3 to 8 % more CPU time
+//! The loop saves one task wake-up per request. Without it, serving a page takes 3 to 8 % more CPU time
 //! (`docs/adr/0013-special-paths.md`).
 
 use std::any::Any;
@@ -34,7 +34,7 @@ pub(super) const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const EVENTS_MAX: usize = 32;
 /// The loop yields to other tasks after this many reads and responses. Checked after each batch of events.
 const WORK_MAX: u64 = 256;
-/// Maximum turns for one connection at shutdown.
+/// Maximum number of turns (one read and its responses) that a connection gets at shutdown.
 const LAST_TURNS_MAX: usize = 16;
 
 /// A socket that a task has lent to the loop, with the channel that returns it.
@@ -47,7 +47,7 @@ struct KeepAliveSocket {
 
 impl KeepAliveSocket {
     fn return_to_task(self, pending: PendingIo) {
-        // Fails only if the task was aborted. Dropping the socket then closes the connection.
+        // The send fails only if the task was aborted. The socket is then dropped, which closes the connection.
         drop(self.return_channel.send((self.socket, pending)));
     }
 }
@@ -71,8 +71,8 @@ impl KeepAliveHandle {
         Ok((Self(sender), KeepAliveLoop { epoll, arrivals, table, idle_interval }))
     }
 
-    /// Lends a connection to the loop and waits until it returns. A TLS stream returns immediately. An error means that
-    /// the connection is closed.
+    /// Lends a connection to the loop and waits until the loop hands it back. A TLS stream is not lent and is returned
+    /// immediately. An error means that the connection is closed.
     pub(super) async fn lend(&self, stream: BoxedStream) -> io::Result<(BoxedStream, PendingIo)> {
         // The queue is full or closed: keep the connection on its task.
         let Ok(permit) = self.0.try_reserve() else { return Ok((stream, PendingIo::default())) };
@@ -150,8 +150,8 @@ impl KeepAliveLoop {
         let connections =
             std::mem::take(&mut table.connections).into_iter().map(|(_, connection)| connection);
         let arriving = std::iter::from_fn(|| arrivals.try_recv().ok());
-        // Answer requests that have already arrived. A task that sees the shutdown first would close without reading
-        // them.
+        // Answer the requests that have already arrived. Otherwise a task could notice the shutdown first and close its
+        // connection without reading them.
         for connection in connections.chain(arriving) {
             let mut turns = (0..LAST_TURNS_MAX).map(|_| table.runner.run(&connection.socket));
             match turns.find(|turn| !matches!(turn, Turn::More)).unwrap_or(Turn::Done) {
@@ -176,7 +176,8 @@ struct ConnectionTable {
     runner: TurnRunner,
 }
 
-/// Input and peer shutdown, edge-triggered: one event covers all input that has arrived so far (`epoll(7)`).
+/// The epoll events to watch: input and peer shutdown. They are edge-triggered, so one event covers all input that has
+/// arrived so far (`epoll(7)`).
 const INTEREST: epoll::EventFlags =
     epoll::EventFlags::IN.union(epoll::EventFlags::RDHUP).union(epoll::EventFlags::ET);
 
@@ -227,7 +228,8 @@ impl ConnectionTable {
 
     fn remove_and_return(&mut self, epoll: &OwnedFd, token: usize, pending: PendingIo) -> io::Result<()> {
         let Some(connection) = self.connections.try_remove(token) else { return Ok(()) };
-        // A failure ends the loop. Otherwise this socket's events would reach the next connection with the same token.
+        // If deregistering fails, the loop must end. Otherwise this socket's events would go to the next connection
+        // that gets the same token.
         let deleted = epoll::delete(epoll, &connection.socket);
         connection.return_to_task(pending);
         Ok(deleted?)

@@ -26,8 +26,8 @@ pub struct Limits {
     pub upload: Option<UploadLimits>,
     /// Timeout for a write that makes no progress.
     pub write_timeout: Duration,
-    /// Size of an HTTP/1 connection's read and write buffers, in bytes. A request head can reach twice this size before
-    /// it is refused, because one more read can add a full buffer to the part that is already buffered.
+    /// Size of an HTTP/1 connection's read and write buffers, in bytes. A request head can grow to twice this size
+    /// before it is refused, because a single read can append this many bytes to an almost full buffer.
     pub buffer_bytes_max: usize,
     /// Maximum concurrent streams per HTTP/2 connection.
     pub streams_max: u32,
@@ -121,5 +121,5 @@ impl Limits {
 /// Longest time an upload may take to arrive, in milliseconds.
 pub const UPLOAD_MS_MAX: u64 = 120_000;
 
-/// Timeout for an upload's wait for the decoder thread, and for the decoding itself, in milliseconds.
+/// Timeout in milliseconds. It applies separately to an upload's wait for a decoder thread and to the decoding itself.
 pub const UPLOAD_TURN_MS_MAX: u64 = 60_000;

@@ -1,8 +1,9 @@
-//! Keeps popular response bodies in a memfd, so that `sendfile` can send them without a copy per client. A thread then
-//! serves a third more responses at a size of 41 KiB, and 5 % more at 12 KiB (`docs/adr/0013-special-paths.md`).
+//! Keeps popular response bodies in a memfd, so that `sendfile` can send them without a copy per client. This raises a
+//! thread's throughput by a third for 41 KiB bodies, and by 5 % for 12 KiB bodies (`docs/adr/0013-special-paths.md`).
 //!
-//! The file is append-only: an extent is never modified or reused. When the last reference to a body is dropped, a hole
-//! is punched in its extent. That is safe: the kernel keeps memory pages that are queued on a socket until delivery.
+//! The file is append-only: a body's extent (its byte range) is never modified or reused. When the last reference to a
+//! body is dropped, its extent is freed by punching a hole. That is safe, because the kernel keeps any memory pages
+//! queued on a socket until they are delivered.
 
 use std::fs::File;
 use std::io;

@@ -1,7 +1,8 @@
-//! Limits the CPU time that clients without an account can use, by delaying their responses.
+//! Limits the CPU time that anonymous clients can use, by delaying their responses.
 //!
-//! Invariant: each address has at most one response in the common queue. A flood from one address therefore delays the
-//! others by only one response. The per-address table has a fixed size; colliding addresses share an entry.
+//! Responses wait in one shared queue. Invariant: each address has at most one response in that queue. A flood from one
+//! address therefore delays other clients by only one response. The per-address table has a fixed size; colliding
+//! addresses share an entry.
 
 use std::hash::RandomState;
 use std::net::IpAddr;
@@ -24,7 +25,8 @@ const BURST: Duration = Duration::from_millis(50);
 pub struct Pacer {
     secret: RandomState,
     by_address: Box<[Mutex<()>]>,
-    /// The instant at which the delay accumulated by earlier responses ends. This lock's waiters are the common queue.
+    /// The instant at which the delay caused by earlier responses ends. The tasks waiting for this lock form the shared
+    /// queue.
     paid_until: Mutex<Instant>,
 }
 

@@ -44,7 +44,8 @@ pub trait Ready: Send + Sync + 'static {
 
 /// The result of handling the first buffered request.
 pub(super) enum ParseStep {
-    /// The response is in the output. Holds the request's length, and the body if it is too large to copy.
+    /// The response was appended to the output buffer. The fields are the request's length and, if it was too large to
+    /// copy, the response body.
     Answered(usize, Option<ReadyBody>),
     /// The request is incomplete.
     Partial,

@@ -32,8 +32,9 @@ pub struct Proxies {
 }
 
 impl Proxies {
-    /// Parses addresses (`192.0.2.1`) and networks (`10.0.0.0/8`). With `headers`, every connection from them must
-    /// start with a PROXY header of version 1 or 2. The error is the first invalid entry.
+    /// Parses the proxies' addresses (`192.0.2.1`) and networks (`10.0.0.0/8`). If `headers` is true, every connection
+    /// from these proxies must start with a PROXY header of version 1 or 2. On failure, returns the first invalid
+    /// entry.
     pub fn parse<'a>(texts: impl IntoIterator<Item = &'a str>, headers: bool) -> Result<Self, &'a str> {
         let network = |text: &'a str| {
             let single = text.parse::<IpAddr>().map(IpNet::from);

@@ -1,11 +1,12 @@
 //! The HTTP/1.1 fast path: writes prepared responses to the socket, bypassing hyper and the router.
 //!
-//! It handles only bodiless GET and HEAD requests for a path that has a prepared response. At any other request, hyper
-//! takes over the connection and its unanswered input, so clients see no difference. The listener's deadlines apply.
+//! It handles only bodiless GET and HEAD requests for a URL path that has a prepared response. When any other request
+//! arrives, hyper takes over the connection and its unanswered input, so clients see no difference. The listener's
+//! deadlines apply.
 //!
-//! Why it exists: public pages take most of the load on election night, and a node should serve them as fast as nginx
-//! serves files, without a cache in front. With hyper alone, a page takes 31 to 74 % more CPU time
-//! (`docs/adr/0013-special-paths.md`). The path is only an optimisation, and the first to delete if that target goes.
+//! Why it exists: public pages cause most of the load on election night. The goal is that a node serves them as fast as
+//! nginx serves files, without a cache in front. With hyper alone, a page takes 31 to 74 % more CPU time
+//! (`docs/adr/0013-special-paths.md`). The fast path is only an optimisation; delete it first if that goal is dropped.
 
 use std::io;
 use std::pin::{Pin, pin};
@@ -116,7 +117,7 @@ struct ReadTimeouts<'s, S> {
     interrupts: Interrupts<'s, S>,
     idle_part: Duration,
     header_timeout: Duration,
-    /// Idle checks since the last response.
+    /// Number of idle checks since the last response.
     idle_checks: u32,
     /// When the incomplete request head started to arrive.
     begun: Option<Instant>,
@@ -185,8 +186,8 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<WakeReason> {
-        // Check the timer and the shutdown flag on every poll: either may have fired in the wake-up that delivered
-        // input.
+        // Check the timer and the shutdown flag on every poll. Either may have fired at the same time as input arrived,
+        // without causing a separate wake-up.
         if self.armed && !self.timer.is_elapsed() && matches!(self.stop_flag.has_changed(), Ok(false)) {
             return Poll::Pending;
         }
@@ -196,8 +197,8 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
         if self.stop.as_mut().poll(context).is_ready() {
             return Poll::Ready(WakeReason::Stop);
         }
-        // If the task's coop budget is used up, tokio returned `Pending` without registering the waker, and
-        // rescheduled the task. The next call must then poll both again.
+        // If the task's cooperative scheduling budget is used up, tokio has rescheduled the task and returned `Pending`
+        // without registering the waker. The next call must then poll `timer` and `stop` again.
         self.armed = tokio::task::coop::has_budget_remaining();
         Poll::Pending
     }
@@ -231,7 +232,8 @@ enum BatchEnd {
 }
 
 impl IoBuffers {
-    /// Answers buffered requests into `out`. Also returns a large body to send after `out`, and the response count.
+    /// Appends the responses to buffered requests to `out`. Returns why the batch ended, any large body to send after
+    /// `out`, and the number of responses.
     fn answer(&mut self, ready: &dyn Ready) -> (BatchEnd, Option<ReadyBody>, u64) {
         let mut answers = 0_u64;
         while self.out.len() < BATCH_BYTES_MAX {

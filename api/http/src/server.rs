@@ -35,7 +35,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Creates a server. The caller binds the listener, and so handles a port that is in use.
+    /// Creates a server. The caller binds the listener, so the caller also handles the error if the port is in use.
     pub fn new(listener: TcpListener, accept: Arc<dyn Accept>, limits: Limits) -> Self {
         Self { listener, accept, limits, ready: None, proxies: Proxies::default(), counters: Arc::default() }
     }
@@ -156,7 +156,7 @@ fn spawn_event_loop(
     Some(handle)
 }
 
-/// Counts a connection as open until dropped, so that an aborted task is counted as closed.
+/// A guard that counts a connection as open. Dropping it counts the connection as closed, even if the task was aborted.
 struct Open(Arc<Counters>);
 
 impl Open {

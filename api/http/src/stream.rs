@@ -25,7 +25,7 @@ use super::BoxedStream;
 pub(super) struct Activity {
     begun: AtomicU64,
     ended: AtomicU64,
-    /// Response body frames that hyper has polled.
+    /// Number of response body frames that hyper has polled.
     taken: AtomicU64,
     /// Notified when a response asks to close an HTTP/2 connection.
     pub(super) closing: Notify,
@@ -48,7 +48,7 @@ impl Activity {
         self.ended.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Requests whose head has arrived.
+    /// Number of requests whose head has arrived.
     pub(super) fn begun(&self) -> u64 {
         self.begun.load(Ordering::Relaxed)
     }
@@ -62,7 +62,8 @@ impl Activity {
 /// A partly received request head.
 struct Head {
     deadline: Instant,
-    /// [`Activity::begun`] when the head started. The head is complete once that count changes.
+    /// The value of [`Activity::begun`] when the head started to arrive. The head is complete once that counter
+    /// changes.
     begun: u64,
     timer: Option<Pin<Box<Sleep>>>,
 }
@@ -71,7 +72,7 @@ struct Head {
 pub(super) struct TimeoutStream {
     inner: BoxedStream,
     activity: Arc<Activity>,
-    /// `None` for HTTP/2, where frames arrive at any time. `connection` closes idle HTTP/2 connections.
+    /// `None` for HTTP/2, where frames arrive at any time. The `connection` module closes idle HTTP/2 connections.
     header_timeout: Option<Duration>,
     write_timeout: Duration,
     head: Option<Head>,

@@ -1,4 +1,5 @@
-//! One connection's turn in the event loop (`keep_alive`): one read, and the responses to it. Nothing here blocks.
+//! One connection's turn in the event loop (`keep_alive`): reads the socket once and answers the requests that were
+//! read. Nothing here blocks.
 
 use std::io::{self, IoSlice};
 use std::net::TcpStream;
@@ -13,7 +14,7 @@ use super::{Counters, Ready, ReadyBody};
 /// Maximum bytes read from one connection per turn.
 const READ_BYTES: usize = 4 * 1024;
 
-/// Unfinished work that returns to the task with its connection.
+/// Unfinished I/O that the event loop hands back to a connection's task, together with the socket.
 #[derive(Default)]
 pub(super) struct PendingIo {
     /// Unanswered input.
@@ -42,7 +43,7 @@ pub(super) struct TurnRunner {
     counters: Arc<Counters>,
     read: Vec<u8>,
     out: Vec<u8>,
-    /// Reads and responses since the loop last yielded.
+    /// Number of reads plus responses since the loop last yielded.
     pub(super) work: u64,
 }
 

@@ -7,7 +7,8 @@ use tally::row::{Row, RowKey};
 
 use crate::ports::{ReadError, StateView};
 
-/// Limit on entries per history. Beyond it, the audit log still lists every amendment that has a reason.
+/// Maximum number of amendments returned in one history. If there are more, the audit log still lists every amendment
+/// that has a reason.
 const HISTORY_MAX: usize = 1_000;
 
 /// Reads the history of a contest, region or station.

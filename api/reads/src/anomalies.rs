@@ -12,7 +12,8 @@ use crate::elections;
 use crate::ports::{ReadError, StateView};
 use crate::walk::{StationVisitor, walk};
 
-/// Reads a page of a region's anomalies, starting after the given station. `None` if the contest is not held there.
+/// Reads a page of a region's anomalies, starting after the given station. `None` if the region is unknown or the
+/// contest is not held in it.
 pub fn read(
     view: &dyn StateView,
     contest: &Contest,

@@ -75,7 +75,8 @@ fn counts(created: u32, changed: u32) -> Vec<(&'static str, String)> {
     vec![("created", created.to_string()), ("changed", changed.to_string())]
 }
 
-/// Describes an event that sets the key of a witness or a node. If `key` is `None`, a witness was removed.
+/// Describes an event that sets the key of a witness or a node. If `key` is `None`, describes the removal of a witness
+/// instead.
 fn with_key(event: &'static str, subject: &dyn ToString, key: Option<String>) -> EventDescription {
     let event = if key.is_some() { event } else { "witness_removed" };
     (event, Some(subject.to_string()), key.map(|key| ("key", key)).into_iter().collect())

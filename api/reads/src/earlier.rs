@@ -1,4 +1,4 @@
-//! The results of an earlier election: validates uploads against the current contests, and reads stored results.
+//! Validates uploaded results of an earlier election against the current contests, and reads the stored results.
 
 use api_contract::dto::earlier::{EarlierBody, EarlierPage, StoredEarlier};
 use api_contract::error::Problem;
@@ -11,7 +11,7 @@ use tally::row::{Row, RowKey};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// Reads the body, and checks that its contest exists.
+/// Parses the request body, and checks that the contest named in it exists.
 pub fn parse(view: &dyn StateView, value: &Value) -> Result<Command, Problem> {
     let id = value.get("contest").and_then(Value::as_str).and_then(ContestId::parse);
     let stored = id.map(|id| elections::find(view, &id)).transpose()?.flatten();

@@ -1,7 +1,8 @@
-//! Reads that accept either a contest or an election, which is a group of contests with one per constituency.
+//! Queries that work on either a single contest or an election. An election is a group of contests, one per
+//! constituency.
 //!
 //! Invariant: an election is represented by its summary, a synthetic contest whose options are the parties. Only
-//! [`find`] looks up a summary by ID, and no write uses one.
+//! [`find`] looks up a summary by ID, and writes never use a summary.
 
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use tally::station::Tally;
 
 use crate::ports::{ReadError, StateView};
 
-/// The contest with this identifier, or the summary of the election.
+/// Looks up a contest by identifier. If `id` identifies an election, returns that election's summary.
 pub fn find(view: &dyn StateView, id: &ContestId) -> Result<Option<Arc<Contest>>, ReadError> {
     match view.catalog().election(id) {
         Some(election) => Ok(Some(Arc::new(election.summary().clone()))),
@@ -23,7 +24,7 @@ pub fn find(view: &dyn StateView, id: &ContestId) -> Result<Option<Arc<Contest>>
     }
 }
 
-/// The election with this identifier, or the one that this contest is part of.
+/// The election that `id` identifies. If `id` identifies a contest, returns the election that the contest is part of.
 pub fn related<'v>(view: &'v dyn StateView, id: &ContestId) -> Option<&'v Election> {
     view.catalog().election(id).or_else(|| view.catalog().election_of(id))
 }
@@ -43,13 +44,14 @@ pub fn narrowed<'v>(view: &'v dyn StateView, contest: &'v Contest, region: Regio
     only.map_or(contest, AsRef::as_ref)
 }
 
-/// Takes the election that `contest` belongs to, and returns its constituency in the region if there is only one, or
-/// else its summary. A contest that belongs to no election is returned unchanged.
+/// Finds the election that `contest` belongs to. If the region has exactly one of that election's constituencies,
+/// returns that constituency's contest. Otherwise returns the election's summary. A contest that belongs to no election
+/// is returned unchanged.
 pub fn covering<'v>(view: &'v dyn StateView, contest: &'v Contest, region: RegionCode) -> &'v Contest {
     narrowed(view, related(view, &contest.id).map_or(contest, Election::summary), region)
 }
 
-/// The stations of a region that take part in the contest.
+/// Counts the stations of a region that take part in the contest.
 pub(crate) fn coverage(
     view: &dyn StateView,
     contest: &Contest,
@@ -70,7 +72,7 @@ pub(crate) fn coverage(
     Ok(coverage)
 }
 
-/// The sums of a region; `None` before its first form.
+/// The sums of a region; `None` until a form is reported in that region.
 pub fn aggregate(
     view: &dyn StateView,
     id: &ContestId,
@@ -82,7 +84,7 @@ pub fn aggregate(
     }
 }
 
-/// The current forms of a village, by station. In an election their votes are summed by party.
+/// The current forms of a village, by station. If `id` identifies an election, each form's votes are summed by party.
 pub(crate) fn tallies_of(
     view: &dyn StateView,
     id: &ContestId,
@@ -105,7 +107,8 @@ fn sum_by_party(election: &Election, contest: &ContestId, tally: &mut Tally) {
     tally.form.votes.resize(election.summary().options.len(), 0);
 }
 
-/// The totals of a region as a wire type. In an election, a disqualification voids votes only in its constituency.
+/// The totals of a region as a wire type. In an election, a disqualified option loses its votes only in the
+/// constituency where it was disqualified.
 pub(crate) fn totals(
     view: &dyn StateView,
     contest: &Contest,
@@ -120,7 +123,8 @@ pub(crate) fn totals(
     Ok(totals)
 }
 
-/// If `contest` is an election among parties, returns those of the region's constituencies with a disqualified option.
+/// Returns the constituencies in the region that have a disqualified option. Empty unless `contest` is an election
+/// among parties.
 pub fn with_disqualified<'v>(
     view: &'v dyn StateView,
     contest: &Contest,

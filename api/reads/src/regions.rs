@@ -63,7 +63,7 @@ pub fn read(view: &dyn StateView, code: RegionCode) -> Result<Option<RegionPage>
     }))
 }
 
-/// The withdrawn stations of a village, or the dissolved regions right below another region.
+/// For a village, returns its withdrawn stations. For any other region, returns its dissolved child regions.
 pub fn closed_children(view: &dyn StateView, code: RegionCode) -> Result<Vec<ClosedChild>, ReadError> {
     let regions = code.children().map(|(first, last)| (RowKey::Region(first), RowKey::Region(last)));
     let stations = code.stations().map(|(first, last)| (RowKey::Station(first), RowKey::Station(last)));

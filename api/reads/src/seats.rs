@@ -14,13 +14,13 @@ const SUCCESSORS_MAX: usize = 16;
 
 /// The seats of one council.
 pub struct Council {
-    /// The stored plan. A contest that replaced another inherits that contest's seats.
+    /// The stored seat plan. If one contest replaced another, the new contest inherits the seats of the old one.
     pub plan: SeatPlan,
     missing: Vec<MissingSeats>,
 }
 
-/// The constituency that replaced a contest, directly or through a chain of successors. `None` unless it covers the
-/// same regions.
+/// The constituency that replaced `contest`, directly or through a chain of successors. `None` unless that constituency
+/// covers the same regions as `contest`.
 fn successor_constituency(
     view: &dyn StateView,
     election: &Election,

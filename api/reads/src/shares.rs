@@ -1,9 +1,9 @@
-//! A region's turnout and its share of invalid votes. Each ratio covers only the forms that have both its numerator and
-//! its denominator.
+//! A region's turnout and its share of invalid votes. Each ratio uses only the forms that give both the numerator and
+//! the denominator.
 //!
-//! Invariant: the result depends only on the view. Where no form is partial, it comes from the stored sums. Elsewhere
-//! it is added up from the forms and cached in memory. Nothing new is stored, so no feature level is needed. A first
-//! read may take seconds: call it only on a blocking thread.
+//! Invariant: the result depends only on the view. If the region has no partial form, the ratios come from the stored
+//! sums. Otherwise they are computed from the forms and cached in memory. Nothing new is stored, so no feature level is
+//! needed. The first read may take seconds, so call `read` only on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

@@ -93,7 +93,7 @@ pub fn count_kinds(
     Ok(kinds)
 }
 
-/// The history of a form. An event without its own form shows the form that was current at the time.
+/// The history of a form. If an event carries no form, its entry shows the form that was current at the time.
 fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
     let mut form = None;
     let mut entries = Vec::with_capacity(events.len());

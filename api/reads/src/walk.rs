@@ -98,7 +98,8 @@ impl Walk<'_> {
     }
 
     fn village(&mut self, code: RegionCode, name: &str) -> Result<(), ReadError> {
-        // Read the constituency's own forms, not their sums by party, because flags refer to the boxes as reported.
+        // Read the constituency's own forms, not their sums by party, because a flag refers to a box of the form as it
+        // was submitted.
         let contest = elections::narrowed(self.view, self.contest, code);
         for (station, tally) in with_forms(self.view, contest, code)? {
             if self.after.is_some_and(|after| station.code <= after) {

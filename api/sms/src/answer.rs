@@ -9,9 +9,9 @@ use tally::station::Receipt;
 
 use crate::MESSAGE_CHARACTERS_MAX;
 
-/// Digits of the digest in a receipt's code.
+/// Number of digest digits in a receipt code.
 pub const RECEIPT_DIGEST_DIGITS: usize = 12;
-/// Longest quotation from a message.
+/// Maximum number of characters that a reply quotes from the sender's message.
 const QUOTE_CHARACTERS_MAX: usize = 16;
 
 /// Why a message is not accepted.
@@ -37,7 +37,8 @@ pub enum Rejection {
     Station,
     /// The station is outside the gateway's scope.
     OtherGateway,
-    /// The message names none of the station's ballots. Holds the words that the sender can choose from.
+    /// The message does not specify one of the station's ballots. The value lists the ballot words that the sender can
+    /// use.
     Ballot(Vec<&'static str>),
     /// A typed message has too few or too many vote counts.
     Count {
@@ -68,7 +69,7 @@ pub enum Rejection {
     BeforePoll,
     /// The message is a typed correction, but the station has no form.
     NothingToReplace,
-    /// The station has a partial form, and the typed message does not name its revision.
+    /// The station already has a partial form, and the typed message does not give that form's revision number.
     Replaceable {
         /// The stored revision.
         revision: u32,
@@ -81,9 +82,9 @@ pub enum Rejection {
     WholeFormExists,
     /// The stored revision is not the one that the entry app's message expects.
     Stale,
-    /// These rules need a confirmation.
+    /// The form breaks these rules, so it needs a confirmation. The list is empty if the form is invalid.
     Rules(Vec<RuleId>),
-    /// The form is certified, the station withdrawn, or the contest retired.
+    /// The form is certified, the station is withdrawn, or the contest is retired.
     Locked,
 }
 
@@ -104,7 +105,8 @@ fn invalid_votes(invalid: Option<u32>) -> String {
     invalid.map(|invalid| format!(", tidak sah {invalid}")).unwrap_or_default()
 }
 
-/// Explains how to replace a revision. It says "if that is wrong", because the rejected SMS may be an old, delayed one.
+/// Explains how to replace the stored revision. The hint starts with "if that is wrong", because the rejected SMS may
+/// be an old, delayed one.
 fn replace_hint(revision: u32) -> String {
     let word = if revision == 1 { "RALAT".to_owned() } else { format!("RALAT{revision} (tanpa spasi)") };
     format!("Jika itu salah, kirim ulang dengan kata {word} setelah kode.")
@@ -200,7 +202,8 @@ impl Rejection {
     }
 }
 
-/// The reply to an incomplete multi-part form from the entry app. `numbers` lists the missing parts, out of `count`.
+/// The reply when parts of a multi-part form from the entry app are missing. `numbers` lists the missing parts, and
+/// `count` is the total number of parts.
 pub fn parts_missing(numbers: &[usize], count: usize) -> String {
     let numbers = numbers.iter().map(usize::to_string).collect::<Vec<_>>().join(" dan ");
     format!(

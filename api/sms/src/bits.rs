@@ -14,14 +14,14 @@ pub(crate) fn character_of(value: u64) -> Option<char> {
     ALPHABET.get(usize::try_from(value).ok()?).copied().map(char::from)
 }
 
-/// The start of a hash, encoded as `characters` characters.
+/// Encodes a hash and keeps only as many leading characters as `characters` specifies.
 pub(crate) fn prefix(hash: &[u8], characters: usize) -> String {
     let mut writer = Writer::default();
     writer.bytes(hash);
     writer.into_text().chars().take(characters).collect()
 }
 
-/// The bits that a number needs; 0 for 0.
+/// The number of bits needed to write `number`. Returns 0 for 0.
 pub(crate) const fn width_of(number: u64) -> u32 {
     u64::BITS - number.leading_zeros()
 }
@@ -75,7 +75,7 @@ impl Writer {
     }
 }
 
-/// Each method returns `None` at the end of the bits.
+/// Reads a string of bits. A read returns `None` if the bits run out.
 pub(crate) struct Reader(std::vec::IntoIter<bool>);
 
 #[warn(clippy::arithmetic_side_effects, clippy::as_conversions)]

@@ -12,7 +12,7 @@ use crate::typed::TypedMessage;
 pub fn texts(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let joined = Part::parse(&text).ok().and_then(|part| part::join(vec![part]));
-    // Random bytes rarely pass the checksum, so on failure decode them directly as message content.
+    // Random bytes rarely pass the checksum. If they fail it, decode them directly as message content.
     let sealed = SealedWrite::decode(joined.as_deref().unwrap_or(&text));
     assert!(sealed.and_then(|sealed| sealed.open(&[0; 32], &["1", "2", "3"])).is_none(), "a MAC was guessed");
     let rejection = match TypedMessage::parse(&text) {

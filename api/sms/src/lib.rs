@@ -1,7 +1,8 @@
-//! Encodes and parses forms that are sent by SMS, and words the replies. `docs/reference/sms.md` has the formats.
+//! Encodes and parses forms that are sent by SMS, and composes the replies. `docs/reference/sms.md` describes the
+//! formats.
 //!
-//! Invariant: a message of version 1 and a printed code keep their meaning permanently, because phones and sheets
-//! outlive a release. This crate knows no clock, no network and no state.
+//! Invariant: the meaning of a version 1 message or a printed code never changes, because phones and printed sheets
+//! outlive a release. This crate uses no clock, no network and no state.
 
 pub mod answer;
 mod bits;
@@ -14,7 +15,7 @@ pub mod secret;
 mod tests;
 pub mod typed;
 
-/// The characters of one SMS in the GSM default alphabet.
+/// Maximum number of characters in one SMS, in the GSM default alphabet.
 pub const MESSAGE_CHARACTERS_MAX: usize = 160;
 /// Longest text that is read, in bytes. A phone may join ten SMS into one message.
 pub const TEXT_BYTES_MAX: usize = 1_600;

@@ -15,14 +15,14 @@ use crate::bits::{self, Reader, Writer};
 use crate::part::{self, MAC_CHARACTERS, VERSION};
 use crate::secret::hmac;
 
-/// Orders of the exponential Golomb codes for the account number and the option count.
+/// The order (parameter k) of the exponential Golomb code for the account number, and for the number of options.
 const ACCOUNT_ORDER: u32 = 20;
 const OPTIONS_ORDER: u32 = 2;
 const DAY_BITS: u32 = 16;
 const STATION_BITS: u32 = 44;
 const TIME_BITS: u32 = 42;
 const RULE_BITS: u32 = 32;
-/// Bits of a field that holds a length, a bit width or the order of a Golomb code.
+/// Width in bits of a field that stores a length, a bit width or the order of a Golomb code.
 const SIZE_BITS: u32 = 5;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -36,7 +36,7 @@ pub struct PackedWrite {
     pub station: StationCode,
     /// The revision that this write replaces; 0 for a first form.
     pub revision: u32,
-    /// The form, without photos. Its votes are in the byte order of the option identifiers.
+    /// The form, without photos. Its votes are sorted by option identifier, compared bytewise.
     pub submission: Submission,
 }
 
@@ -184,13 +184,14 @@ impl PackedWrite {
 }
 
 impl SealedWrite {
-    /// Decodes the content of [`part::join`].
+    /// Decodes the content that [`part::join`] returns.
     pub fn decode(content: &str) -> Option<Self> {
         let (fields, mac) = content.split_at_checked(content.len().checked_sub(MAC_CHARACTERS)?)?;
         Some(Self { write: PackedWrite::read(fields)?, fields: fields.to_owned(), mac: mac.to_owned() })
     }
 
-    /// The write with its votes in the order of `options`, if the MAC is right for these option identifiers.
+    /// Verifies the MAC against the option identifiers in `options`. If it is valid, returns the write with its votes
+    /// in the order of `options`.
     pub fn open(mut self, secret: &[u8; 32], options: &[&str]) -> Option<PackedWrite> {
         let is_right: bool = mac(secret, &self.fields, options)?.as_bytes().ct_eq(self.mac.as_bytes()).into();
         let mut sorted = options.to_vec();

@@ -1,7 +1,7 @@
 //! One SMS of the entry app: a numbered piece of the content, with a checksum.
 //!
-//! Invariant: the checksum only distinguishes damage from forgery, and keeps a damaged copy from displacing a good one.
-//! The MAC decides whether a form is accepted.
+//! Invariant: the MAC decides whether a form is accepted. The checksum only distinguishes a damaged message from a
+//! forged one, and keeps a damaged copy from replacing a good copy.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use sha2::{Digest as _, Sha256};
@@ -85,7 +85,7 @@ pub fn join(mut parts: Vec<Part>) -> Option<String> {
     (1..).zip(&parts).all(belongs).then(|| parts.iter().map(|part| part.piece.as_str()).collect())
 }
 
-/// The messages for fields and their MAC; `None` if they need more than [`PARTS_MAX`].
+/// Splits the encoded fields and their MAC into SMS messages. `None` if that takes more than [`PARTS_MAX`] messages.
 pub(crate) fn split(fields: &str, mac: &str) -> Option<Vec<String>> {
     let content: Vec<char> = fields.chars().chain(mac.chars()).collect();
     let (piece_max, group) = if content.len() <= SINGLE_PIECE_MAX {

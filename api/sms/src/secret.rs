@@ -9,9 +9,9 @@ use tally::account::{Account, Role, SMS_KEY_LEVEL};
 use tally::calendar::Day;
 use tally::ids::AccountId;
 
-/// The digits of a printed code: account, secret, check digit.
+/// Number of digits in a printed code: account number, secret and check digit.
 pub const CODE_DIGITS: usize = 16;
-/// The digits of the account's number.
+/// Number of digits in the account number.
 pub(crate) const ACCOUNT_DIGITS: usize = 7;
 /// Damm's quasigroup of order 10. It finds every wrong digit, and every swap of two neighbours.
 const DAMM: [[u8; 10]; 10] = [
@@ -49,14 +49,14 @@ fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
     if level >= SMS_KEY_LEVEL {
         return account.current_sms_key().map(Vec::from);
     }
-    // The one-time code's digest cannot be the key, because the printed sheet reveals it. Use the salted password hash,
-    // or else the ID of the session that used the code: both exist only in the replicated state.
+    // The one-time code's digest cannot be the key, because the printed sheet reveals it. Use the salted password hash.
+    // If there is none, use the ID of the session that used the code. Both exist only in the replicated state.
     let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
     account.password_hash.clone().map(String::into_bytes).or(session)
 }
 
-/// The entry app's secret that is valid until `expires`. `None` unless the account is an active officer's and has a
-/// key.
+/// Derives the entry app's secret, valid until `expires`. `None` unless the account belongs to an active officer and
+/// has a key.
 pub fn of_app(account: &Account, expires: Day, level: u32) -> Option<[u8; 32]> {
     let key = key_of(account, level)?;
     let numbers = [account.id.0, account.sessions_after.0, expires.0.into()].map(u64::to_be_bytes);
@@ -76,8 +76,8 @@ pub fn printed_code(account: AccountId, code_digest: &[u8; 32]) -> Option<String
     Some(digits.chunks(4).map(String::from_iter).collect::<Vec<_>>().join(" "))
 }
 
-/// Whether these digits are the account's printed code. An account with a second factor has no code, because the code
-/// would bypass the factor.
+/// Whether these digits are the account's printed code. An account with a second factor has no printed code, because
+/// the code would bypass the second factor.
 pub fn is_code_of(account: &Account, digits: &str) -> bool {
     let own = account.code.as_ref().and_then(|code| code_digits(account.id, &code.digest));
     may_send(account)

@@ -17,7 +17,7 @@ pub const BALLOTS: [(&str, &[&str]); 4] = [
     ("pkwkp", &["GUBERNUR", "GUB", "PILGUB"]),
     ("pkwkk", &["BUPATI", "WALIKOTA", "PILBUP", "PILWALI", "PILWALKOT"]),
 ];
-/// A text with fewer digits is not meant as a form.
+/// A text with fewer digits than this is not treated as a form.
 const DIGITS_MIN: usize = 12;
 
 /// The word that replies use for a kind of contest. `None` if a typed SMS cannot report that kind.
@@ -25,7 +25,7 @@ pub fn ballot_word(kind: &str) -> Option<&'static str> {
     BALLOTS.iter().find(|(known, _)| *known == kind)?.1.first().copied()
 }
 
-/// A typed message. Only the code's check digit is verified.
+/// A parsed message that an officer typed. Only the check digit of its printed code has been verified.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct TypedMessage {
     /// The digits of the printed code.
@@ -115,7 +115,7 @@ impl TypedMessage {
         text.bytes().filter(u8::is_ascii_digit).count() >= DIGITS_MIN
     }
 
-    /// Reads a text, and the account that its code names.
+    /// Parses a text. Returns the account number from its printed code, and the message.
     pub fn parse(text: &str) -> Result<(AccountId, Self), Rejection> {
         if !Self::is_meant_as_form(text) {
             return Err(Rejection::Unknown);
@@ -153,14 +153,14 @@ impl TypedMessage {
     }
 }
 
-/// The positions of a contest's options, by ballot number.
+/// The indexes into `contest.options`, sorted by ballot number.
 pub fn paper_order(contest: &Contest) -> Vec<usize> {
     let mut positions: Vec<usize> = (0..contest.options.len()).collect();
     positions.sort_by_key(|position| contest.options.get(*position).map(|option| option.order));
     positions
 }
 
-/// The text with the secret's digits hidden, wherever the code stands.
+/// Masks the secret digits of the printed code, at any position in the text.
 pub(crate) fn masked(text: &str) -> String {
     if !TypedMessage::is_meant_as_form(text) {
         return text.to_owned();
@@ -179,7 +179,7 @@ pub(crate) fn masked(text: &str) -> String {
         message.ballot.and_then(ballot_word).map(str::to_owned),
         message.station.map(|digits| format!("TPS {digits}")),
     ];
-    // A number of more than three digits may be part of the code, typed twice or at the end.
+    // A number of more than three digits may be part of a printed code that was typed twice or at the end, so hide it.
     let shown = |digits: String| if digits.len() > 3 { digits.chars().map(hide).collect() } else { digits };
     words.into_iter().flatten().chain(message.numbers.into_iter().map(shown)).collect::<Vec<_>>().join(" ")
 }

@@ -1,8 +1,8 @@
 //! A pagination cursor for the list of sessions. It does not reveal a session's id.
 //!
-//! Invariant: neither a cursor nor the page that follows any cursor shows more than four bytes of an id. If a cursor
-//! could start the scan at any id, a client could find the other bytes by bisection. Ids must stay secret, because
-//! below feature level 9 an officer's SMS secret can be derived from one.
+//! Invariant: a cursor reveals at most four bytes of an id. So does the page returned for any cursor. If a cursor could
+//! start the scan at any id, a client could find the other bytes by bisection. Ids must stay secret, because below
+//! feature level 9 an officer's SMS secret can be derived from a session id.
 
 use tally::ids::SessionId;
 

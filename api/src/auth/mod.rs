@@ -23,7 +23,7 @@ pub struct Caller {
     /// The account as this node knows it.
     pub account: Account,
     pub session: SessionId,
-    /// Whether the session's time of last use is due for an update.
+    /// Whether the session's last-used timestamp needs an update.
     pub unseen: bool,
 }
 

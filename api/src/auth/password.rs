@@ -42,7 +42,8 @@ impl PasswordQueue {
         Ok(real && matched)
     }
 
-    /// Hashes passwords in order. An existing hash that matches its password is reused, so the account is unchanged.
+    /// Hashes the passwords in order. If a password matches the existing hash that is paired with it, that hash is
+    /// reused, so the account is unchanged.
     pub async fn hash_all(&self, passwords: Vec<(String, Option<String>)>) -> Result<Vec<String>, Problem> {
         let _place = self.place()?;
         let mut hashes = Vec::with_capacity(passwords.len());

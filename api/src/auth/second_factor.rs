@@ -9,11 +9,11 @@ use sha1::Sha1;
 use subtle::ConstantTimeEq as _;
 use tally::ids::LogTime;
 
-/// Seconds of a time step.
+/// Length of a time step, in seconds.
 const STEP_S: u64 = 30;
 /// Time steps accepted before and after the current one, to allow for clock skew on phones.
 const STEPS_AROUND: u64 = 1;
-/// Bytes of a new secret (RFC 4226, 4: at least 16, 20 recommended).
+/// Length of a new secret in bytes. RFC 4226, section 4, requires at least 16 and recommends 20.
 const SECRET_BYTES: usize = 20;
 /// RFC 4648 base 32, which authenticator apps read.
 const ALPHABET: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
@@ -42,7 +42,7 @@ pub fn step_of(secret: &[u8], text: &str, now: LogTime) -> Option<u64> {
     matched
 }
 
-/// The code of a time step: dynamic truncation of RFC 4226, 5.3.
+/// The code for a time step, computed by dynamic truncation (RFC 4226, section 5.3).
 fn code_at(secret: &[u8], step: u64) -> Option<String> {
     let mut mac = Hmac::<Sha1>::new_from_slice(secret).ok()?;
     mac.update(&step.to_be_bytes());
@@ -107,7 +107,7 @@ mod tests {
 
     #[test]
     fn totp_codes_match_rfc_6238_vectors() {
-        // RFC 6238, appendix B, the last six of eight digits.
+        // Test vectors from RFC 6238, appendix B. Only the last six of their eight digits are used.
         let secret = b"12345678901234567890";
         for (second, code) in [
             (59, "287082"),
@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn base32_matches_rfc_4648_vectors() {
-        // RFC 4648, 10.
+        // Test vectors from RFC 4648, section 10.
         assert_eq!((base32(b"fooba"), base32(b"foobar")), ("MZXW6YTB".to_owned(), "MZXW6YTBOI".to_owned()));
         let secret = new().expect("a secret");
         assert_eq!(from_base32(&base32(&secret)), Some(secret));

@@ -4,7 +4,8 @@ use api_contract::routes::PublicCall;
 
 use super::health;
 
-/// Exempts a response from pacing: its request had a valid session, opened one, or could not be checked.
+/// Exempts a response from pacing, the rate limit for anonymous traffic. Set if the request had a valid session or
+/// opened one, or if its token could not be checked.
 #[derive(Clone, Copy)]
 pub(super) struct PacingExemption;
 

@@ -211,7 +211,8 @@ pub(super) async fn change(
     let answer = define_account(&state, &caller, request, definition).await?;
     let mut account = code_issued(&state, &username, None).await?.account;
     if answer.replay {
-        // Another request may have changed the account since. Report the values that this request set.
+        // This is a replay, and another request may have changed the account in the meantime. Return the values that
+        // the original request set.
         account.role = change.role.map_or(account.role, |role| role.name().to_owned());
         account.scope = change.scope.map_or(account.scope, |scope| scope.to_string());
         account.active = change.active.unwrap_or(account.active);

@@ -1,8 +1,8 @@
-//! Keeps requests without an account from delaying forms on the `officer` listener (P8 in `docs/start/promises.md`).
+//! Keeps anonymous requests from delaying form submissions on the `officer` listener (P8 in `docs/start/promises.md`).
 //!
-//! Invariant: a path runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
-//! response to a request without an account is paced: it is delayed if such responses exceed a rate limit. The exception
-//! is a request whose token the node could not check.
+//! Invariant: a handler runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
+//! response to an anonymous request is paced: it is delayed if such responses exceed a rate limit. The exception is a
+//! request whose token the node could not check.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};

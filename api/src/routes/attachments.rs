@@ -1,7 +1,7 @@
-//! Photos and scans of forms: upload, download, rescan, and the choice of storage.
+//! Photos and scans of forms: upload, download, virus rescan, and the choice of storage.
 //!
-//! Invariant: an attachment is served only if an accepted form refers to it and no scan found it infected. Browsers
-//! never render it as a page of this site.
+//! Invariant: an attachment is served only if an accepted form refers to it and no virus scan found it infected.
+//! Browsers never render it as a page of this site.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ use super::params::Params;
 use super::{HandlerState, ViewStamp, downloads, json};
 use crate::auth::Caller;
 
-/// Whether a role may upload photos: roles that report, review or certify may.
+/// Whether a role may upload photos. True for roles that can report, review or certify forms.
 const fn may_upload(role: Role) -> bool {
     match role {
         Role::SuperAdmin | Role::Certifier | Role::Reviewer | Role::Officer => true,

@@ -87,7 +87,8 @@ pub(super) async fn submit(
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
                 let view = view.as_deref().filter(|_| outcome.as_ref().is_ok_and(|answer| answer.replay));
                 let mut result = result(key, &ready, outcome, id);
-                // A replayed refusal carries the digest of the form that was stored at the time.
+                // A replayed refusal carries the digest of the form that the station had when the request was first
+                // refused.
                 let named = || result.problem.as_ref()?.extra.digest.as_ref()?.as_ref();
                 let digest = result.receipt.as_ref().map(|receipt| &receipt.digest).or_else(named);
                 if let (Some(view), Some(digest)) = (view, digest) {

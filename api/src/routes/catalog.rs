@@ -90,7 +90,7 @@ pub(super) async fn one(
     page(ViewStamp::of(&*view), &answer)
 }
 
-/// A region, or the village of a station: constituencies never split a village.
+/// Resolves `place` to a region. A station code resolves to its village, because constituencies never split a village.
 fn region_of(view: &dyn StateView, place: &str) -> Result<RegionCode, Problem> {
     if StationCode::parse(place).is_some() {
         return Ok(station_by_code(view, place)?.code.village());

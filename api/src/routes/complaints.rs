@@ -1,4 +1,4 @@
-//! Complaints: the public files and reads them, officials answer them.
+//! Endpoints for complaints. Members of the public submit and read complaints, and officials answer them.
 //!
 //! Invariant: complaints are anonymous. Tokens are ignored, and the client address is used only for rate limits. A
 //! complaint never queues: without free capacity it is refused at once.
@@ -102,9 +102,9 @@ pub(super) async fn file_complaint(
     identity: RequestIdentity,
     address: IpAddr,
 ) -> Result<(ComplaintTaken, bool), Problem> {
-    // Use a local view. A linearizable one would take a slot for waiting reads, and those are kept for officers.
+    // Use a local view. A linearizable read would take one of the limited read slots that are reserved for officers.
     let view = state.ports().queries.local()?;
-    // A retry after a lost response uses neither a log entry nor the address's rate limit.
+    // A retry after a lost response adds no log entry and does not count against the address's rate limit.
     if let Some(answer) = precheck::remembered(view.as_ref(), AccountId::PUBLIC, identity)? {
         return receipt_of(&answer);
     }

@@ -13,9 +13,9 @@ use tally::ids::hex;
 use super::ViewStamp;
 use super::downloads::{DownloadSlot, with_guard};
 
-/// A smaller body is not compressed, because it fits one packet anyway.
+/// Minimum body size for compression. A smaller body fits one packet anyway.
 const COMPRESSED_BYTES_MIN: usize = 1_024;
-/// A larger body is not compressed per request, because that would delay the thread's other requests.
+/// Maximum body size for per-request compression. Compressing more would delay the thread's other requests.
 const COMPRESSED_BYTES_MAX: usize = 512 * 1_024;
 /// Compression level for a body that many clients share.
 const SHARED_EFFORT: u32 = 6;

@@ -1,6 +1,7 @@
 //! `GET /` on `ops`: the operators' console.
 //!
-//! Invariant: it shows only what this node already knows, and changes nothing. `rakit status` queries all nodes.
+//! Invariant: the console shows only what this node already knows, and changes nothing. To query all nodes, use `rakit
+//! status`.
 
 use std::time::Duration;
 

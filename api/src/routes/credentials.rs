@@ -27,8 +27,8 @@ pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result
     if level < SMS_LEVEL { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) } else { Ok(()) }
 }
 
-/// Hashes plain passwords, keeping a stored hash that still matches. A one-time code is set only for a new account, or
-/// with `reset`.
+/// Hashes plain passwords, keeping a stored hash that still matches. A one-time code is set only if the account is new
+/// or its definition has `reset`.
 pub(super) async fn credentials(
     state: &HandlerState,
     requests: Vec<AccountRequest>,

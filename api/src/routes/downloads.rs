@@ -1,7 +1,7 @@
-//! Streamed bodies for clients that may read slowly, such as attachments and exports.
+//! Streamed bodies, such as attachments and exports, for clients that may read slowly.
 //!
 //! Invariant: a download holds one slot and keeps one chunk in memory. It ends when the client has read the last byte
-//! or reads below the minimum rate. So the size of a download bounds its duration.
+//! or falls below the minimum rate. So the size of a download bounds its duration.
 
 use std::net::IpAddr;
 use std::pin::Pin;
@@ -26,7 +26,7 @@ use super::HandlerState;
 /// Minimum rate: the bytes that a client must read in each [`DOWNLOAD_MS_MAX`], about 1 Mbit/s.
 const PACE_BYTES: u64 = 32 * 1024 * 1024;
 
-// An attachment must finish within one such period.
+// An attachment download must finish within one `DOWNLOAD_MS_MAX` period.
 const _: () = assert!(UPLOAD_BYTES_MAX <= PACE_BYTES);
 
 /// The state of one download.
@@ -92,7 +92,7 @@ pub(super) fn in_slot(
     Ok(response)
 }
 
-/// A response's download slot. A layer that replaces the body, such as compression, attaches it to the new body.
+/// A response's download slot. A layer that replaces the body, such as compression, attaches the slot to the new body.
 #[derive(Clone)]
 pub(super) struct DownloadSlot(pub(super) Arc<SlotPermit>);
 
@@ -154,7 +154,7 @@ mod tests {
     use api_reads::ports::AttachmentError;
     use api_reads::slots::SlotPool;
 
-    /// Content of this many zero bytes.
+    /// Test content that consists of the given number of zero bytes.
     struct Zeros(u64);
 
     impl Content for Zeros {

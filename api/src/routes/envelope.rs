@@ -34,8 +34,8 @@ const CUT_OFF_MS: i64 = 1_500;
 
 const KEY: &str = "idempotency-key";
 
-/// The layer around a router. Its span ties handlers' log lines to the request. The span's idempotency key identifies
-/// the stored outcome on every node.
+/// The middleware around a router. It opens a tracing span that ties the handlers' log lines to the request. The span
+/// records the idempotency key, which identifies the stored outcome on every node.
 pub(super) async fn envelope(State(state): State<HandlerState>, request: Request, next: Next) -> Response {
     let id = RequestId::new();
     let (key, method, path) = (key_of(request.headers().get(KEY)), request.method(), request.uri().path());
@@ -85,7 +85,8 @@ pub(super) async fn around<F: Future<Output = Response>>(
         api_http::without_body(&mut response);
     }
     if fresh {
-        // The response is fresh enough only for this request. Caches must not store it, even for use in an outage.
+        // The client asked for fresh data, and a cached copy would not be fresh. Caches must not store this response,
+        // even for use in an outage.
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
     complete(state, &mut response, id);
@@ -115,7 +116,8 @@ fn other_method(request: &Request, id: &str) -> Response {
     (StatusCode::NO_CONTENT, allowed).into_response()
 }
 
-/// The request's idempotency key as the log and the state show it: 32 hexadecimal digits, however the client wrote it.
+/// The request's idempotency key in the format used in logs and stored state: 32 hexadecimal digits, regardless of how
+/// the client wrote it.
 fn key_of(header: Option<&HeaderValue>) -> Option<String> {
     let key = header?.to_str().ok()?;
     let digits: String = key.chars().filter(char::is_ascii_hexdigit).take(32).collect();
@@ -159,7 +161,7 @@ fn replaced(old: &Response, mut new: Response) -> Response {
     new
 }
 
-/// Whether a response has a handler's body. The router's own refusals have no body or plain text.
+/// Whether a response's body comes from a handler. The router's own refusals are either empty or plain text.
 fn has_own_body(headers: &HeaderMap) -> bool {
     let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     ["application/", "text/html"].iter().any(|start| kind.starts_with(start))

@@ -149,7 +149,7 @@ impl Connection {
     fn unsent(&mut self) -> Option<Bytes> {
         let newest = self.follower.borrow_and_update();
         let event = newest.as_ref().filter(|event| event.seen_at >= self.least)?;
-        // Another node may have given the same state a higher id.
+        // Never go below the client's last event id: another node may have given the same state a higher id.
         let id = event.id.max(self.least);
         let new = self.sent.is_none_or(|sent| id > sent);
         new.then(|| {

@@ -56,8 +56,8 @@ pub(super) async fn download(
     let Ledger { epoch, master_data, .. } = view.ledger()?;
     let stamp = ViewStamp::of(view.as_ref());
     drop(view);
-    // Require a minimum log index as well as a version of the sums. That version stays the same when names or stations
-    // change, so only a file's log index shows whether the file includes such changes.
+    // Require a minimum log index as well as a minimum version of the sums. Changes to names or stations do not raise
+    // that version, so only a file's log index shows whether the file includes them.
     let index = match options.consistency {
         Consistency::Local => options.min_index.unwrap_or_default().max(master_data.index),
         Consistency::Bounded { .. } | Consistency::Linearizable => stamp.index,

@@ -84,7 +84,7 @@ pub(super) struct Feed {
     news: watch::Sender<u64>,
     /// Last log index polled for new events.
     polled_index: AtomicU64,
-    /// Held by the one waiting request that polls for all of them.
+    /// The permit to poll. One waiting request holds it and polls on behalf of all the others.
     poller: Semaphore,
 }
 
@@ -122,7 +122,8 @@ impl Feed {
         }
     }
 
-    /// Takes the `poller` permit, then polls for new events after entries are applied, until the request stops waiting.
+    /// Takes the `poller` permit, then checks for new events whenever log entries are applied. Runs until the request
+    /// stops waiting.
     async fn poll_for_events(&self, queries: &Arc<dyn Queries>) -> Result<(), ReadError> {
         let _poller = self.poller.acquire().await;
         let mut applied = queries.applied();

@@ -23,7 +23,7 @@ use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed};
 use crate::auth::Caller;
 
-/// How many of a form's newest events are searched for a reading by the caller.
+/// Maximum number of a form's newest events to search for a review by the caller.
 const EVENTS_MAX: usize = 16;
 
 /// The filters of a list request.

@@ -63,7 +63,7 @@ pub(super) async fn ready_officer(State(state): State<HandlerState>) -> Response
     report(&state.ports().operations.ready_officer())
 }
 
-/// `GET /readyz` of `public` and `officer`. It needs no account, so it gives no reasons.
+/// `GET /readyz` of `public` and `officer`. Anonymous clients can call it, so it does not reveal which check failed.
 pub(super) async fn ready_here(State(state): State<HandlerState>) -> Response {
     let operations = &state.ports().operations;
     let checks = match state.listener {

@@ -1,4 +1,5 @@
-//! Joining a cluster: the operator invites on `ops`, and the new node sends its request on `officer`.
+//! Joining a cluster: the operator creates an invitation on `ops`, and the new node sends its join request on
+//! `officer`.
 //!
 //! Invariant: a new node has no account or certificate, only its invitation's secret. That secret is valid only for the
 //! join endpoint.
@@ -82,7 +83,8 @@ async fn remove_unfinished(
     }
 }
 
-/// 202 until the operator has answered, then the node's id and certificates.
+/// Returns 202 until the operator has answered the join request. After that, returns the new node's id and
+/// certificates.
 pub(super) async fn join(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let authorization = parts.headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());

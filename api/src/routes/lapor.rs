@@ -30,10 +30,11 @@ use tally::region::StationCode;
 use super::complaints::{file_complaint, parse_target};
 use super::{HandlerState, precheck};
 
-/// The cookie that binds the page to its submission. It is random for each browser and holds no personal data.
+/// The CSRF cookie, which ties a submitted complaint to the page that was served. It is random for each browser and
+/// holds no personal data.
 const CSRF_COOKIE: &str = "__Host-rakit-lapor";
 
-/// The page, for the officers' listener.
+/// The routes of the complaint page, for the `officer` listener.
 pub(super) fn pages(state: &HandlerState) -> Router {
     Router::new()
         .route("/lapor/{station}/{contest}", get(show).post(send))
@@ -136,7 +137,7 @@ impl ComplaintFields {
         ComplaintInput { kind: own("jenis"), field: own("kotak"), read: own("angka"), text }
     }
 
-    /// The complaint as the API takes it.
+    /// The complaint as a JSON body for the API.
     fn body(&self, filled: &ComplaintInput, contest: ContestId) -> Value {
         let number = |text: &str| text.parse::<u32>().map_or_else(|_| Value::from(text), Value::from);
         let mut body = json!({
@@ -188,8 +189,8 @@ async fn send(
             Redirect::to(&format!("/lapor/{}/{}?nomor={}", target.0, target.1, taken.number)).into_response()
         }
         Err(problem) => {
-            // An idempotency key keeps its stored outcome, so an edited complaint needs a new key. Reuse the key only
-            // after a retryable failure.
+            // Reusing an idempotency key replays its stored outcome, so an edited complaint needs a new key. Reuse the
+            // key only after a retryable failure.
             let kept = if problem.code.retryable() { sent.text("kunci") } else { "" };
             render_refusal(&state, target, &headers, &filled, kept, &problem)
         }

@@ -30,7 +30,7 @@ const BINARY: &str = "application/octet-stream";
 const TILE_CACHING: &str = "public, max-age=300, stale-if-error=86400";
 /// The tlog-tiles specification lets caches keep a checkpoint for seconds only.
 const CHECKPOINT_CACHING: &str = "public, max-age=2";
-/// When to ask again for a proof that no checkpoint covers yet, in seconds.
+/// Retry delay in seconds for a proof that no checkpoint covers yet.
 const RECEIPT_RETRY_S: u32 = 2;
 const TOTALS_RETRY_S: u32 = 10;
 

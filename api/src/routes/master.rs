@@ -1,7 +1,7 @@
-//! Master data in bulk: regions with stations, contests, accounts.
+//! Bulk definition of master data: regions with stations, contests, accounts.
 //!
-//! Invariant: a body is split into ordered commands that each fit a log entry, with keys derived from the request's
-//! key. A retry replays the stored outcomes, however far the first attempt got.
+//! Invariant: a body is split into ordered commands that each fit a log entry. Their idempotency keys are derived from
+//! the request's key. A retry replays the stored outcomes, however far the first attempt got.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,8 @@ use super::credentials::{Credentials, credentials};
 use super::{HandlerState, json, precheck, replayed};
 use crate::auth::Caller;
 
-/// Maximum definitions, and maximum bytes of their texts, in one command. Both keep it far below a log entry's limit.
+/// Limits for one command: the number of definitions, and the total bytes of their texts. Both keep a command far below
+/// the size limit of a log entry.
 const CHUNK_ITEMS_MAX: usize = 500;
 const CHUNK_BYTES_MAX: usize = 64 * 1024;
 /// Size of a definition without its texts, in bytes.
@@ -291,7 +292,8 @@ pub(super) fn refused(refusal: &Refusal, list: &str, offset: usize) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     let Refusal::DefinitionConflict(conflict) = refusal else { return problem };
     let at = |position: u32| {
-        // A command holds a single contest or amendment, so `position` points inside it, not into the body's list.
+        // For these lists, a command holds a single contest or amendment. `position` then refers to a part of that
+        // item, not to an entry of the body's list.
         let position = if matches!(list, "contests" | "amendments") { 0 } else { position as usize };
         format!("/{list}/{}", offset + position)
     };

@@ -47,7 +47,7 @@ pub(super) async fn remove(
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// The learner in `{"by": n}` replaces this voter.
+/// Replaces the voter in the path with the learner that the body gives as `{"by": n}`.
 pub(super) async fn replace(
     State(state): State<HandlerState>,
     Path(id): Path<String>,

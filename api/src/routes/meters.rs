@@ -28,7 +28,7 @@ struct ResponseCounters {
     writes: Durations,
 }
 
-/// Counters of responses by listener and status class, of complaints by outcome, and the listeners' own counters.
+/// Response counters by listener and status class, complaint counters by outcome, and the listeners' own counters.
 #[derive(Default)]
 pub(super) struct Meters {
     public: ResponseCounters,

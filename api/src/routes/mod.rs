@@ -103,13 +103,13 @@ const SUBMIT_MS_MAX: u64 = 6_000;
 pub struct ApiSettings {
     /// Limits per client address.
     pub address_limits: AddressLimits,
-    /// The officers' URL that all nodes share, without a slash at the end.
+    /// The URL of the `officer` listener that is common to all nodes, without a trailing slash.
     pub common_url: Option<String>,
     /// The phone numbers of the SMS gateways. Without any, no SMS is accepted.
     pub sms_numbers: Vec<String>,
     /// The runtime on which the `officer` listener renders public pages. If `None`, they render on the caller's thread.
     pub readers: Option<tokio::runtime::Handle>,
-    /// Concurrent uploads. Each holds a temporary file.
+    /// Maximum number of concurrent uploads. Each holds a temporary file.
     pub uploads_max: usize,
 }
 
@@ -153,7 +153,7 @@ struct ApiState {
     contests: catalog::FullList,
     exports: Exports,
     orders: exports::ExportQuota,
-    /// Whether the node is stopping. Requests then do not wait.
+    /// Whether the node is stopping. If so, long polls return at once and event streams end.
     leaving: watch::Sender<bool>,
 }
 
@@ -250,7 +250,8 @@ impl HandlerState {
         }
     }
 
-    /// A view as fresh as requested. A local read returns at once. Any other takes one of a limited number of slots.
+    /// A view that is as fresh as `options` requires. A local read without `min_index` returns at once. Any other read
+    /// takes one of a limited number of slots.
     async fn view(&self, options: ReadOptions) -> Result<Arc<dyn StateView>, Problem> {
         let queries = &self.ports().queries;
         if options.consistency == Consistency::Local && options.min_index.is_none() {

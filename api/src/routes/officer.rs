@@ -36,7 +36,8 @@ pub(crate) fn router(api: &Api) -> Router {
     whole(calls().merge(pages))
 }
 
-/// The credential that a request must present. An unsupported method needs the same as the path's first route.
+/// The credential that a request must present. If the path does not support the method, the requirement of the path's
+/// first route applies.
 fn required_access(route: Option<&str>, method: &Method, path: &str) -> Access {
     let of_row = route.and_then(|route| {
         let first = || routes::access_at(Listener::Officer, route).next().map(|(_, access)| access);
@@ -74,7 +75,8 @@ async fn authenticated(
             let mut response = match with_session(&state, request, run).await {
                 Ok(response) => response,
                 Err(problem) if problem.code == Code::Unauthenticated => return Err(problem),
-                // This node cannot check sessions. An officer needs that answer at once, to fail over.
+                // This node cannot check sessions. Do not pace this error: the officer's client needs it at once in
+                // order to fail over.
                 Err(problem) => problem.into_response(),
             };
             response.extensions_mut().insert(access::PacingExemption);
@@ -101,7 +103,8 @@ pub(super) async fn with_session<F: Future<Output = Response>>(
     Ok(response)
 }
 
-/// Records that a session is in use. If that fails or too many updates are pending, its next use tries again.
+/// Records that a session is in use. If that fails or too many updates are pending, the session's next request tries
+/// again.
 fn touch(state: &HandlerState, caller: &Caller) {
     let Ok(place) = Arc::clone(&state.api.0.touches).try_acquire_owned() else { return };
     let (state, principal) = (state.clone(), caller.principal());

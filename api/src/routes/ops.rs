@@ -18,7 +18,7 @@ use super::envelope::envelope;
 use super::{Api, HandlerState, Listener, console, dispatch};
 
 /// The router for a loopback listener without TLS. It checks the host name, because any page in the operator's browser
-/// could otherwise reach it by DNS rebinding.
+/// could otherwise reach the listener by DNS rebinding.
 pub(crate) fn router_on_loopback(api: &Api) -> Router {
     let check_host = async |request: Request, next: Next| {
         if names_this_machine(request.headers(), request.uri()) {

@@ -19,8 +19,8 @@ use super::responses::{no_content, no_store};
 use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, second_factor};
 
-/// The stored outcome of a repeated request. Check this first: if the first attempt succeeded and its response was
-/// lost, the credential in the retry is outdated.
+/// The stored outcome of a repeated request. Call this before verifying the credential: if the first attempt succeeded
+/// and its response was lost, the retry carries an outdated credential.
 async fn replay_stored(
     state: &HandlerState,
     caller: &Caller,

@@ -1,4 +1,4 @@
-//! Query parameters: a malformed known one is refused, an unknown one is ignored.
+//! Query parameters. A known parameter with a malformed value is refused, and an unknown parameter is ignored.
 
 use api_contract::error::Problem;
 use api_contract::limits::{LIST_DEFAULT, LIST_MAX, SEARCH_LETTERS_MAX};
@@ -33,7 +33,7 @@ impl FromRequestParts<HandlerState> for Params {
 }
 
 impl Params {
-    /// A parameter that may be given once.
+    /// The value of a parameter, if present. Fails if the parameter is repeated.
     pub(super) fn one(&self, name: &str) -> Result<Option<&str>, Problem> {
         let mut values = self.pairs.iter().filter(|(key, _)| key == name).map(|(_, value)| value.as_str());
         let value = values.next();
@@ -66,7 +66,8 @@ impl Params {
         Ok(limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(LIST_DEFAULT))
     }
 
-    /// The `region` of a list. It defaults to the region or village of the caller's scope.
+    /// The `region` parameter of a list. Defaults to the caller's region, or to the station's village for a station
+    /// account.
     pub(super) fn region(&self, scope: Scope) -> Result<RegionCode, Problem> {
         match (self.one("region")?, scope) {
             (Some(text), _) => {

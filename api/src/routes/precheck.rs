@@ -87,7 +87,7 @@ pub(super) fn key(headers: &HeaderMap) -> Result<RequestKey, Problem> {
     if values.next().is_some() {
         return Err(wrong());
     }
-    // The draft standard writes the key as a quoted string.
+    // The IETF draft for `Idempotency-Key` specifies a quoted string, so the quotes are accepted.
     let bare = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
     parse_key(bare.unwrap_or(value)).ok_or_else(wrong)
 }
@@ -157,8 +157,9 @@ pub(super) async fn check_state<T: Send>(
     }
 }
 
-/// The stored outcome of an account's request, or an error if the key was used for a different request. `None` if the
-/// view does not know the key, or if the request produced a form event: only the command can rebuild that response.
+/// The stored outcome of an account's request, or an `IdempotencyMismatch` refusal if the key was used for a different
+/// request. `None` if the view does not know the key. Also `None` if the request produced a form event, because that
+/// response can only be rebuilt from the command.
 pub(super) fn remembered(
     view: &dyn StateView,
     account: AccountId,

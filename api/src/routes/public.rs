@@ -1,7 +1,7 @@
 //! The `public` listener: nothing here can change the state.
 //!
-//! Invariant: each client address has a few slots. A request holds one until its response is read, unless it is for a
-//! cached page. An address that uses all its slots gets 429; other addresses are unaffected.
+//! Invariant: each client address has a few slots. A request holds one until the client has read the response. Requests
+//! for cached pages need no slot. An address that uses all its slots gets 429; other addresses are unaffected.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ pub(crate) fn router(api: &Api) -> Router {
         .layer(from_fn_with_state(state, envelope))
 }
 
-/// Parameters with which a read may wait for the cluster.
+/// Query parameters that can make a read wait for the cluster.
 const WAITING: [&str; 2] = ["consistency", "min_index"];
 
 /// Limits concurrent requests per address, with a lower limit for those that wait for the cluster.

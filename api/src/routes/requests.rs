@@ -31,7 +31,7 @@ pub(super) async fn find(
     let username = params.one("account")?.unwrap_or(&caller.account.username).to_owned();
     let own = username == caller.account.username;
     if !own {
-        // A caller that administers no accounts must not learn which accounts exist.
+        // A caller that is not an account administrator must not learn which accounts exist.
         may_list(&caller)?;
     }
     let view = state.view(options).await?;

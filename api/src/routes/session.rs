@@ -33,15 +33,16 @@ fn wrong_credential() -> Problem {
     Problem::with_detail(Code::Unauthenticated, texts::sign_in_failed())
 }
 
-/// `POST /session`. `Idempotency-Key` is optional. With it, a retry after a lost response can reuse its one-time code.
+/// `POST /session`. `Idempotency-Key` is optional. If the response is lost, a retry with the same key can reuse the
+/// same one-time code.
 pub(super) async fn open(State(state): State<HandlerState>, request: Request) -> Result<Response, Problem> {
     let address = client_address(request.extensions());
     let (parts, body) = request.into_parts();
     let body = precheck::body(&parts.headers, body, JSON_BYTES_MAX).await?;
     let offered = session::SignInBody::parse(&body)?;
     let attempt = attempt(&parts.headers)?;
-    // Run to completion even if the client disconnects. A wrong password would otherwise cost a hash and not be
-    // counted.
+    // Run to completion even if the client disconnects. Otherwise a wrong password could cost a hash computation
+    // without being counted as a failure.
     let signing_in = sign_in(state, offered, attempt, address).in_current_span();
     tokio::spawn(signing_in).await.map_err(|_| Problem::new(Code::Internal))?
 }
@@ -130,7 +131,8 @@ fn has_right_code(state: &HandlerState, offered: &session::Credential, attempt: 
     code_proof(&offered.username, code, account.as_ref(), attempt).is_some()
 }
 
-/// Opens a session. `None` if the credential was used or changed between its check and the apply.
+/// Opens a session. `None` if the credential was used or changed after it was checked but before the command was
+/// applied.
 async fn open_session(
     state: &HandlerState,
     account: &Account,

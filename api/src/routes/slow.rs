@@ -1,6 +1,7 @@
 //! Logs slow requests with the ids needed to trace them.
 //!
-//! Invariant: only a few lines are logged per second. The next line reports how many were suppressed.
+//! Invariant: only a few lines are logged per second, and the rest are suppressed. The next logged line reports how
+//! many were suppressed.
 
 use std::time::Duration;
 

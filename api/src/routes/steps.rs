@@ -1,4 +1,4 @@
-//! The steps after a report: hold, release, certification, approval, review and late attachments.
+//! Actions on a form after it is reported: hold, release, certification, approval, review and late attachments.
 
 use api_contract::dto::flags::Subject;
 use api_contract::dto::outcome;

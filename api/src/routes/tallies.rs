@@ -74,8 +74,8 @@ fn parse_request(parts: &Parts, bytes: &[u8]) -> Result<FormWrite, Problem> {
     Ok(FormWrite { key, precondition, fingerprint, body })
 }
 
-/// The problem for a write without a precondition: normally 428. Such a write is never stored. So if its idempotency
-/// key is stored, another request used the key, and the problem is `IdempotencyMismatch`.
+/// The problem for a write without a precondition: normally 428. Such a write never gets an idempotency record. So if
+/// its key has a record, another request used that key, and the problem is `IdempotencyMismatch`.
 pub(super) async fn unconditional(state: &HandlerState, caller: &Caller, key: RequestKey) -> Problem {
     let view = match state.linearizable().await {
         Ok(view) => view,

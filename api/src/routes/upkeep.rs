@@ -22,7 +22,7 @@ fn allowed(caller: &Caller) -> Result<(), Problem> {
     }
 }
 
-/// The publisher re-renders all cached pages in its next rounds.
+/// Asks the publisher to re-render all cached pages in its next rounds.
 pub(super) async fn reload_pages(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -43,7 +43,7 @@ pub(super) async fn rescan(
     attachments::rescan(State(state)).await
 }
 
-/// `GET /attachments/rescan` by an account.
+/// `GET /attachments/rescan` for a signed-in caller: the progress of the rescan.
 pub(super) async fn rescan_progress(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

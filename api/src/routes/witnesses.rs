@@ -1,4 +1,5 @@
-//! Writes about the transparency log: operators register witnesses and replace keys, witnesses send cosignatures.
+//! Endpoints that change the transparency log's state. Operators register witnesses and replace keys. Witnesses send
+//! cosignatures.
 //!
 //! Invariant: an anonymous client cannot cause a write. A cosignature is proposed only if a registered witness made it.
 //! Its checkpoint must belong to this transparency log, and be newer than the witness's last cosigned checkpoint.

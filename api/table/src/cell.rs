@@ -9,7 +9,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use crate::{Cause, cause};
 
 const SUM_WORDS: [&str; 7] = ["jumlah", "jml", "total", "subtotal", "sub", "grand", "sum"];
-/// Words that mark the row of all valid or invalid votes.
+/// Words that mark a row as the total of valid or of invalid votes.
 const VALIDITY_WORDS: [&str; 3] = ["sah", "valid", "invalid"];
 /// Other words that may appear in the label of a sum, as in `Jumlah seluruh suara sah`.
 const LABEL_WORDS: [&str; 8] = ["suara", "tidak", "dan", "seluruh", "semua", "keseluruhan", "akhir", "votes"];
@@ -41,8 +41,8 @@ pub fn trimmed(text: &str) -> &str {
     text.trim_matches(|letter: char| letter.is_whitespace() || ['\u{feff}', '\u{200b}'].contains(&letter))
 }
 
-/// A name as it is stored: in normal form C, with single spaces and without invisible marks. `None` if it has a broken
-/// character, or a word that mixes Latin letters with Greek or Cyrillic ones, which look the same.
+/// Normalises a name for storage: Unicode NFC, single spaces and no invisible marks. `None` if it contains a control
+/// character or U+FFFD, or if a word mixes Latin letters with look-alike Greek or Cyrillic ones.
 pub fn name(text: &str) -> Option<String> {
     let is_visible = |letter: &char| !matches!(letter, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
     let text: String = text.chars().filter(is_visible).nfc().collect();
@@ -97,10 +97,11 @@ pub fn is_unknown(text: &str) -> bool {
     UNKNOWN.iter().any(|mark| text.trim_start_matches('\'').eq_ignore_ascii_case(mark))
 }
 
-/// A whole number; `None` if it is not known.
+/// Parses a whole number; `None` if the cell marks the number as unknown.
 ///
-/// `1.234` and `1,234` could be thousands or a fraction, so the cell separator decides. Locales with a decimal comma
-/// separate cells with semicolons, and locales with a decimal dot separate them with commas.
+/// In `1.234` and `1,234`, the mark could be a thousands separator or a decimal mark, so the file's cell separator
+/// decides. Locales with a decimal comma separate cells with semicolons, and locales with a decimal dot separate them
+/// with commas.
 pub fn count(text: &str, separator: u8) -> Result<Option<u64>, Cause> {
     if is_digits(text) {
         return Ok(Some(text.parse().unwrap_or(u64::MAX)));
@@ -157,7 +158,8 @@ pub fn code(text: &str) -> Result<String, Cause> {
     Ok(if is_digits(&digits) { digits } else { bare })
 }
 
-/// A code of 13 digits as `31.01.01.1001.001`, which no spreadsheet rounds. Other text stays as it is.
+/// Formats a 13-digit code as `31.01.01.1001.001`, so that spreadsheets do not round it. Other text is returned
+/// unchanged.
 pub fn dotted(code: &str) -> Cow<'_, str> {
     if code.len() != 13 || !is_digits(code) {
         return Cow::Borrowed(code);
@@ -166,7 +168,7 @@ pub fn dotted(code: &str) -> Cow<'_, str> {
     Cow::Owned(parts.join("."))
 }
 
-/// Whether a spreadsheet could take this for a formula, as it is or after it removes a leading apostrophe.
+/// Whether a spreadsheet could treat `part` as a formula, either directly or after removing a leading apostrophe.
 fn needs_apostrophe(part: &str) -> bool {
     part.trim_start_matches(['\'', '"', ' ']).starts_with(FORMULA_STARTS)
 }

@@ -23,7 +23,7 @@ macro_rules! cause {
 pub struct Fault {
     /// The line, from 1; `None` for the file as a whole.
     pub line: Option<u64>,
-    /// The column as the header spells it, and the cell.
+    /// The column's name as spelled in the header, and the cell's text.
     pub cell: Option<Box<(String, String)>>,
     pub cause: Cause,
 }

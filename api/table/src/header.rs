@@ -9,15 +9,16 @@ use crate::fault::shortened;
 use crate::records::Records;
 use crate::{Fault, Input, cause};
 
-/// The first columns of a file of rejects, which lists the refused rows of an import. The original columns follow.
+/// The names of the first columns in a rejects file, which lists the refused rows of an import. The original columns
+/// follow them.
 pub const REJECT_COLUMNS: [&str; 2] = ["reject_line", "reject_cause"];
-/// The header must start within these first lines.
+/// The last line number at which the header may start.
 const HEADER_LINE_MAX: u64 = 30;
 const SEPARATORS: [u8; 4] = *b",;\t|";
 /// Limit on columns listed in a message.
 const LISTED_MAX: usize = 30;
 
-/// Lower case, with one `_` between words.
+/// Converts a text to lower case and joins its words with a single `_`.
 pub fn normalised(text: &str) -> String {
     let words = text.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join("_").to_lowercase()
@@ -26,8 +27,8 @@ pub fn normalised(text: &str) -> String {
 /// A column that the caller wants to read.
 #[derive(Clone, Debug)]
 pub struct Column {
-    /// The column's accepted names. Messages and [`crate::Row::cell`] use the first. If a file has two of them, the one
-    /// that is earlier in this list wins.
+    /// The column's accepted names. Error messages and [`crate::Row::cell`] use the first name. If a file has two of
+    /// these names, the one that is earlier in this list wins.
     pub names: Vec<String>,
     pub required: bool,
     /// The column's name in one particular file. Overrides `names`.
@@ -54,7 +55,7 @@ impl Column {
     }
 }
 
-/// The columns of one kind of table. The first is the key of a row.
+/// The expected columns of one kind of table. The first column holds each row's key.
 #[derive(Clone, Debug)]
 pub struct Shape {
     pub columns: Vec<Column>,
@@ -67,7 +68,7 @@ pub struct Shape {
 pub struct Fit {
     /// Whether the file has all required columns.
     pub complete: bool,
-    /// How many of the shape's columns the file has.
+    /// Number of expected columns that the file has.
     pub columns: usize,
 }
 
@@ -80,7 +81,7 @@ pub struct Header {
     /// The column names as the file spells them.
     pub names: Vec<String>,
     pub(crate) shape: Shape,
-    /// For each column of the shape, its position in the file.
+    /// The position in the file of each expected column.
     pub(crate) positions: Vec<Option<usize>>,
     /// The number of cells up to the last named column.
     pub(crate) width: usize,
@@ -89,7 +90,7 @@ pub struct Header {
     pub(crate) reject_cells: usize,
 }
 
-/// The normalised names of a shape's columns.
+/// The accepted names of each column of a `Shape`, normalised.
 pub(crate) struct Spellings(Vec<Vec<String>>);
 
 impl Spellings {
@@ -98,7 +99,7 @@ impl Spellings {
         Self(shape.columns.iter().map(spellings).collect())
     }
 
-    /// For each column of the shape, its position in a line.
+    /// The position in `cells` of each expected column.
     pub(crate) fn positions(&self, cells: &StringRecord) -> Vec<Option<usize>> {
         let keys: Vec<String> = cells.iter().map(normalised).collect();
         let position =
@@ -106,14 +107,15 @@ impl Spellings {
         self.0.iter().map(position).collect()
     }
 
-    /// Every normalised column name that occurs in the shape or in `header`.
+    /// Every normalised column name that occurs in the `Shape` or in `header`.
     pub(crate) fn known_names(&self, header: &Header) -> BTreeSet<String> {
         self.0.iter().flatten().cloned().chain(header.names.iter().map(|name| normalised(name))).collect()
     }
 }
 
 impl Header {
-    /// Finds the line and separator that match `shape` best. If none matches, picks the pair that gives the most cells.
+    /// Finds the header line and separator that match `shape` best. If no line matches, picks the line and separator
+    /// that give the most cells.
     pub(crate) fn find(input: &Input, shape: &Shape) -> Result<Self, Fault> {
         let spellings = Spellings::of(shape);
         let mut candidates = Vec::new();
@@ -164,12 +166,12 @@ impl Header {
         }
     }
 
-    /// The name in the file of a column of the shape; `None` if the file lacks it.
+    /// The name of an expected column as the file spells it; `None` if the file lacks the column.
     pub fn spelling(&self, column: impl ColumnKey) -> Option<&str> {
         self.names.get(column.position(self)?).map(String::as_str)
     }
 
-    /// The columns that the shape does not use.
+    /// The names of the file's columns that the `Shape` does not use.
     pub fn unused(&self) -> impl Iterator<Item = &str> {
         let names = self.names.iter().enumerate().skip(self.reject_cells);
         let unused =
@@ -246,7 +248,7 @@ fn listed<'n>(mut names: impl Iterator<Item = &'n str>) -> String {
     format!("{}{}", first.join(", "), if names.next().is_some() { ", ..." } else { "" })
 }
 
-/// Names a column of the shape: by its position there, or by its first name.
+/// Identifies a column of a `Shape`, either by its index in the `Shape` or by its first accepted name.
 pub trait ColumnKey: Copy {
     /// The column's position in the file.
     fn position(self, header: &Header) -> Option<usize>;
@@ -265,7 +267,7 @@ impl ColumnKey for &str {
 }
 
 impl Shape {
-    /// The line and the names of the header that fits best, even if it is not valid.
+    /// The line number and column names of the best-matching header, even if that header is not valid.
     pub fn header(&self, input: &Input) -> Option<(u64, Vec<String>)> {
         Header::find(input, self).ok().map(|header| (header.line, header.names))
     }

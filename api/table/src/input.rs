@@ -13,7 +13,7 @@ use flate2::bufread::MultiGzDecoder;
 use crate::spool::{Content, too_large};
 use crate::{Cause, Fault, cause, json, workbook};
 
-/// Largest file after unpacking. The forms of one ballot of the whole country take 500 MB as JSON.
+/// Maximum file size after unpacking. For comparison, all forms nationwide for one ballot take 500 MB as JSON.
 const FILE_BYTES_MAX: u64 = 4 << 30;
 const CHUNK_BYTES: u64 = 64 * 1024;
 const GZIP: &[u8] = b"\x1f\x8b";
@@ -26,7 +26,8 @@ pub struct Input {
     bytes_max: u64,
     packed: bool,
     encoding: &'static Encoding,
-    /// Whether the rows come from a workbook or JSON. Their cells cannot shift, but trailing empty ones may be missing.
+    /// Whether the rows were converted from a workbook or JSON. In such rows, cells cannot shift into the wrong column,
+    /// but trailing empty cells may be missing.
     pub(crate) converted: bool,
     /// Notes for the user about content that was not read.
     pub notes: Vec<Cause>,
@@ -58,7 +59,7 @@ impl Input {
         open().map_err(|error| io_fault(&error))
     }
 
-    /// Takes an upload. `bytes_max` limits what it may unpack to. No file is written.
+    /// Opens uploaded bytes. `bytes_max` limits their unpacked size. No file is written.
     pub fn of_bytes(bytes: Vec<u8>, bytes_max: u64) -> Result<Self, Fault> {
         Self::of(Content::of_bytes(bytes), bytes_max).map_err(|error| io_fault(&error))
     }
@@ -112,7 +113,8 @@ impl Input {
             || match start.as_slice() {
                 [1..=127, 0, 1..=127, 0, ..] => UTF_16LE,
                 [0, 1..=127, 0, 1..=127, ..] => UTF_16BE,
-                // A file that is only partly UTF-8 is read as UTF-8. Bad bytes become U+FFFD and are refused in names.
+                // Use Windows-1252 only if the file has no valid multibyte UTF-8. A partly valid file is read as UTF-8:
+                // bad bytes become U+FFFD and are refused in names.
                 _ if invalid && !multibyte => WINDOWS_1252,
                 _ => UTF_8,
             },

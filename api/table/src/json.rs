@@ -17,16 +17,16 @@ use crate::{Fault, cause};
 const LISTS: [&str; 3] = ["stations", "regions", "accounts"];
 /// The column limit of a spreadsheet.
 const COLUMNS_MAX: usize = 16_384;
-/// Metadata keys next to the list, which describe its origin.
+/// Keys of the metadata that a JSON file may hold outside the list. The metadata describes the list's origin.
 const FACTS: [&str; 2] = ["contest", "as_of"];
 const FACTS_MAX: usize = 32;
-/// An object whose dotted name is longer than this stays one cell. Flattening it would copy the long name for each of
-/// its keys.
+/// Maximum length of the dotted name of a flattened object. An object with a longer name stays in one cell, because
+/// flattening would copy that name for each of its keys.
 const NAME_BYTES_MAX: usize = 256;
 /// Size limit of one entry in bytes, the same as for a line of a text file.
 const ENTRY_BYTES_MAX: usize = 1 << 20;
 
-/// Limits the bytes of one entry of a JSON file. Parsed, an entry takes many times its size.
+/// Limits the size of one entry of a JSON file. A parsed entry takes many times more memory than its text.
 #[derive(Default)]
 pub struct EntryLimit(Cell<usize>);
 

@@ -11,7 +11,7 @@ use csv_core::ReadRecordResult;
 use crate::{Fault, Input, cause};
 
 const LINE_BYTES_MAX: usize = 1 << 20;
-/// A quoted cell may have this many line breaks.
+/// Maximum number of line breaks in a quoted cell.
 const CELL_LINES_MAX: usize = 30;
 
 pub(crate) struct Record {
@@ -22,14 +22,14 @@ pub(crate) struct Record {
 
 pub(crate) struct Records {
     text: BufReader<Box<dyn Read + Send>>,
-    /// Lines that were read to look for the end of a quote.
+    /// Lines that were read ahead in search of a closing quote.
     ahead: VecDeque<Vec<u8>>,
     line: u64,
     separator: u8,
     parser: csv_core::Reader,
     output: Vec<u8>,
     ends: Vec<usize>,
-    /// Cells of the header, once it is known.
+    /// Number of cells in the header, once the header is known.
     pub(crate) width: usize,
 }
 
@@ -40,7 +40,8 @@ impl Records {
         Self { text: input.text(), ahead, line: 0, separator, parser, output, ends, width: usize::MAX }
     }
 
-    /// Appends the next line to `ahead`, with LF for CR, LF or CRLF. False at the end.
+    /// Appends the next line to `ahead`, and normalises its line ending (CR, LF or CRLF) to LF. Returns false at the
+    /// end of the file.
     fn read_line(&mut self) -> Result<bool, Fault> {
         let mut line = Vec::new();
         loop {

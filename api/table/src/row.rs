@@ -56,8 +56,8 @@ impl Table {
         Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
     }
 
-    /// Whether a row is a header. It is if most of its cells are column names. In a table with numeric keys, the key
-    /// column's name alone is enough.
+    /// Whether a row is a header, which means that most of its cells are column names. In a table with numeric keys,
+    /// the key column's name alone is enough.
     fn is_header(&self, row: &Row) -> bool {
         if is_number(row.cell(0)) {
             return false;
@@ -106,7 +106,7 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
 }
 
-/// Whether a line has the code of a station and at least two more numbers, under any separator.
+/// Whether a line contains a station code and at least two more numbers, whichever separator it uses.
 fn is_row_of_counts(record: &Record) -> bool {
     let cells = record.cells.iter().flat_map(|cell| cell.split([',', ';', '\t', '|']));
     let numbers: Vec<&str> = cells.filter(|cell| is_number(cell)).collect();
@@ -146,7 +146,8 @@ impl Row {
         let sums = if self.header.shape.skips_sums {
             is_sum(key) || key.is_empty() && cells().any(is_sum)
         } else {
-            // This table's keys may be words. So a row is a row of sums only if it has just a sum label and numbers.
+            // This table's keys may be words. So treat a row as a sum only if it has nothing but a sum label and
+            // numbers.
             let mut words = cells().filter(|cell| cell.contains(char::is_alphabetic));
             words.next().is_some_and(cell::is_sum_label) && words.next().is_none()
         };
@@ -242,7 +243,7 @@ impl Row {
         REJECT_COLUMNS.map(str::to_owned).into_iter().chain(names).collect()
     }
 
-    /// This row for a file of rejects. Its cells read back the same after a round trip through a spreadsheet.
+    /// Formats this row for a rejects file. Its cells keep their values after a round trip through a spreadsheet.
     pub fn reject(&self, cause: &str) -> Vec<String> {
         let key = 0.position(&self.header).filter(|_| self.header.shape.skips_sums);
         let cells =

@@ -126,5 +126,5 @@ pub(crate) fn write_row(rows: &mut RowWriter, cells: &[String]) -> io::Result<()
     })
 }
 
-/// Collects a workbook or a JSON list as CSV.
+/// Writes the rows of a workbook or a JSON list to a spool as CSV.
 pub(crate) type RowWriter = csv::Writer<Spool>;

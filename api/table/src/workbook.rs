@@ -1,6 +1,6 @@
-//! The first sheet with data of an `.xlsx` or `.ods` workbook, as rows of text.
+//! Reads the first non-empty sheet of an `.xlsx` or `.ods` workbook as rows of text.
 //!
-//! Invariant: row n of the sheet is line n. The size is checked before the parser sees the file.
+//! Invariant: row n of the sheet becomes line n of the text. The size is checked before the parser sees the file.
 
 use std::io::{self, BufReader, Read as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -49,7 +49,7 @@ fn visible(sheets: &[Sheet]) -> std::vec::IntoIter<String> {
     sheets.map(|sheet| sheet.name.clone()).collect::<Vec<_>>().into_iter()
 }
 
-/// Returns the names of the sheets after the one that was read.
+/// Reads the first non-empty visible sheet into `grid`. Returns the names of the visible sheets after it.
 fn xlsx(content: BufReader<Content>, grid: &mut Grid<'_>) -> io::Result<Vec<String>> {
     let mut book = Xlsx::new(content).map_err(io::Error::other)?;
     let mut sheets = visible(book.sheets_metadata());

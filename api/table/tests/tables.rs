@@ -21,7 +21,7 @@ fn open(bytes: impl Into<Vec<u8>>) -> Result<Table, Fault> {
 
 type Entry = (String, String, Option<u32>);
 
-/// Each row with its line, or the message of its fault.
+/// For each row, its code, name and vote count, or the message of its fault.
 fn rows(bytes: impl Into<Vec<u8>>) -> Vec<Result<Entry, String>> {
     let entry = |row: table::Row| {
         row.check()?;

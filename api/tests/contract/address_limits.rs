@@ -21,7 +21,8 @@ async fn ask(world: &World, host: u8, path: &str) -> Response<Body> {
     world.public.clone().oneshot(request).await.unwrap()
 }
 
-/// Holds `limit` responses unread. Checks that this address then gets no more, while another address does.
+/// Leaves `limit` responses unread for one address. Checks that this address then gets 429, while another address is
+/// still served.
 async fn assert_address_limit(world: &World, path: &str, limit: usize) {
     let mut unread = Vec::new();
     for _ in 0..limit {

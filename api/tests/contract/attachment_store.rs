@@ -38,7 +38,8 @@ impl MemoryAttachments {
         Arc::default()
     }
 
-    /// Stores an attachment without a scan, as if it was uploaded before the scanner knew its virus.
+    /// Stores an attachment without a virus scan, as if it had been uploaded before the scanner could detect the virus
+    /// in it.
     pub(crate) fn put(&self, bytes: &[u8]) -> AttachmentInfo {
         put(&self.stored, MediaType::Jpeg, Bytes::copy_from_slice(bytes), None)
     }

@@ -29,12 +29,12 @@ async fn upload(world: &World, token: &str, kind: &str, bytes: Vec<u8>) -> Reply
     raw(&world.officer, "POST", UPLOAD, &[("authorization", &bearer), ("content-type", kind)], bytes).await
 }
 
-/// Stored attachments, and temporary files of uploads.
+/// Number of stored attachments, and number of temporary upload files.
 fn file_counts(world: &World) -> (usize, usize) {
     (world.attachments.stored.lock().unwrap().len(), world.attachments.waiting.load(Ordering::Relaxed))
 }
 
-/// Status, headers and all bytes.
+/// Sends a GET and returns the status, headers and whole body.
 async fn bytes_of(router: &Router, path: &str) -> (u16, http::HeaderMap, Bytes) {
     let request = Request::builder().uri(path).body(Body::empty()).expect("a request");
     let response = router.clone().oneshot(request).await.expect("an answer");

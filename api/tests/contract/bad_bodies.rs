@@ -9,7 +9,7 @@ use super::world::{World, call, uuid};
 
 const TABLE: &str = include_str!("bad_bodies.txt");
 
-/// The status, code and field errors of a problem, as lines of the table.
+/// Formats a problem's status, code and field errors as lines of `bad_bodies.txt`.
 fn lines(problem: &Value) -> Vec<String> {
     let errors = problem["errors"].as_array().into_iter().flatten();
     let mut lines: Vec<String> = errors

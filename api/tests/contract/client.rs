@@ -19,7 +19,8 @@ use uuid::Uuid;
 
 use super::world::{FAR, PASSWORD, SECOND, STATION, World, form, tally};
 
-/// One router behind many host names, some of which do not answer. The clock advances only in pauses.
+/// A transport that sends requests for any host name to one router. Hosts in `dead` refuse the connection. The clock
+/// advances only in `pause`.
 struct FakeTransport {
     router: Router,
     dead: Mutex<Vec<String>>,

@@ -37,7 +37,8 @@ fn router(world: &World, listener: Listener) -> &Router {
     }
 }
 
-/// A request with only a route's method and example path, so that it opens no stream and ends no session.
+/// A request with only a route's method and example path. It has no query or token, so it cannot open a stream or end a
+/// session.
 fn bare(route: &Route) -> Builder {
     let target = route.example_target();
     Request::builder().method(route.verb.method()).uri(target.split('?').next().unwrap())
@@ -120,7 +121,7 @@ async fn ops_routes_refuse_a_certificate_whose_role_is_too_low() {
     }
 }
 
-/// A cluster with the master data of the examples, a super admin and an SMS gateway.
+/// A cluster with a super admin, an SMS gateway, and the master data from the routes' example requests.
 async fn country_of_the_examples() -> World {
     let world = World::founded();
     world.raise_level();
@@ -139,7 +140,8 @@ async fn example_requests_are_well_formed() {
     let skipped = [
         // The event stream never ends.
         Operation::Public(PublicCall::StreamResults),
-        // These need, in order: a file, a witness's signature, and the constituencies of a council.
+        // Each of the next three needs extra input: a file, a witness's signature, and a council's constituencies,
+        // respectively.
         Operation::Officer(OfficerCall::UploadAttachment),
         Operation::Officer(OfficerCall::SubmitCosignature),
         Operation::Officer(OfficerCall::DefineSeats),

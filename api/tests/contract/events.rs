@@ -1,4 +1,4 @@
-//! Following a region by server-sent events.
+//! Subscribing to a region's results with server-sent events.
 
 use api_http::address::ClientAddress;
 use axum::body::Body;
@@ -105,7 +105,8 @@ async fn added_stations_appear_in_event_stream_before_and_after_failover() {
     let shown = build(&world, "3175091001101").await;
     let (second, event) = stream.event().await.unwrap();
     assert!(second > first && event["progress"] == shown && shown["stations"] == 4, "{second}: {event}");
-    // Fail over to another node. It has not sent the event `second` itself, and it has one more station.
+    // Fail over to another node. That node did not send the event with ID `second`, and it has one more station than
+    // the first node.
     let other = World::over(world.node.copy());
     let shown = build(&other, "3175091001102").await;
     let mut stream = Stream::open(&other, NATION, Some(second)).await;

@@ -54,7 +54,7 @@ fn variants(body: &Value) -> Vec<String> {
     ];
     let mut places = Vec::new();
     pointers(body, "", &mut places);
-    // All groups of male, female and total use the same parser, so most of them can be skipped.
+    // Every group of male, female and total boxes uses the same parser, so skip most of these groups.
     places.retain(|place| {
         !["/turnout/dp", "/turnout/total/", "/disabled/"].iter().any(|row| place.contains(row))
     });
@@ -78,7 +78,7 @@ fn variants(body: &Value) -> Vec<String> {
     texts
 }
 
-/// A response without the values that differ between any two requests.
+/// The response for comparison, without the request ID and content length, which may differ between requests.
 fn comparable(reply: &Reply) -> (u16, Vec<String>, String) {
     let id = reply.header("request-id");
     let headers = reply.headers.iter().map(|(name, value)| format!("{name}: {value:?}").replace(id, ""));
@@ -99,8 +99,8 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
     ];
     let (mut plain, mut stored) = (0, 0);
     for text in variants(body) {
-        // An escape sequence forces the general parser, because the fast one accepts none. The other text is padded to
-        // the same length, so that error messages name the same column.
+        // An escape sequence forces the general parser, because the fast parser accepts no escapes. The unescaped text
+        // is padded to the same length, so that both error messages report the same column.
         let escaped = text.replace(r#""100025""#, r#""\u003100025""#);
         let text = text.replace(r#""100025""#, r#""100025"     "#);
         assert!(!is_plain(escaped.as_bytes()) || !text.contains("100025"), "{escaped}");

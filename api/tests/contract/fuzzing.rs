@@ -66,7 +66,8 @@ async fn signed_in() -> Arc<ModelNode> {
     world.node
 }
 
-/// Parses one request: account and listener (one letter each), method and target; headers; an empty line; the body.
+/// Parses one request. Its first line has one character for the account, one for the listener, then the method and
+/// target. Headers, an empty line and the body follow.
 fn request(text: &[u8]) -> Option<(u8, Request<Body>)> {
     let (&[account, listener], rest) = text.split_first_chunk::<2>()?;
     let head_ends = rest.windows(2).position(|two| two == b"\n\n").unwrap_or(rest.len());
@@ -100,7 +101,8 @@ async fn check(response: Response<Body>, summary: &str) {
     let (parts, body) = response.into_parts();
     let status = parts.status.as_u16();
     let body = body.collect().await.expect("a body").to_bytes();
-    // The fixture's operations have no cluster and return 503. It fails on purpose to raise any level but 2.
+    // The test node has no cluster, so cluster operations return 503. It also fails on purpose when asked to raise the
+    // feature level to anything but 2.
     let is_injected = summary.contains(" /api/v1/cluster/level")
         && String::from_utf8_lossy(&body).contains(r#""detail":"tidak berhasil""#);
     assert!(

@@ -33,7 +33,7 @@ pub(crate) struct ModelNode {
     model: Mutex<Model>,
     applied: watch::Sender<u64>,
     pub(crate) clock_ms: AtomicU64,
-    /// Number of local views taken.
+    /// Number of calls to `local`, which returns a view of this node's state.
     pub(crate) local_views: AtomicU64,
     /// While the node simulates lag: the old rows and index that local reads see.
     lagging: Mutex<Option<(BTreeMap<RowKey, Row>, u64)>>,

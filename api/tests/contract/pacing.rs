@@ -18,7 +18,7 @@ async fn refused_writes_are_throttled_only_for_clients_without_session() {
         let headers = [("authorization", &*bearer), ("content-type", "application/json")];
         for (method, path) in [("PUT", &*form), ("POST", "/api/v1/batches")] {
             let began = Instant::now();
-            // Twice the pacer's burst.
+            // Send twice as many requests as the rate limiter allows in one burst.
             for _ in 0..200 {
                 assert_eq!(raw(&world.officer, method, path, &headers, "{".into()).await.status, status);
             }
@@ -38,7 +38,7 @@ async fn signed_in_officer_is_not_throttled_when_node_has_no_leader() {
     tokio::time::pause();
     let began = Instant::now();
     for (method, path) in [("PUT", &*form), ("POST", "/api/v1/batches")] {
-        // Twice the pacer's burst.
+        // Send twice as many requests as the rate limiter allows in one burst.
         for _ in 0..200 {
             assert_eq!(raw(&world.officer, method, path, &headers, "{".into()).await.status, 503);
         }

@@ -86,7 +86,7 @@ async fn five_failed_sign_ins_lock_account_for_one_address_only() {
 #[tokio::test]
 async fn abandoned_sign_ins_count_as_failures() {
     let world = World::new().await;
-    // These accounts get hashes at the node's own cost, so that a sign-in can be abandoned.
+    // These passwords are hashed at the node's normal cost, which is slow enough to abandon a sign-in midway.
     let account = |name| json!({"username": name, "password": PASSWORD, "role": "officer", "scope": "31"});
     world.define("accounts", &json!({"accounts": [account("lambat"), account("lain")]})).await;
     let wrong = json!({"username": "lambat", "password": "salah"});

@@ -59,7 +59,8 @@ async fn unconfirmed_form_that_breaks_a_rule_is_refused_with_422() {
         json!(["/valid", "/votes/100025", "/votes/100026", "/votes/100027"]),
         "all boxes of the sum"
     );
-    // 68 may be a misread 60, and 99 a misread 91. Either repair makes the sum right: both are proposed, none applied.
+    // The 68 may really be 60, or the 99 may really be 91. Either repair fixes the sum, so both are proposed and
+    // neither is applied.
     for (option, count) in [("100027", 60), ("100026", 91)] {
         let wanted = json!({ format!("/votes/{option}"): count });
         let proposals = reply.body["proposals"].as_array().expect("a list");
@@ -205,7 +206,7 @@ async fn lagging_node_accepts_form_despite_unapplied_session_or_station() {
     let world = World::new().await;
     world.node.lag();
     let token = world.token("petugas").await;
-    // The session is newer than this node's applied index, and still works.
+    // This node has not applied the sign-in yet, but the session token must still work.
     let reply = world.put(&token, STATION, 0, &tally(&form())).await;
     assert_eq!(reply.status, 201, "{reply:?}");
     let station = json!({"stations": [{"code": "3175091001101", "kind": "home", "registered": 250}]});

@@ -25,7 +25,8 @@ pub(crate) const STATION: &str = "3175091001087";
 pub(crate) const SECOND: &str = "3175091001100";
 pub(crate) const FAR: &str = "3201011001001";
 pub(crate) const PASSWORD: &str = "kata sandi yang panjang";
-/// The hash of [`PASSWORD`] at the lowest cost. At the node's own cost, sign-ins would take most of these tests' time.
+/// The hash of [`PASSWORD`] at the lowest hashing cost. At the node's normal cost, sign-ins would dominate the run time
+/// of these tests.
 pub(crate) const PASSWORD_HASH: &str =
     "$argon2id$v=19$m=8,t=1,p=1$Z2FyYW0gdW50dWsgdWppIQ$hS75e/PTgx+NXHkYzuDJPV1ZjLrNB/XhnKWjlyuCOMs";
 /// If this environment variable is set, forms go through the router instead of bypassing it.
@@ -60,7 +61,7 @@ impl Reply {
     }
 }
 
-/// Asserts status and code, with the whole answer in the message.
+/// Asserts the status and error code of a refusal. The failure message shows the whole response.
 #[track_caller]
 pub(crate) fn refused(reply: &Reply, status: u16, code: &str) {
     assert_eq!((reply.status, reply.code()), (status, code), "{reply:?}");
@@ -98,7 +99,8 @@ pub(crate) fn form() -> Value {
     })
 }
 
-/// `form()` with `votes` instead of 41 for the first option. With 91 the sum is off by 50, so R07 holds the form.
+/// Like `form()`, but the first option gets `votes` votes instead of 41. With 91, the sum is off by 50, so rule R07
+/// puts the form on hold.
 pub(crate) fn misread(votes: u32) -> Value {
     let mut form = form();
     form["votes"]["100025"] = votes.into();

@@ -22,7 +22,7 @@ pub fn check(node: u64, acknowledged: &Writes, held: &Writes) -> Option<Violatio
     Some(format!("node {node} lost what was acknowledged: {lost}"))
 }
 
-/// Like [`check`], and the node must hold no other write. For runs in which every outcome is known.
+/// Like [`check`], but the node must also have no other writes. Use it for runs in which every outcome is known.
 pub fn check_exactly(node: u64, acknowledged: &Writes, held: &Writes) -> Option<Violation> {
     check(node, acknowledged, held).or_else(|| {
         let ((station, revision), written) =

@@ -34,8 +34,8 @@ impl AckTimeline {
         count.checked_sub(1).and_then(|last| self.highest.get(last)).map_or(0, |(_, index)| *index)
     }
 
-    /// Checks that the answer's `index` covers all writes acknowledged `age_ms` before the request at `asked_us`. An
-    /// age of -1 (never heard from a leader) passes.
+    /// Checks that the answer's `index` covers all writes that were acknowledged at least `age_ms` before the request.
+    /// `asked_us` is the time of the request. An age of -1 (never heard from a leader) passes.
     pub fn check(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) -> Option<Violation> {
         let before = u64::try_from(age_ms).ok()?.saturating_mul(1_000);
         let must = self.until(asked_us.checked_sub(before)?);

@@ -48,10 +48,11 @@ impl Agreement {
         self.committed.last_key_value().map(|(index, seen)| (*index, *seen))
     }
 
-    /// Checks that a new leader has the last entry committed before its term. `has` returns the term at an index.
+    /// Checks that a new leader has the last entry committed before its term. `has` returns the term of the leader's
+    /// entry at a given index.
     pub fn leads(&self, node: u64, term: u64, has: impl Fn(u64) -> Option<u64>) -> Option<Violation> {
         let (index, seen) = self.last_committed()?;
-        // This leader need not have entries committed in its own or a later term.
+        // A leader is only required to have the committed entries of earlier terms.
         if seen.term >= term {
             return None;
         }

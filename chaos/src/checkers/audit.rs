@@ -98,8 +98,8 @@ pub fn begins_with(whole: &[Line], read: &[Line]) -> Option<Violation> {
     Some(format!("{was:?} was read where {is:?} is"))
 }
 
-/// Checks that the log counts between `least` and `most` failed sign-ins of `name`. The two bounds are equal if no node
-/// failed.
+/// Checks that the number of failed sign-ins logged for `name` is between `least` and `most`. The two bounds are equal
+/// if no node failed.
 pub fn sightings(name: &str, (least, most): (u64, u64), lines: &[Line]) -> Option<Violation> {
     let about = lines.iter().filter(|line| line.content.subject == name);
     let counted = sum_reported(about.map(|line| line.count));

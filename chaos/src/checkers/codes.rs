@@ -56,7 +56,8 @@ impl Codes {
         (code.ending, code.ended) = (true, true);
     }
 
-    /// Records that the code's retry window may have expired. The window starts at its first use and runs in log time.
+    /// Records that the code's retry window may have expired. The window starts when the code is first used, and is
+    /// measured in log time.
     pub fn late(&mut self, code: u64) {
         self.code(code).late = true;
     }
@@ -72,7 +73,7 @@ impl Codes {
         Some(format!("code {code} opened sessions for two attempts, {other} and {attempt}"))
     }
 
-    /// Checks an attempt that was refused as having a wrong code.
+    /// Checks an attempt that was refused with a wrong-code error.
     pub fn refused(&mut self, code: u64, attempt: u64) -> Option<Violation> {
         let kept = self.code(code);
         kept.refused.insert(attempt);

@@ -8,7 +8,7 @@ use super::acknowledged::WriteId;
 /// The outcome of each write that clients sent. A write is identified by its unique value, and has one idempotency key.
 #[derive(Clone, Debug, Default)]
 pub struct WriteOutcomes {
-    /// Acknowledged, with station and revision.
+    /// The station and revision of each acknowledged write, by its value.
     pub accepted: BTreeMap<u64, WriteId>,
     /// Definitely refused.
     pub refused: BTreeSet<u64>,

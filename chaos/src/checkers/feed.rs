@@ -75,7 +75,7 @@ impl Feed {
         violation
     }
 
-    /// Reports an acknowledged step that the reader has passed without receiving it.
+    /// Reports an acknowledged step that the reader never received, although its cursor has reached the step's index.
     pub fn lacks(&self, steps: &[(u64, u64)]) -> Option<Violation> {
         let lost = steps
             .iter()
@@ -175,7 +175,7 @@ mod tests {
         // Never received.
         let lost = expected(&[change(3, 1, 12, 4)]);
         assert!(feed.end(0, &lost, &sent(&[(12, (3, 1))], &[10, 11])).is_some());
-        // Received with another form, or at another index.
+        // The change was received, but with the wrong form or at the wrong index.
         assert!(feed.end(0, &expected(&[change(1, 1, 13, 5)]), &sent(&[(13, (1, 1))], &[10, 11])).is_some());
         assert!(feed.end(0, &expected(&[change(1, 1, 10, 4)]), &sent(&[(10, (1, 1))], &[11])).is_some());
         // Received a value that no client wrote.

@@ -1,5 +1,5 @@
-//! Export files list every station of the region once. All rows show the state at one log index. If the file names an
-//! index, it must be that one.
+//! An export file lists every station of its region once. All rows show the state at the same log index. If the file
+//! claims an index, the rows must match that index.
 //!
 //! Invariant: each row is checked against the recomputed count. Correct totals are not enough, since two wrong rows can
 //! cancel out.
@@ -12,10 +12,10 @@ use crate::count_history::{CountHistory, Row, Sums};
 /// A parsed export file.
 #[derive(Clone, Debug, Default)]
 pub struct File {
-    /// Describes the file and its source, for violations.
+    /// A description of the file and its source, for violation messages.
     pub source: String,
     pub region: String,
-    /// The last index that changed the region, if the file names it.
+    /// The log index of the region's last change, if the file includes that index.
     pub index: Option<u64>,
     /// Codes of stations with their forms, in the order of the file.
     pub rows: Vec<(String, Row)>,
@@ -94,7 +94,7 @@ mod tests {
         assert_eq!(held.check(&some()), None, "that is index 12");
         held.rows[1].1.revision = 7;
         assert!(held.check(&some()).unwrap().contains("sums are known"));
-        // The file names index 9, but has the rows of index 11.
+        // The file claims index 9, but has the rows of index 11.
         assert!(File { index: Some(9), ..file(11) }.check(&some()).is_some());
     }
 

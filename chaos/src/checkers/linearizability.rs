@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum WriteResult {
-    /// It created this revision.
+    /// The write created this revision.
     Accepted(u32),
-    /// It was refused as stale. Holds the current revision.
+    /// The write was refused as stale. The value is the current revision.
     Stale(u32),
     Unknown,
 }
@@ -263,7 +263,7 @@ mod tests {
             vec![write(0, 5, 0, 7, Accepted(1)), read(6, 7, 0, 0)],
             // A later read returns an older revision.
             vec![write(0, 9, 0, 7, Accepted(1)), read(1, 2, 1, 7), read(3, 4, 0, 0)],
-            // Two writers of one revision.
+            // Two writes both created revision 1.
             vec![write(0, 9, 0, 7, Accepted(1)), write(0, 9, 0, 8, Accepted(1))],
             // A lost write.
             vec![write(0, 5, 0, 7, Accepted(1)), write(6, 9, 0, 8, Accepted(1))],
@@ -271,7 +271,7 @@ mod tests {
             vec![write(0, 5, 0, 7, Stale(1)), read(6, 7, 0, 0)],
             // A value that was never written.
             vec![write(0, 5, 0, 7, Accepted(1)), read(6, 7, 1, 8)],
-            // A write with unknown outcome takes effect at most once.
+            // A write with an unknown outcome is read once, and then disappears.
             vec![write(0, 0, 0, 7, Unknown), read(5, 6, 1, 7), read(7, 8, 0, 0)],
         ];
         for history in bad {

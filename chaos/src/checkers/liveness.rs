@@ -7,7 +7,8 @@ pub const WRITE_MS_MAX: u64 = 3_000;
 /// Time limit for all nodes to reach the same applied index, in milliseconds.
 pub const CATCH_UP_MS_MAX: u64 = 20_000;
 
-/// Checks both times, counted from the end of all faults. `None` means that it did not happen while watched.
+/// Checks how long the first write and the catch-up took after all faults ended. `None` means that the event was not
+/// observed.
 pub fn check(written_ms: Option<u64>, caught_up_ms: Option<u64>) -> Option<Violation> {
     if written_ms.is_none_or(|took_ms| took_ms > WRITE_MS_MAX) {
         return Some(format!(

@@ -52,7 +52,8 @@ pub(crate) fn sum_reported(numbers: impl IntoIterator<Item = u64>) -> u64 {
     numbers.into_iter().fold(0, u64::saturating_add)
 }
 
-/// Each checker's name and the property it checks. Names equal module names, except `words` for [`node_logs`].
+/// Each checker's name and the property it checks. A checker is named after its module, except that the checker in
+/// [`node_logs`] is named `words`.
 pub const ALL: [(&str, &str); 29] = [
     ("linearizability", "P3: writes and linearizable reads of a station are linearizable"),
     ("acknowledged", "P1: every node has every acknowledged write"),

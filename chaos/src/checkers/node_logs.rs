@@ -26,7 +26,7 @@ const CAUSES: &[Cause] = &[
     // A full disk fails the same way.
     Cause { text: "the disk failed; this process ends now", fault: "full disk" },
     Cause { text: "the state could not be flushed", fault: "full disk" },
-    // Operations in progress log their own errors: the write that precedes the flush, and the Raft call that made it.
+    // Operations in progress also log errors: both the write before the flush and the Raft call that issued the write.
     Cause { text: "No space left on device", fault: "full disk" },
     // Photos are on the same disk. The uploader is sent to another node.
     Cause { text: "the attachment store failed", fault: "power loss" },
@@ -35,9 +35,10 @@ const CAUSES: &[Cause] = &[
     // A disk that blocks writes without returning an error.
     Cause { text: "the disk failed; this process ends now", fault: "hangs" },
     Cause { text: "a log write timed out", fault: "hangs" },
-    // The same message from a node of 0.3.0.
+    // The same error as worded by release 0.3.0.
     Cause { text: "a write waited too long for the disk", fault: "hangs" },
-    // Certificate files read in the middle of a copy do not match yet. The next poll finds them complete.
+    // If the node reads the certificate files while they are being copied, they may not match each other. The next poll
+    // finds them complete.
     Cause { text: "new certificates are not used", fault: "new authority" },
     // A node with a skewed clock must warn the operator.
     Cause { text: "this node's clock is wrong", fault: "clock" },

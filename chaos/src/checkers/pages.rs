@@ -9,7 +9,7 @@ use super::{Violation, sum_reported};
 /// The numbers that an answer shows for a region.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct PageNumbers {
-    /// Log index that the answer names.
+    /// The log index given in the answer.
     pub index: u64,
     pub reported: u64,
     pub stations: u64,

@@ -23,13 +23,13 @@ pub enum PhotoAnswer {
 /// The expected state of every uploaded file.
 #[derive(Clone, Debug, Default)]
 pub struct Photos {
-    /// For each photo, the station and revision of the form that names it.
+    /// For each photo, the station and revision of the form that refers to it.
     named: BTreeMap<Name, (u64, u32)>,
     refused: BTreeSet<Name>,
 }
 
 impl Photos {
-    /// Records that an acknowledged form names this photo.
+    /// Records that an acknowledged form refers to this photo.
     pub fn named(&mut self, name: Name, place: (u64, u32)) {
         self.named.entry(name).or_insert(place);
     }
@@ -39,7 +39,7 @@ impl Photos {
         self.refused.insert(name);
     }
 
-    /// Checks an accepted upload: a violation if the file had to be refused.
+    /// Checks an accepted upload. Returns a violation if the file should have been refused.
     pub fn check_upload(&self, name: &str) -> Option<Violation> {
         self.refused.contains(name).then(|| format!("an infected file was accepted as {name}"))
     }
@@ -54,7 +54,8 @@ impl Photos {
         self.refused.iter()
     }
 
-    /// Checks an answer under load. The request's `min_index` must cover the photo's form. A missing answer passes.
+    /// Checks an answer received under load. The request's `min_index` must be at least the log index of the photo's
+    /// form. `NoAnswer` is not a violation.
     pub fn check_under_load(&self, node: u64, name: &str, shown: &PhotoAnswer) -> Option<Violation> {
         match shown {
             PhotoAnswer::NoAnswer(_) => None,

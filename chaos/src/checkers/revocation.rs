@@ -63,8 +63,8 @@ impl Tokens {
         })
     }
 
-    /// Checks a node's answer to a request with the token. If the token is closed, call this for a read only after the
-    /// node has answered a linearizable read with that token. Until then the node may lag.
+    /// Checks a node's answer to a request with the token. A lagging node may still accept a closed token for reads. So
+    /// for a closed token, check reads only after the node has answered a linearizable read with that token.
     pub fn used(&self, token: u64, node: u64, answer: &Answer) -> Option<Violation> {
         match (self.0.get(&token).copied().unwrap_or(State::Closed), answer) {
             (State::Open, Answer::Unauthenticated) => {
@@ -113,7 +113,7 @@ mod tests {
         assert_eq!(tokens.used(one, 1, &Answer::Unauthenticated), None);
         assert_eq!(tokens.used(one, 1, &Answer::None), None);
         assert!(tokens.used(one, 3, &Answer::Accepted).unwrap().contains("node 3"));
-        // A refusal for any reason but the token shows that the closed token passed authentication.
+        // Any refusal other than `Unauthenticated` shows that the closed token passed authentication.
         assert!(tokens.used(one, 3, &refused).is_some());
         assert_eq!(tokens.used(two, 3, &Answer::Accepted), None);
     }

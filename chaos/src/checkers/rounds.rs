@@ -7,7 +7,7 @@ use super::Violation;
 /// The progress of a rollout, as `rakit rollout` reported it.
 #[derive(Clone, Debug, Default)]
 pub struct Round {
-    /// Nodes whose turn has come.
+    /// Nodes that the rollout has reached.
     turns: BTreeSet<u64>,
     /// Nodes that are done.
     done: BTreeSet<u64>,

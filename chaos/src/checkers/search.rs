@@ -9,7 +9,7 @@ use super::Violation;
 /// A node's answer to a search.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Answer {
-    /// Codes, the best first.
+    /// The codes of the matches, best match first.
     Found(Vec<String>),
     /// The node has not built its search index yet.
     NotYet,

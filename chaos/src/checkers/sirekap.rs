@@ -1,7 +1,7 @@
-//! Sirekap-compatible files: a region's file adds up and shows totals that the count had at some index. A station's
-//! file shows a form that the station had.
+//! Sirekap-compatible files: a region's file must add up, and must match the region's totals at some log index. A
+//! station's file must match some revision of the station's form.
 //!
-//! Invariant: these files name no log index, so the checker searches for an index with matching totals. After writes
+//! Invariant: these files contain no log index, so the checker searches for an index with matching totals. After writes
 //! stop, the files must show the final totals.
 
 use super::Violation;
@@ -23,7 +23,7 @@ pub enum SirekapContent {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct File {
-    /// Its source, for violations.
+    /// Where the file came from, for violation messages.
     pub source: String,
     /// Code of the region or station.
     pub code: String,
@@ -44,7 +44,7 @@ impl File {
         (parts != sums).then(|| format!("{}, {}: {sums:?}, its lines make {parts:?}", self.source, self.code))
     }
 
-    /// Checks that the count had these numbers at some index, or at the end if `at_rest`.
+    /// Checks that the file matches `history` at some index. If `at_rest` is set, it must match the final state.
     pub fn end(&self, history: &CountHistory, at_rest: bool) -> Option<Violation> {
         let (source, code) = (&self.source, &self.code);
         match &self.content {

@@ -1,8 +1,8 @@
-//! The last surviving node keeps answering readers without a leader, and reports the age of its data. That age is at
-//! least the time since the other nodes died, and keeps growing.
+//! The last surviving node has no leader, but keeps serving reads and reports the age of its data. That age is at least
+//! the time since the other nodes died, and keeps growing.
 //!
-//! Invariant: times count from the death of the last other node, with an allowance for messages in flight. Two ages are
-//! compared only for the same index and URL.
+//! Invariant: times are measured from the moment when all other nodes are dead, with an allowance for messages in
+//! flight. Two ages are compared only for the same index and URL.
 
 use std::collections::BTreeMap;
 

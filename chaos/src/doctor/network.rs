@@ -48,7 +48,8 @@ impl Pair {
         run("ip", &all)
     }
 
-    /// Whether a TCP connection from left reaches the right host. A refusal counts as reached, a timeout does not.
+    /// Whether a TCP connection from the left namespace reaches the right one. A refused connection counts as
+    /// reachable; a timeout does not.
     fn reachable(&self) -> bool {
         // Connect with bash, because ping and nc may not be installed.
         let script = format!("exec 3<>/dev/tcp/{RIGHT}/9");
@@ -147,6 +148,7 @@ fn link_down(scratch: &Scratch) -> ProbeResult {
 
 fn reset_sockets(scratch: &Scratch) -> ProbeResult {
     let pair = connected(scratch)?;
-    // This is harmless, because the namespace has no other sockets. A kernel that cannot kill sockets refuses it.
+    // Killing sockets is harmless here, because the namespace has no other sockets. A kernel without this feature
+    // refuses the request.
     pair.on_left(&["ss", "-K", "dst", RIGHT]).map(|_printed| "request accepted".to_owned())
 }

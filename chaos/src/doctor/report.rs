@@ -6,10 +6,10 @@ use serde::Serialize;
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
     pub fault: &'static str,
-    /// How tests use it.
+    /// What tests use this fault for.
     pub purpose: &'static str,
     pub available: bool,
-    /// Evidence that it works, or the reason why it does not.
+    /// Evidence that the fault works, or the reason why it does not.
     pub detail: String,
 }
 

@@ -19,7 +19,7 @@ use crate::rng::Rng;
 const FORMS: (u64, u64) = (2, 6);
 /// Percentage of answered batches that are sent again.
 const AGAIN_PERCENT: u64 = 20;
-/// Percentage of batches that also correct their own first form.
+/// Percentage of batches that end with a correction of the first form in the same batch.
 const TWICE_PERCENT: u64 = 25;
 
 /// One form of a batch.

@@ -16,8 +16,8 @@ use crate::doctor::run;
 pub enum InjectedBug {
     /// Every flush reports success and does nothing.
     NoFlush,
-    /// Lets the harness hang flushes and skew the clock through two files, which environment variables name. Flushes
-    /// hang while the first file exists. The second holds a clock offset in seconds.
+    /// Lets the harness hang flushes and skew the clock. Two files control this, and their paths are in environment
+    /// variables. Flushes hang while the first file exists. The second file holds a clock offset in seconds.
     #[value(skip)]
     Machine,
 }
@@ -108,7 +108,8 @@ fn clock_file(node: &Node) -> PathBuf {
     node.log.with_extension("clock")
 }
 
-/// Offsets the node's clock by `seconds`. The node maps the file, so it is overwritten in place.
+/// Offsets the node's clock by `seconds`. The offset file is overwritten in place, because the node has it
+/// memory-mapped.
 pub(super) fn set_clock(node: &Node, seconds: i64) -> Result<(), RunError> {
     let file = File::options().create(true).truncate(false).write(true).open(clock_file(node));
     file.and_then(|file| file.write_all_at(&seconds.to_le_bytes(), 0)).map_err(harness)

@@ -67,7 +67,7 @@ pub(super) async fn exact_writes(
     u64::try_from(expected.len()).map_err(harness)
 }
 
-/// Each member's revisions of `stations`, at `index` or later.
+/// Reads the revisions of `stations` from each member, with `index` as the `min_index`.
 async fn stored_by_node(
     fleet: &Fleet,
     stations: &BTreeSet<u64>,

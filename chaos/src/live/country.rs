@@ -12,11 +12,12 @@ use kit::form::{self, ROLL};
 use super::{RunError, harness};
 use crate::steps;
 
-/// Stations that officers write for.
+/// Default number of stations. It includes all stations that officers write to.
 pub(super) const STATIONS: u64 = 264;
 /// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 80;
-/// Number of distinct vote triples. Higher form numbers reuse the triples, with another number of returned ballots.
+/// Number of distinct combinations of the three options' votes. Forms with higher numbers repeat these combinations,
+/// but differ in returned ballots.
 const TRIPLES: u64 = VOTES * VOTES * VOTES;
 /// Exclusive upper bound for returned ballots. It keeps used plus returned ballots within the ballots received.
 const RETURNED: u64 = 14;
@@ -58,8 +59,8 @@ fn name_of(code: &str) -> &'static str {
     NAMES.iter().find(|(known, _)| *known == code).map_or("", |(_, name)| name)
 }
 
-/// Search queries with their expected codes: names, names with a letter missing, codes, and stations by village and
-/// number.
+/// Search queries, each with the code that it must find. A query is a name, a name with a letter missing, a code, or a
+/// station's village and number.
 pub(super) fn searches() -> Vec<(String, String)> {
     let mut searches = Vec::new();
     for (code, name) in NAMES {
@@ -77,7 +78,7 @@ pub(super) fn searches() -> Vec<(String, String)> {
     searches
 }
 
-/// All regions, with `stations` stations.
+/// The request body that defines all regions and the first `stations` stations.
 pub(super) fn regions(stations: u64) -> RegionsBody {
     let regions =
         NAMES.map(|(code, name)| RegionEntry { code: code.to_owned(), name: name.to_owned() }).into();
@@ -109,7 +110,7 @@ pub(super) fn number_of(form: &api_contract::dto::form::Form) -> u64 {
         .fold(returned, |number, digit| number.saturating_mul(VOTES).saturating_add(digit))
 }
 
-/// Whether replacing `old` by `new` is a large change (R27).
+/// Whether replacing form number `old` by form number `new` is a large change (R27).
 pub(super) fn is_large_change(old: u64, new: u64) -> bool {
     steps::is_large_change(votes(old), votes(new))
 }

@@ -12,7 +12,7 @@ use crate::doctor::{Mount, without_flush};
 
 /// Size of a disk. The image is sparse.
 const SIZE_BYTES: u64 = 512 * 1024 * 1024;
-/// The file that fills the disk, and the largest and smallest step in which it grows.
+/// Name of the file that fills the disk. It grows in steps of `FILL_BYTES` down to `FILL_BYTES_MIN`.
 const FILLER: &str = "filler";
 const FILL_BYTES: u64 = 64 * 1024 * 1024;
 const FILL_BYTES_MIN: u64 = 4 * 1024;

@@ -1,8 +1,9 @@
 //! The `flood` scenario: clients without an account must not delay forms, whichever listener they flood (P8).
 //!
-//! Invariant: write latency under a flood is compared with the worse of two quiet periods of the same run, one before
-//! and one after the floods. A period is repeated if the harness's own flushes stalled, which points to the machine's
-//! disk. The last attempt always counts, so a flood that causes such stalls still fails.
+//! Invariant: the run measures write latency during each flood, and in one quiet period before and one after the
+//! floods. Each flood is compared with the slower quiet period. A period is repeated if the harness's own flushes
+//! stalled, because the machine's disk is then the likely cause. The last attempt always counts, so a flood that causes
+//! such stalls still fails.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -24,12 +25,13 @@ use super::{CommonArguments, RunError, harness, on_one_thread, violation};
 const PACE: Duration = Duration::from_millis(20);
 /// Largest factor by which a flood may increase the median and the 99th percentile of write latency.
 const SLOWDOWN_MAX: u32 = 3;
-/// Requests a second below which a flood proves nothing.
+/// Minimum rate of a flood, in requests per second. A slower flood proves nothing.
 const REQUESTS_PER_S_MIN: u64 = 20;
 
-/// If a flush of the harness's own file takes longer than this, the disk stalled. Virtual disks do every few minutes.
+/// The disk counts as stalled if a flush of the harness's own file takes longer than this. Virtual disks stall every
+/// few minutes.
 const STALL: Duration = Duration::from_millis(50);
-/// Maximum attempts at one period. The last attempt counts even if the disk stalled.
+/// Maximum number of attempts to measure one period. The last attempt counts even if the disk stalled.
 const ATTEMPTS_MAX: u32 = 3;
 
 /// The arguments of `flood`.

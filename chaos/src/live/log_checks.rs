@@ -34,7 +34,7 @@ fn acknowledged(record: &Record, through: u64) -> Result<Revisions, RunError> {
         .collect()
 }
 
-/// Raw clients of the members.
+/// A raw HTTP client for each member's public listener.
 fn members(fleet: &Fleet) -> Vec<Visitor> {
     let places = fleet.members();
     let all = fleet.visitors().into_iter().enumerate();
@@ -91,7 +91,7 @@ pub(super) async fn finish(fleet: &Fleet, record: &Record) -> Result<(), RunErro
     Ok(())
 }
 
-/// Checks the log of a cluster that was restored or recovered with the writes up to `index`.
+/// Checks the transparency log after a restore or recovery that kept the writes up to `index`.
 pub(super) async fn succeeds(fleet: &Fleet, record: &Record, index: u64) -> Result<(), RunError> {
     // Until its new log is signed, a node may still serve the old one.
     for node in members(fleet) {

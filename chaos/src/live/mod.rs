@@ -64,7 +64,7 @@ impl std::fmt::Display for RunError {
     }
 }
 
-/// Runs a scenario on one thread, because nodes die with the thread that started them.
+/// Runs a scenario on one thread, because a node's process is killed when the thread that started it exits.
 fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(), RunError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     runtime.map_err(harness).and_then(|runtime| runtime.block_on(played))
@@ -75,7 +75,7 @@ fn violation(what: impl std::fmt::Display) -> RunError {
     RunError::Violation(what.to_string())
 }
 
-/// Fails with a broken promise unless `holds`.
+/// Returns a violation with the text from `detail` if `holds` is false.
 fn require<D: std::fmt::Display>(holds: bool, detail: impl FnOnce() -> D) -> Result<(), RunError> {
     if holds { Ok(()) } else { Err(violation(detail())) }
 }

@@ -1,7 +1,7 @@
 //! Officers who report and correct forms: the write load of every live scenario.
 //!
-//! Invariant: a write with an unknown outcome is retried with its key on any node. It counts as unknown only when the
-//! retries run out. Every node receives requests.
+//! Invariant: a write with an unknown outcome is retried on any node, with the same idempotency key. It counts as
+//! unknown only when the retries run out. Every node receives requests.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -20,21 +20,21 @@ use crate::rng::Rng;
 
 /// Concurrent officers.
 pub(super) const OFFICERS: u64 = 8;
-/// Number of stations that all officers write to.
+/// Number of shared stations, at which the officers' writes race.
 pub(super) const RACED: u64 = 6;
-/// Number of stations per officer that no other officer writes to.
+/// Number of stations that each officer has for exclusive use.
 pub(super) const OWN: u64 = 24;
-/// The first station of the photo workload. Its stations follow those of the officers and of the session workload.
+/// The first station of the photo workload. The officers and the session workload use the stations before it.
 pub(super) const PHOTOGRAPHED_FIRST: u64 = RACED + (OFFICERS + 1) * OWN;
 /// Number of stations of the photo workload.
 pub(super) const PHOTOGRAPHED: u64 = 18;
-/// All stations that are written to.
+/// Total number of stations that the workloads write to.
 pub(super) const STATIONS: u64 = PHOTOGRAPHED_FIRST + PHOTOGRAPHED;
 const _: () = assert!(STATIONS <= country::STATIONS);
 /// Percentage of submissions that are batches.
 const BATCH_PERCENT: u64 = 6;
-/// Percentage of writes before which an officer returns to their original node. Clients stay where they failed over to,
-/// so otherwise all would end up on one node and fail together.
+/// Chance, in percent, that an officer returns to their original node before a write. A client stays on the new node
+/// after a failover, so without this all clients would end up on one node and fail together.
 const HOME_PERCENT: u64 = 20;
 
 /// Writes single forms and batches until `stop` is set. Some race on the same stations, and some use a stale revision.
@@ -64,8 +64,8 @@ pub(super) async fn contend(
     Ok(())
 }
 
-/// Writes single forms at some of the officer's own stations until `stop` is set. Each must be accepted within
-/// `tries`.
+/// Writes single forms at some of the officer's own stations until `stop` is set. Each form must be accepted within
+/// `tries` attempts.
 pub(super) async fn write_steadily(
     client: &HttpClient,
     record: &Record,
@@ -125,7 +125,7 @@ pub(super) async fn write(
 
 type PutResult = Result<CallResponse<Accepted>, ClientError>;
 
-/// Sends a form under one key until a node answers, at most `tries` times.
+/// Sends a form with the same idempotency key until a node answers, at most `tries` times.
 pub(super) async fn put(
     client: &HttpClient,
     station: u64,

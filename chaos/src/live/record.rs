@@ -20,7 +20,7 @@ use crate::checkers::memory;
 use crate::live::country;
 use crate::report::{Operation, OperationOutcome, WRITE_ONCE};
 
-/// Violations kept per checker.
+/// Maximum number of violations kept per checker.
 const VIOLATIONS_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -59,7 +59,8 @@ struct Inner {
     memory: BTreeMap<u64, u64>,
     excused: Vec<&'static str>,
     acts: Vec<Act>,
-    /// Minimum and maximum number of failed sign-ins, by user name.
+    /// Lower and upper bound for each user's failed sign-ins. Only the upper bound counts attempts with an unknown
+    /// outcome.
     refused: BTreeMap<String, (u64, u64)>,
     /// When the last clock skew ended.
     clocks_wrong_us: u64,
@@ -234,7 +235,8 @@ impl Record {
         *most += 1;
     }
 
-    /// Minimum and maximum number of failed sign-ins, by user name.
+    /// Lower and upper bound for each user's failed sign-ins. Only the upper bound counts attempts with an unknown
+    /// outcome.
     pub(super) fn refusals(&self) -> BTreeMap<String, (u64, u64)> {
         self.inner.borrow().refused.clone()
     }
@@ -249,8 +251,8 @@ impl Record {
         self.inner.borrow().clocks_wrong_us <= since_us
     }
 
-    /// Counts the writes since `since_us` that stayed unknown after retries on every node. Single-try writes do not
-    /// count.
+    /// Counts the writes since `since_us` whose outcome was still unknown after retries on every node. Writes that get
+    /// only one try are excluded.
     pub(super) fn unknown_since(&self, since_us: u64) -> usize {
         let inner = self.inner.borrow();
         let late = inner.operations.iter().rev().take_while(|operation| operation.ended_us >= since_us);
@@ -280,7 +282,7 @@ impl Record {
         self.inner.borrow().excused.contains(&checker)
     }
 
-    /// Checks a node's state hashes, each with its index.
+    /// Checks the state hashes that a node reported, given as (log index, hash).
     pub(super) fn states(&self, node: u64, hashes: &[(u64, u128)]) {
         let mut inner = self.inner.borrow_mut();
         let violations = hashes.iter().filter_map(|(index, hash)| inner.states.saw(node, *index, *hash));
@@ -289,7 +291,7 @@ impl Record {
         self.checked("equality", first);
     }
 
-    /// Checks the index and age that a node reported for a request sent at `asked_us`.
+    /// Checks the log index and the data age that a node reported in its answer to a request sent at `asked_us`.
     pub(super) fn age(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) {
         let violation = self.inner.borrow().by_time.check(node, index, age_ms, asked_us);
         self.checked("age", violation);
@@ -376,7 +378,7 @@ mod tests {
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };
             record.wrote_as(kind, &call, 0, 1, WriteOutcome::Unknown);
             let given_up = record.unknown_since(0);
-            // Both kinds reach the linearizability and exactly-once checkers.
+            // With or without retries, the write reaches the linearizability and exactly-once checkers.
             assert_eq!((record.stations().len(), record.sent().unknown.len()), (1, 1), "{kind}");
             assert!(record.take_operations().iter().all(Operation::is_write), "{kind}");
             given_up

@@ -60,7 +60,8 @@ async fn compare(node: &Visitor, contest: ContestId, recount: &mut Recount) -> R
     Ok(())
 }
 
-/// Checks the signed and the served totals. Pages and checkpoints lag, so they get time to agree.
+/// Checks the signed totals and the served totals against a recount. Retries on a mismatch with the served totals,
+/// because result pages and checkpoints lag.
 pub(super) async fn check(node: &Visitor, record: &Record) -> Result<(), Violation> {
     let (contest, began) = (ContestId::parse(country::CONTEST).ok_or("no contest")?, Instant::now());
     loop {

@@ -38,10 +38,10 @@ pub(super) enum Load {
 /// A running cluster and its history.
 pub(super) struct Stage<'r> {
     pub(super) fleet: Fleet,
-    /// A signed-in client of all nodes.
+    /// A signed-in officer client that can use any node.
     pub(super) officers: HttpClient,
     pub(super) record: &'r Record,
-    /// Why disks cannot lose power on this machine, if the blueprint asked for such disks.
+    /// Why this machine cannot simulate power loss. Set only if the blueprint asked for disks that can lose power.
     pub(super) skipped: Option<String>,
     /// Prints a line of progress.
     pub(super) say: &'r mut dyn FnMut(&str),

@@ -1,6 +1,7 @@
 //! Real sockets, time and randomness for the typed client of `api`.
 //!
-//! Invariant: TLS trusts only the test cluster's authority, or the old and the new one while it is replaced.
+//! Invariant: TLS trusts only the test cluster's certificate authority. During a rotation it trusts both the old and
+//! the new authority.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -87,7 +88,7 @@ impl HttpTransport {
         self.client.read().clone()
     }
 
-    /// Returns the failed requests to these ports with their times, and clears those of all ports.
+    /// Returns the failed requests to `ports`, with their times. Clears the recorded failures of all ports.
     pub(super) fn take_failures(&self, ports: &[u16]) -> Vec<(Instant, RequestFailure)> {
         let all = std::mem::take(&mut *self.missed.lock());
         let at_these = all.into_iter().filter(|(port, ..)| ports.contains(port));
@@ -149,5 +150,5 @@ impl Transport for HttpTransport {
     }
 }
 
-/// Tries per write, each with the client's full deadline.
+/// Maximum number of attempts per write. Each attempt gets the client's full deadline.
 pub(super) const PATIENCE: u32 = 4;

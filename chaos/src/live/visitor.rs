@@ -92,15 +92,15 @@ impl Visit {
         self.header("rakit-index")?.parse().ok()
     }
 
-    /// The age that the response reports.
+    /// The leader age that the response reports in `rakit-leader-age-ms`.
     pub(super) fn age_ms(&self) -> Option<i64> {
         self.header("rakit-leader-age-ms")?.parse().ok()
     }
 }
 
 impl EventReader {
-    /// The next message, skipping comments. `None` at the end of the stream, which discards a partial message.
-    /// Cancel-safe.
+    /// Returns the next message, skipping comments. At the end of the stream, discards any partial message and returns
+    /// `None`. Cancel-safe.
     pub(super) async fn next(&mut self) -> Option<Message> {
         loop {
             if let Some(message) = take_message(&mut self.buffer) {
@@ -125,7 +125,7 @@ fn take_message(buffer: &mut Vec<u8>) -> Option<Message> {
     }
 }
 
-/// Parses a block; `None` if it has only comments and settings.
+/// Parses one block of the event stream. Returns `None` if the block has no `id`, `event` or `data` line.
 fn message(block: &str) -> Option<Message> {
     let mut message = Message::default();
     let mut some = false;

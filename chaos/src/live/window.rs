@@ -1,7 +1,7 @@
 //! Measures the acknowledged writes during a part of a run, and waits for more of them.
 //!
-//! Invariant: a gap is the time between two acknowledged writes of any officers. The first gap of a window starts at
-//! the last write before it.
+//! Invariant: a gap is the time between two consecutive acknowledged writes, across all officers. The first gap of a
+//! window starts at the last write before that window.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ pub(super) struct Window<'r> {
     retries: u64,
 }
 
-/// The acknowledged writes of a window.
+/// Statistics of the writes that were acknowledged during a window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct WriteFigures {
     pub(super) writes: usize,

@@ -36,7 +36,7 @@ pub struct Availability {
 
 /// Tracks the pending writes while sweeping through time.
 struct PendingWrites<'w> {
-    /// Writes not yet sent, the next one last.
+    /// Writes not yet sent, in reverse order: the next write is at the end.
     later: Vec<&'w Operation>,
     /// Pending writes as (start, end). `ends` has the same writes as (end, start).
     waiting: BTreeSet<(u64, u64)>,
@@ -95,12 +95,12 @@ impl Availability {
         self.all.push(gap);
     }
 
-    /// The longest gap, however short.
+    /// Length of the longest gap. Gaps of any length count.
     pub fn longest_us(&self) -> u64 {
         self.longest_within(0, u64::MAX).map_or(0, |gap| gap.length_us())
     }
 
-    /// The longest gap, however short, that ends after `from_us` and before `to_us`.
+    /// The longest gap that ends after `from_us` and no later than `to_us`. Gaps of any length count.
     pub fn longest_within(&self, from_us: u64, to_us: u64) -> Option<Gap> {
         let within = self.all.iter().filter(|gap| gap.to_us > from_us && gap.to_us <= to_us);
         within.max_by_key(|gap| gap.length_us()).copied()
@@ -111,13 +111,13 @@ impl Availability {
         self.gaps.iter().map(Gap::length_us).sum()
     }
 
-    /// Share of the run outside these gaps, in percent with three decimals.
+    /// Share of the run outside gaps of more than 100 ms, in percent with three decimals.
     pub fn percent(&self) -> String {
         percent_available(self.took_us, self.missing_us())
     }
 }
 
-/// Share of `took_us` that is not missing, in percent with three decimals.
+/// Share of `took_us` that remains after subtracting `missing_us`, in percent with three decimals.
 pub(crate) fn percent_available(took_us: u64, missing_us: u64) -> String {
     let available = u128::from(took_us.saturating_sub(missing_us));
     let share = (available * 100_000).checked_div(u128::from(took_us)).unwrap_or(100_000);

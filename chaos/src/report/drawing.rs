@@ -9,9 +9,9 @@ use super::run::{Role, RunReport};
 pub(super) const WIDTH: u64 = 1_080;
 /// Width of the label column on the left.
 pub(super) const LEFT: u64 = 110;
-/// Height of a lane of a node.
+/// Height of one node's lane.
 const LANE: u64 = 26;
-/// Height of the lanes of rate and latency.
+/// Height of the rate lane and of the latency lane.
 const TALL: u64 = 90;
 /// Number of time buckets in the rate and latency lanes.
 const COLUMNS: u64 = 540;
@@ -137,7 +137,7 @@ impl Drawing {
         }
     }
 
-    /// Draws latency on a log scale: each tenth of the height doubles it, starting at 1 ms.
+    /// Draws latency on a log scale that starts at 1 ms and doubles with each tenth of the height.
     fn latency(&mut self, report: &RunReport, scale: &Scale, y: u64) {
         self.label(LEFT - 8, y + 12, "name", "latency".to_owned());
         for (exponent, text) in [(0, "1 ms"), (4, "16 ms"), (7, "128 ms"), (10, "1 s")] {
@@ -182,7 +182,7 @@ impl Drawing {
     }
 }
 
-/// Nine units for each doubling above one millisecond, up to the height of the lane.
+/// Converts a latency to a height: nine units for each doubling above one millisecond, capped at the lane's height.
 fn height_of(latency_us: u64) -> u64 {
     let latency_us = latency_us.clamp(1_000, 1_024_000);
     let doublings = (latency_us / 1_000).ilog2();

@@ -55,7 +55,7 @@ pub struct Waits {
     pub fault: String,
     /// How often the fault was injected.
     pub times: usize,
-    /// Median of each injection's longest gap.
+    /// Median of `longest_ms`, which has the longest gap of each injection.
     pub median_ms: u64,
     pub percentile_99_ms: u64,
     pub worst_ms: u64,

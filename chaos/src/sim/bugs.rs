@@ -20,7 +20,7 @@ pub enum InjectedBug {
     DoubleApply,
     /// Raft votes are not written, and the log's flushed position is not persisted.
     ForgottenVote,
-    /// Snapshots lack the deduplication records.
+    /// Snapshots lack the idempotency records.
     SnapshotLacksRequests,
     /// Snapshots lack some sums.
     SnapshotLacksSums,
@@ -89,7 +89,8 @@ impl InjectedBug {
         Timers::LAN
     }
 
-    /// Whether the file that records the log's flushed position must be faulty too. Otherwise it would reveal the bug.
+    /// Whether this bug also needs a fault in the file that records the log's flushed position. An intact file would
+    /// reveal the bug.
     pub(super) const fn lies_about_marks(self) -> bool {
         matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
     }

@@ -15,7 +15,7 @@ use super::run::{Summary, run};
 use super::sweep::{Child, Sweep, shrink};
 use super::violations::Violations;
 
-/// A run whose virtual time stands still for this long is in a livelock.
+/// A run counts as livelocked if its virtual time stands still for this long in real time.
 const STUCK: Duration = Duration::from_secs(20);
 /// Seeds tried before an injected bug counts as undetected.
 const BUG_SEEDS_MAX: u64 = 40;
@@ -27,7 +27,7 @@ pub struct Arguments {
     /// Random seed; the first seed of a sweep.
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Virtual seconds of faults.
+    /// Duration of the fault phase, in virtual seconds.
     #[arg(long, default_value_t = 60)]
     seconds: u64,
     /// Number of seeds to run, each in its own process.
@@ -42,7 +42,7 @@ pub struct Arguments {
     /// Leave out these faults of the plan, by number.
     #[arg(long, value_delimiter = ',', value_name = "NUMBERS")]
     without: Vec<usize>,
-    /// Leave out faults as long as the seed still fails.
+    /// Shrink a failing plan: remove faults for as long as the run still fails.
     #[arg(long)]
     shrink: bool,
     /// Inject a bug: the run must then fail.

@@ -15,11 +15,11 @@ use crate::checkers::readings::life;
 use crate::steps;
 
 pub(super) const STATIONS: u64 = 9;
-/// Position of the first station whose forms the staff review and certify. These come after the ordinary stations.
+/// Position of the first station whose forms the staff review and certify. Such stations come after the ordinary ones.
 pub(super) const READ_FIRST: u64 = STATIONS;
 pub(super) const READ: u64 = 3;
 pub(super) const ALL_STATIONS: u64 = STATIONS + READ;
-/// The staff: name, role, and role in the checker's model.
+/// The staff members. Each has a name, a role in Rakit, and a role in the checker's model.
 pub(super) const STAFF: [(&str, Role, life::Role); 5] = [
     ("penulis", Role::Officer, life::Role::Officer),
     ("pembaca-1", Role::Reviewer, life::Role::Reviewer),
@@ -44,7 +44,7 @@ pub(super) fn contest() -> Option<ContestId> {
 /// All officers share one account. Idempotency keys distinguish their requests.
 pub(super) const OFFICER: Principal = sample::ADMIN;
 
-/// A staff member, counted from 1, with a separate account and session.
+/// The principal of staff member `number`, counted from 1. Each member has a separate account and session.
 pub(super) fn person(number: u64) -> Principal {
     sample::signed_in(u8::try_from(number + 1).unwrap_or(u8::MAX))
 }
@@ -109,13 +109,15 @@ fn form(number: u64) -> Form {
     }
 }
 
-/// The number of a form that breaks no rule, and so is not held. Unique for each `serial` below 80,000.
+/// Returns a form number whose form breaks no rule and is therefore not put on hold. Each `serial` below 80,000 gives a
+/// different number.
 pub(super) fn unflagged_number(serial: u64) -> u64 {
     let votes = [60 + serial % 50, 40 + serial / 50 % 40, 10 + serial / 2_000 % 40];
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
-/// The form for a number from `unflagged_number`. Its registered voters match the register; turnout is below 100 %.
+/// Builds the form for a result of `unflagged_number`. Its count of registered voters matches the register, and turnout
+/// is below 100 %.
 pub(super) fn unflagged_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);

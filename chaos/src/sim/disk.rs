@@ -22,7 +22,7 @@ const AMPLE_SPACE: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
 const MARKS: &str = "SYNCED";
 /// Small segments, so that a run fills and recycles many.
 const SEGMENT_BYTES: u32 = 8 * 1024;
-/// Polling interval of a hanging flush.
+/// Interval at which a hanging flush checks whether it may continue.
 const HANG_ROUND_MS: u64 = 20;
 
 /// The current behaviour of a node's disk. Clones share it.
@@ -69,7 +69,7 @@ impl DiskState {
 
     /// Draws how many of the `count` unflushed writes or bytes at `path` survive a crash.
     fn surviving(&self, path: &str, count: usize) -> usize {
-        // The state has no write-ahead log. Only a flush, which writes whole tables, persists it.
+        // The state database has no write-ahead log. It is persisted only by a flush, which writes whole tables.
         if path.starts_with("state") || (path == MARKS && self.marks_lie) {
             return 0;
         }

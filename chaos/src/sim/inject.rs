@@ -25,7 +25,8 @@ type Ways = BTreeSet<(u64, u64)>;
 /// Number of injected faults, by kind.
 pub(super) type FaultCounts = BTreeMap<&'static str, u64>;
 
-/// Percentage of tasks that resume from a pause one millisecond after the previous task.
+/// When a paused node resumes, this percentage of its tasks wake one millisecond after the previous task instead of at
+/// once.
 const LATE_WAKE_PERCENT: u64 = 40;
 /// Largest cluster size. More nodes would add no new case.
 const NODES_MAX: usize = 6;

@@ -83,7 +83,7 @@ impl Links {
         state.cut.contains_key(&(from, to)) || state.down.contains(&from) || state.down.contains(&to)
     }
 
-    /// Cuts links, each in one direction. A link that is cut several times must be healed as often.
+    /// Cuts links, each in one direction. Cuts are counted: a link that is cut twice must be healed twice.
     pub(super) fn cut(&self, cuts: &BTreeSet<(u64, u64)>) {
         let mut state = self.state.lock();
         for link in cuts {

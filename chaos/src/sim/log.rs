@@ -46,7 +46,7 @@ pub(super) async fn completed(world: &World, give_up_ms: u64) {
     }
 }
 
-/// Checks that a node's tree head matches its entries, and that the entries have every stored revision once.
+/// Checks that a node's tree head matches its entries, and that each stored revision appears in the entries once.
 pub(super) fn check(view: &View<MemoryEngine>) -> Result<(), Violation> {
     let log = view.log().map_err(|error| error.to_string())?.ok_or("there is no complete log")?;
     let mut entries = Vec::new();

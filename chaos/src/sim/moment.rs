@@ -34,7 +34,7 @@ pub(super) fn now_ms() -> u64 {
     now_ms
 }
 
-/// The virtual time that any thread read last.
+/// The virtual time most recently returned by `now_ms`, on any thread.
 pub(super) fn reached_ms() -> u64 {
     REACHED_MS.load(Ordering::Relaxed)
 }

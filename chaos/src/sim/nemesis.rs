@@ -25,7 +25,8 @@ pub enum Fault {
     Power(FaultTarget, u64),
     /// All machines lose their power and get it back one after the other.
     PowerAll(u64),
-    /// The leader's flushes hang, then the leader loses power and restarts before an election. Fields: hang, downtime.
+    /// The leader's flushes hang, then the leader loses power and restarts before an election. Fields: duration of the
+    /// hang, downtime.
     PowerDip(u64, u64),
     /// A process is paused.
     Pause(FaultTarget, u64),
@@ -45,20 +46,20 @@ pub enum Fault {
     Weather(u64, u64, u64),
     /// All connections break.
     Reset,
-    /// A disk is slow: longest flush, duration.
+    /// A disk is slow. Fields: target, maximum flush time, duration.
     SlowDisk(FaultTarget, u64, u64),
     /// A disk's flushes hang.
     Hang(FaultTarget, u64),
     /// A flush fails.
     FailedFlush(FaultTarget),
-    /// A disk is almost full: percent free, duration.
+    /// A disk is almost full. Fields: target, free space in percent, duration.
     Full(FaultTarget, u64, u64),
-    /// A wall clock jumps and is corrected later: offset, duration.
+    /// A wall clock jumps and is corrected later. Fields: target, offset, duration.
     Clock(FaultTarget, i64, u64),
     HandOver,
     /// A snapshot is built.
     Snapshot(FaultTarget),
-    /// A new node joins and votes.
+    /// A new node joins as a voter.
     Join,
     /// A node leaves.
     Leave(FaultTarget),
@@ -123,7 +124,7 @@ pub struct Plan {
     pub seed: u64,
     /// Number of initial nodes.
     pub nodes: u64,
-    /// When the last fault ends at the latest.
+    /// The time by which all faults have ended.
     pub end_ms: u64,
     /// Maximum normal network latency, in milliseconds.
     pub latency_ms: u64,
@@ -139,7 +140,7 @@ pub struct Plan {
 const BEGIN_MS: u64 = 4_000;
 /// Number of plans that together contain every kind of fault.
 const PLANS_WITH_EVERY_KIND: u64 = 200;
-/// Longest that a fault lasts.
+/// Maximum duration of a fault.
 const LAST_MS: u64 = 6_000;
 
 impl Plan {

@@ -22,7 +22,8 @@ pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 const RETENTION: LogRetention =
     LogRetention { entries_max: 400, bytes_max: u64::MAX, entries_kept: 60, bytes_kept: u64::MAX };
 
-/// The newest feature levels that the old and the new release support. The simulated releases differ in nothing else.
+/// The newest feature level that the old release supports. `LEVEL_NEW` is the same for the new release. The two
+/// simulated releases differ in nothing else.
 pub(super) const LEVEL_OLD: u32 = LEVEL_NEW - 1;
 pub(super) const LEVEL_NEW: u32 = tally::LEVEL_NEWEST;
 
@@ -42,7 +43,7 @@ pub(super) struct Site {
     pub(super) clock: WallClock,
     pub(super) network: Network,
     pub(super) timers: Timers,
-    /// Newest feature level that the release installed here knows.
+    /// Newest feature level that the installed release supports.
     pub(super) level_newest: Arc<AtomicU32>,
 }
 
@@ -81,7 +82,8 @@ impl Site {
         }
     }
 
-    /// Starts the node on its disk's data, or on new data if the disk is empty. The error is the node's exit message.
+    /// Starts the node from the data on its disk, or with a fresh store if the disk is empty. The error is the node's
+    /// exit message.
     pub(super) async fn start(&self, process: &Process) -> Result<Node, String> {
         let settings = self.settings();
         let work = Arc::new(Notify::new());

@@ -10,7 +10,7 @@ use super::world::World;
 use crate::checkers::age;
 
 const ROUND_MS: u64 = 20;
-/// Sums, feature levels and hash points are checked once in this number of rounds.
+/// Number of rounds between checks of sums, feature levels and hash points.
 const SLOW_ROUNDS: u64 = 25;
 
 /// Tolerance between two clocks with millisecond resolution.

@@ -39,9 +39,9 @@ const STEPS_MIN: u64 = 20;
 
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
-    /// Each checker's violation.
+    /// The violations found, each with the name of its checker.
     pub violations: Vec<(&'static str, String)>,
-    /// Why the run proves too little, if it does.
+    /// The reasons why the run is inconclusive, if any.
     pub too_little: Vec<String>,
     /// The harness failure that prevented the run, if any.
     pub harness: Option<String>,
@@ -159,7 +159,8 @@ fn members(world: &World) -> Option<Vec<(u64, Node)>> {
     known.iter().map(|status| status.member.id.0).map(|id| Some((id, world.node(id)?))).collect()
 }
 
-/// Waits until all members have applied the leader's log as of the start of the wait. Returns the time that this took.
+/// Waits until all members have applied the entries that the leader had when the wait began. Returns the duration of
+/// the wait.
 async fn caught_up(world: &World, patience_ms: u64) -> Option<u64> {
     let begun_ms = now_ms();
     let mut wanted = None;

@@ -141,7 +141,8 @@ impl Connection {
         pipe.reader.take().into_iter().for_each(Waker::wake);
     }
 
-    /// Marks this side as stalled if the link is cut in either direction. Returns the time if the stall is new.
+    /// Marks this side as stalled if the link is cut in either direction. Returns the current time if the stall has
+    /// just begun.
     fn stalls(&mut self, side: usize, links: &Links) -> Option<u64> {
         let (from, to) = (self.end(side), self.end(other(side)));
         if !links.is_cut(from, to) && !links.is_cut(to, from) {

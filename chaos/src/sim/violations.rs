@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use super::moment::reached_ms;
 
-/// Checker and message of each violation, in order. Clones share the list.
+/// The violations in order, each as checker name and message. Clones share the list.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Violations(Arc<Mutex<Vec<(&'static str, String)>>>);
 

@@ -52,7 +52,7 @@ impl Watch {
         self.applied.remove(&id);
     }
 
-    /// The counts so far of terms with a leader, of committed entries, and of compared states.
+    /// Returns three counts: terms with a leader, committed entries, and compared states.
     pub(super) fn seen(&self) -> (usize, usize, usize) {
         let (terms, entries) = self.agreement.seen();
         (terms, entries, self.states.len())

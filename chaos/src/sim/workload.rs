@@ -26,7 +26,7 @@ use crate::rng::Rng;
 const OFFICERS: u64 = 5;
 const READERS: u64 = 3;
 const FOLLOWERS: u64 = 2;
-/// Number of stations that all officers contend for. The others get occasional writes.
+/// Number of stations that all officers contend for. The other stations get occasional writes.
 const HOT: u64 = 2;
 /// How long a client retries one request.
 const PATIENCE_MS: u64 = 12_000;
@@ -84,7 +84,8 @@ impl Client {
         if self.rng.percent(60) { self.rng.below(HOT) } else { self.rng.below(country::STATIONS) }
     }
 
-    /// Picks the node for the next request: the previous one, or a random one after a failure or a switch.
+    /// Picks the node for the next request. Keeps the previous node, but picks a random one after a failure or
+    /// `switch_node`.
     async fn ask(&mut self) -> Option<(u64, Node)> {
         sleep_ms(self.rng.between(1, 3)).await;
         let nodes = self.world.nodes();
@@ -96,7 +97,7 @@ impl Client {
         chosen
     }
 
-    /// Switches to another node for the next request.
+    /// Makes the next request go to a random node.
     fn switch_node(&mut self) {
         self.node = None;
     }
@@ -243,7 +244,7 @@ fn outcome_of(answer: &Answer) -> ClientOutcome {
     }
 }
 
-/// Proposes one item on a node. Without an answer, the error says whether the item may have been written.
+/// Proposes one item on a node. If there is no answer, the error indicates whether the item may have been written.
 pub(super) async fn propose(
     node: &Node,
     principal: Principal,

@@ -151,7 +151,7 @@ impl World {
         *self.level_asked.lock() = true;
     }
 
-    /// Whether `why` is the expected refusal of an old release to run at the new level.
+    /// Whether the message `why` is the expected error of an old release that refuses to run at the new feature level.
     fn is_outdated(&self, id: u64, why: &str) -> bool {
         let old = self.site(id).is_some_and(|site| site.level_newest() < LEVEL_NEW);
         old && *self.level_asked.lock() && why.contains("needs feature level")

@@ -1,5 +1,5 @@
-//! Answers openraft's request to send a snapshot by sending log entries instead, if the log reaches back to the peer's
-//! state. That happens when an earlier leader has sent the peer an older snapshot.
+//! Answers openraft's request to send a snapshot by sending log entries instead, if the log still has every entry that
+//! the peer lacks. That happens when an earlier leader has sent the peer an older snapshot.
 //!
 //! openraft repeats a snapshot call until it succeeds, and then assumes that the peer has the snapshot's last entry.
 //! openraft never falls back to log replication by itself.

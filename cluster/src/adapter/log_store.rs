@@ -34,7 +34,7 @@ impl<E: Engine> LogStore<E> {
 fn flush_waiter() -> (FlushCallback, impl Future<Output = io::Result<()>>) {
     let (sender, receiver) = oneshot::channel();
     let flushed: FlushCallback = Box::new(move |result| {
-        // The waiter is gone only when the node is being stopped.
+        // The receiver is dropped only when the node is stopping.
         drop(sender.send(result));
     });
     let wait = async { receiver.await.unwrap_or_else(|_| Err(io::Error::other("the log was closed"))) };

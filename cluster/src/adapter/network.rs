@@ -41,7 +41,8 @@ use crate::rpc::{hello, snapshot};
 use crate::runtime;
 use crate::types::{RaftVote, TypeConfig};
 
-/// Heartbeat timeout, as a multiple of `Session::deadline`. It is long because a round trip may exceed the interval.
+/// Heartbeat timeout, as a multiple of `Session::deadline`. It is long because a round trip may take longer than the
+/// heartbeat interval.
 const HEARTBEAT_DEADLINES: u32 = 3;
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
@@ -204,7 +205,7 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         // is due. Otherwise one lost response would let the follower start an election. The spawned task keeps waiting,
         // so that a late response still counts.
         runtime::spawn(async move {
-            // Fails only if the response is late.
+            // Sending to the channel fails only if the response is late.
             sender.send(heartbeat(&session, &followers, frame, sent).await).ok();
         });
         let answer = runtime::timeout(option.hard_ttl(), receiver).await;

@@ -16,9 +16,9 @@ use super::snapshot::{Builder, Snapshot, SnapshotData, built, copy, stored_membe
 use crate::apply::{ApplyWorker, Round};
 use crate::types::{RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
 
-/// Most entries in one batch. Bounds memory and the latency of the first entry.
+/// Maximum number of entries in one batch. Bounds memory use and the latency of the batch's first entry.
 const ROUND_ENTRIES_MAX: usize = 1_024;
-/// Most bytes of entries in one batch.
+/// Maximum total size of the entries in one batch, in bytes.
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Applies committed entries in batches through the [`ApplyWorker`].
@@ -74,9 +74,9 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         let Some(purged) = self.log.state().purged else {
             return machine.current_snapshot().map(built).transpose();
         };
-        // The snapshot must cover all purged entries. With an older one, a follower could not continue from the log,
-        // and openraft would try at startup to purge an entry that is already gone. The covering snapshot may have been
-        // damaged and removed, so build a new one if needed.
+        // The snapshot must cover all purged entries. With an older snapshot, a follower could not continue from the
+        // log, and openraft would try at startup to purge an entry that is already gone. The snapshot that covered
+        // those entries may have been removed as damaged, so build a new one if needed.
         let whole = TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await?;
         built(whole.map_err(io::Error::other)?).map(Some)
     }

@@ -1,9 +1,9 @@
 //! The queue in front of Raft, with load shedding.
 //!
-//! Invariant: at most [`SLOTS`] proposals are inside Raft at once, and the others wait in FIFO order. A standing queue
-//! would make every request late. So after a whole interval without a short wait, proposals that waited too long are
-//! refused before anything is written. This is CoDel (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012)
-//! as adapted for servers (Maurer, "Fail at Scale", ACM Queue 2015).
+//! Invariant: at most [`SLOTS`] proposals are inside Raft at once, and the others wait in FIFO order. A queue that
+//! never empties would make every request late. So if every wait in a whole interval exceeds the target, proposals that
+//! waited too long are refused before anything is written. This is CoDel (Nichols and Jacobson, "Controlling Queue
+//! Delay", ACM Queue 2012) as adapted for servers (Maurer, "Fail at Scale", ACM Queue 2015).
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -13,11 +13,12 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::runtime::{self, Instant};
 
-/// Most proposals inside Raft at once: enough for several flushes, so that the disk never idles.
+/// Maximum number of proposals inside Raft at once. It is enough for several flushes, so that the disk never idles.
 const SLOTS: usize = 256;
 /// A wait up to this length counts as short.
 const TARGET: Duration = Duration::from_millis(50);
-/// Shedding starts when all waits exceed the target for this long. The backlog after an election clears sooner.
+/// Shedding starts when all waits exceed `TARGET` for this long. The backlog after an election clears in less time than
+/// this.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// While shedding, proposals that waited longer than this are refused.
 const WAIT_MAX: Duration = Duration::from_millis(100);

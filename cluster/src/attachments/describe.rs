@@ -13,7 +13,7 @@ use super::{AttachmentFailure, Attachments};
 use crate::runtime;
 
 impl<E: Engine> Attachments<E> {
-    /// Returns the records of `ids`, in order. First fetches locally missing attachments, until the deadline.
+    /// Returns the records of `ids`, in order. Attachments that this node lacks are fetched first, within `deadline`.
     pub(crate) async fn describe(
         self: &Arc<Self>,
         ids: Vec<AttachmentId>,
@@ -38,7 +38,7 @@ impl<E: Engine> Attachments<E> {
     ) -> Result<Vec<Option<AttachmentRecord>>, AttachmentFailure> {
         self.on_disk(move |files| {
             let record = |id| match files.record(id) {
-                // The scrubber repairs the damaged copy.
+                // Treat a damaged copy as missing. The scrubber repairs it.
                 Err(StoreError::AttachmentDamaged(_)) => Ok(None),
                 read => read,
             };
@@ -47,7 +47,7 @@ impl<E: Engine> Attachments<E> {
         .await
     }
 
-    /// Lists about `limit` local attachments after `after`, in order.
+    /// Lists up to `limit` local attachments whose ids follow `after`, in order.
     pub(crate) async fn list(
         &self,
         after: Option<AttachmentId>,

@@ -28,7 +28,8 @@ const PART_DEADLINE: Duration = Duration::from_secs(5);
 /// Timeout for a whole fetch, including queueing and all peers.
 const FETCH_DEADLINE: Duration = Duration::from_mins(2);
 
-/// Most running and queued fetches. Enough for the concurrent hold requests of a few peers.
+/// Maximum number of running and queued fetches. It is enough when a few peers ask this node to store attachments at
+/// once.
 const PENDING_FETCHES_MAX: usize = 8_192;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -1,4 +1,5 @@
-//! Replicates attachments to a majority and records the holders before a command references them.
+//! Replicates attachments to a majority, and records which nodes hold them, before a command references the
+//! attachments.
 //!
 //! Invariant: a node counts as a holder only if it has just confirmed that it stores the whole attachment durably.
 
@@ -21,7 +22,8 @@ use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_RENEW_MS};
 /// Timeout of a hold request, which asks a peer to store attachments. It includes the time to fetch them.
 pub(super) const HOLD_DEADLINE: Duration = Duration::from_secs(20);
 
-/// Timeout for this node's own fetches. Shorter than [`HOLD_DEADLINE`], so that the response arrives in time.
+/// Timeout for the fetches that this node makes to serve a hold request. Shorter than [`HOLD_DEADLINE`], so that the
+/// response arrives in time.
 const LOCAL_FETCH_DEADLINE: Duration = Duration::from_secs(15);
 
 /// How long to retry voters that were unreachable or could not fetch. Long enough for a restart and reconnect.
@@ -187,7 +189,7 @@ fn renew_if_stored<F: store::engine::Disk>(
             let is_old = at.0.saturating_sub(record.stored_at.0) > ATTACHMENT_RENEW_MS;
             if is_old { files.renew(id, at) } else { Ok(true) }
         }
-        // The fetch replaces a damaged copy.
+        // Report a damaged copy as missing, so that a fetch replaces it.
         Ok(None) | Err(store::StoreError::AttachmentDamaged(_)) => Ok(false),
         Err(error) => Err(error),
     }

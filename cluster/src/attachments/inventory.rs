@@ -25,7 +25,7 @@ const CHECK_DEADLINE: Duration = Duration::from_secs(5);
 /// The attachments that a set of voters lacks and could fetch.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct MissingAttachments {
-    /// Number of attachments that accepted forms reference.
+    /// Number of attachments that are referenced by accepted forms.
     pub(crate) named: u64,
     /// How many referenced attachments each voter lacks. Voters that lack none are omitted.
     pub(crate) lacking: BTreeMap<NodeId, u64>,
@@ -75,7 +75,7 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    /// Finds the attachments that no member stores, in the page of referenced attachments after `after`.
+    /// Reads the page of referenced attachments that follows the id `after`, and finds those that no member stores.
     pub(crate) async fn lost(
         &self,
         after: Option<AttachmentId>,

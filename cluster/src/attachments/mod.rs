@@ -1,9 +1,10 @@
-//! Attachment replication: a majority stores an attachment before a command references it, and every voter does
+//! Attachment replication. A majority stores an attachment before a command references it. Every voter stores it
 //! eventually.
 //!
-//! Invariant: a node reports an attachment only when it stores all of it durably. A command that references attachments
-//! is proposed only if the holders are a majority of each configuration (`rule`). Content is verified against its id
-//! before it is served. Transfers use the bulk connections, with limited concurrency.
+//! Invariant: a node reports that it holds an attachment only when the whole file is durable. A command that references
+//! attachments is proposed only if the nodes that hold them are a majority of each Raft configuration (see `rule`).
+//! Content is verified against its id before it is served. Transfers use the bulk connections, with limited
+//! concurrency.
 
 mod describe;
 mod fetch;
@@ -54,7 +55,7 @@ pub enum AttachmentFailure {
     /// The attachment or the request is invalid. The text says why.
     #[error("{0}")]
     Refused(String),
-    /// The attachment is durable only on these nodes, which are not a majority. A retry keeps their copies.
+    /// The attachment is durable only on the listed nodes, which are not a majority. Their copies are kept for a retry.
     #[error("the attachment is not on a majority yet, only on {0:?}")]
     NotHeld(Vec<NodeId>),
     /// No peer delivered the attachment in time, or this node cannot fetch now.
@@ -78,19 +79,19 @@ impl From<StoreError> for AttachmentFailure {
 pub struct AttachmentStatus {
     pub count: u64,
     pub bytes: u64,
-    /// Whether count and size are exact. After a crash they are recounted in the background.
+    /// Whether `count` and `bytes` are exact. After a crash they are recounted in the background.
     pub exact: bool,
-    /// Referenced by accepted forms, but not stored here yet.
+    /// Number of attachments that are referenced by accepted forms but not stored here yet.
     pub missing: u64,
     /// Missing attachments that no member stores, as of the last sweep.
     pub lost: u64,
-    /// Found damaged here and not replaced yet.
+    /// Number of local copies that were found damaged and are not replaced yet.
     pub damaged: u64,
-    /// Verified by the scrubber since the start.
+    /// Number of attachments that the scrubber has checked since startup.
     pub scrubbed_total: u64,
-    /// Found damaged since the start.
+    /// Number of damaged copies found since startup.
     pub scrub_errors_total: u64,
-    /// Fetched from peers since the start.
+    /// Number of attachments fetched from peers since startup.
     pub fetched_total: u64,
 }
 
@@ -114,7 +115,7 @@ pub(crate) struct Attachments<E: Engine> {
     missing: Mutex<BTreeSet<AttachmentId>>,
     /// Requests a sweep, which is a scan of all referenced attachments. Set when `missing` may be incomplete.
     sweep: AtomicBool,
-    /// Attachments that the last sweep found on no peer. They also count as `lost` if every peer answered.
+    /// Number of attachments that the last sweep found on no peer. They also count as `lost` if every peer answered.
     unavailable: AtomicU64,
     lost: AtomicU64,
     scrubbed: AtomicU64,
@@ -266,7 +267,7 @@ async fn blocking<T: Send + 'static>(
     Ok(done.map_err(|error| AttachmentFailure::Storage(error.to_string()))??)
 }
 
-/// The time that `bytes` take at the given rate.
+/// Returns how long it takes to transfer `bytes` at the given rate.
 fn transfer_time(bytes: u64, bytes_per_s: u64) -> Duration {
     Duration::from_micros(bytes * 1_000_000 / bytes_per_s.max(1))
 }

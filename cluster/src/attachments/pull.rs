@@ -1,7 +1,7 @@
-//! Background replication: every member except edges eventually stores every referenced attachment.
+//! Background replication: every member that is not an edge eventually stores every referenced attachment.
 //!
-//! Invariant: a referenced attachment that is not stored here is in the missing set, or a sweep is pending that will
-//! find it. The set is bounded, so attachments that no peer can send are left out of it.
+//! Invariant: if a referenced attachment is not stored here, it is in the set of missing attachments, or a pending
+//! sweep will find it. The set has a size limit, so it omits attachments that no peer can send.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,23 +20,24 @@ use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX, ATTACHMENTS_MI
 const ROUND: Duration = Duration::from_millis(500);
 /// Delay between two pages of a sweep, to limit disk load.
 const SWEEP_PAUSE: Duration = Duration::from_millis(20);
-/// Most fetch attempts per round.
+/// Maximum number of fetch attempts per round.
 const TRIED_MAX: usize = 64;
-/// Most rounds to back off when no fetch succeeds.
+/// Maximum number of rounds to skip as backoff when no fetch succeeds.
 const IDLE_ROUNDS_MAX: u32 = 20;
-/// Most pages of a sweep per round.
+/// Maximum number of pages that a sweep scans per round.
 const SWEEP_PAGES_MAX: usize = 64;
-/// Shortest pause between sweeps while attachments are unavailable. The pause grows with the duration of the sweep.
+/// Minimum pause between sweeps while some attachments are unavailable. A slow sweep is followed by a longer pause.
 const SWEEP_REPEAT_MIN: Duration = Duration::from_secs(5);
 
 /// A pass over all referenced attachments.
 struct Sweep {
     began: Instant,
     after: Option<AttachmentId>,
-    /// Attachments that were found on no peer. They also count as `lost` if every peer answered.
+    /// Number of attachments that were found on no peer. They also count as `lost` if every peer answered.
     unavailable: u64,
     lost: u64,
-    /// Members that failed to answer. Each request would cost a timeout, so only the next sweep asks them again.
+    /// Members that failed to answer. They are skipped for the rest of this sweep, because each request would cost a
+    /// timeout.
     silent: BTreeSet<NodeId>,
 }
 
@@ -95,7 +96,7 @@ impl<E: Engine> Attachments<E> {
         Ok(())
     }
 
-    /// Begins a sweep if one is due, and continues it while the missing set has space for a page.
+    /// Begins a sweep if one is due. Continues it while the set of missing attachments can take another page of ids.
     async fn sweep(&self, sweeps: &mut Sweeps) -> Result<(), AttachmentFailure> {
         let now = runtime::now();
         if sweeps.running.is_none()

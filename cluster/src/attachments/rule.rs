@@ -13,8 +13,8 @@ use tally::station::Submission;
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 
-/// The result of the caller's check of each attachment in the bucket. After a failed check, items that reference the
-/// attachment get its error.
+/// For each attachment, the result of the caller's check in the bucket. If a check failed, every item that references
+/// that attachment is refused with the check's error.
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.

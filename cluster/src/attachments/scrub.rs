@@ -1,7 +1,8 @@
-//! Background scrubbing of attachments: replaces damaged ones, removes unreferenced ones and maintains the totals.
+//! Background scrubbing of attachments: replaces damaged ones, removes unreferenced ones and tracks their total count
+//! and size.
 //!
-//! Invariant: the scrubber is rate limited. It never removes an attachment that a form references, or that was stored
-//! or renewed within 48 hours of log time.
+//! Invariant: the scrubber is rate limited. It never removes an attachment that is referenced by a form, or that was
+//! stored or renewed within the last 48 hours of log time.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -20,10 +21,10 @@ use crate::settings::ATTACHMENT_UNNAMED_MS;
 const PAGE: usize = 256;
 /// Bytes that the rate limit charges for each checked attachment, in addition to its size.
 const CHECK_COST_BYTES: u64 = 4_096;
-/// Directories to count before yielding.
+/// Number of directories whose attachments are counted between two pauses.
 const COUNTED_AT_ONCE: usize = 16;
 const COUNT_PAUSE: Duration = Duration::from_millis(10);
-/// Interval between saves of the totals.
+/// Interval between saves of the attachments' total count and size.
 const SAVE_PAUSE: Duration = Duration::from_mins(1);
 
 impl<E: Engine> Attachments<E> {
@@ -104,7 +105,8 @@ impl<E: Engine> Attachments<E> {
     }
 }
 
-/// Counts a few directories and returns whether more remain. Saves the totals after the last one.
+/// Counts the attachments in a few directories, and returns whether more directories remain. Saves the totals after the
+/// last directory.
 fn recount_next_shard<F: Disk>(files: &AttachmentFiles<F>) -> Result<bool, StoreError> {
     for _ in 0..COUNTED_AT_ONCE {
         if !files.recount_next_shard()? {

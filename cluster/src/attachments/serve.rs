@@ -25,8 +25,8 @@ impl<E: Engine> Attachments<E> {
         let slot = runtime::timeout(SLOT_DEADLINE, self.answers.acquire()).await;
         let _slot =
             slot.map_err(|_| unavailable("too many concurrent attachment requests"))?.map_err(unavailable)?;
-        // Verify the whole file when the first part is read. Otherwise a damaged last copy would count as available
-        // until the scrubber finds it.
+        // Verify the whole file when the first part is read. Otherwise, if this is the only copy and it is damaged, it
+        // would count as available until the scrubber finds the damage.
         if part.offset == 0 && self.open_here(part.id).await?.is_none() {
             return Ok(None);
         }

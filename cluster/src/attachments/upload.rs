@@ -62,8 +62,8 @@ impl<E: Engine> AttachmentUpload<E> {
         Ok(())
     }
 
-    /// Makes the attachment durable locally, then on a majority. Returns [`AttachmentFailure::NotHeld`] if the deadline passes
-    /// first. Existing copies stay, and uploading the same bytes again continues from them.
+    /// Makes the attachment durable locally, then on a majority. Returns [`AttachmentFailure::NotHeld`] if the deadline
+    /// passes first. The copies made by then are kept, and another upload of the same bytes reuses them.
     pub async fn finish(
         mut self,
         about: AttachmentMetadata,

@@ -1,7 +1,7 @@
-//! Decides from hashes which state is correct when states differ.
+//! Decides from state hashes which state is correct when the nodes' states differ.
 //!
-//! Invariant: a node differs only if more than half of the voters share another hash at the same index. Without such a
-//! majority, no node is blamed.
+//! Invariant: a node counts as differing only if more than half of the voters agree on a hash other than that node's,
+//! at the same index. Without such a majority, no node is blamed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

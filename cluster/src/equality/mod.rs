@@ -39,9 +39,9 @@ pub struct EqualityStatus {
     pub agreed: Option<u64>,
     /// Index at which voters differ and no state has a majority, so the correct state is unknown.
     pub split: Option<u64>,
-    /// Applied index of the scrubber's last clean pass, or 0 before the first.
+    /// The applied index at the scrubber's last pass that found no damage, or 0 before the first such pass.
     pub scrubbed_index: u64,
-    /// Number of clean passes since the start.
+    /// Number of scrubber passes since startup that found no damage.
     pub scrub_passes: u64,
 }
 

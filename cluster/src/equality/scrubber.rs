@@ -69,7 +69,7 @@ impl<E: Engine> Equality<E> {
         }
     }
 
-    /// Sleeps, unless the node stops.
+    /// Sleeps for `time`, but returns early if the node stops.
     fn rest(&self, time: Duration) -> ControlFlow<()> {
         let end = runtime::now() + time;
         while !self.node.should_stop() {

@@ -1,8 +1,8 @@
-//! Greetings: polls each peer for its release, feature levels, progress, disk space and clock, every two seconds and on
-//! demand.
+//! Greetings: this node polls each peer for its release, feature levels, progress, disk space and clock. A round of
+//! greetings runs every two seconds and on demand.
 //!
 //! Invariant: missing or stale data is never guessed. The error of a clock reading grows with the round trip time. At
-//! most one round runs at a time, however many callers request one.
+//! most one round runs at a time, even if many callers request one.
 
 mod presence;
 
@@ -39,13 +39,14 @@ const PAUSE: Duration = Duration::from_millis(100);
 const RECENT: Duration = Duration::from_millis(200);
 /// Longest wait for a requested round. One unreachable peer stretches a round to a second.
 const POLL_WAIT_MAX: Duration = Duration::from_millis(1_500);
-/// While no peers are known, this many rounds run without the usual interval. A starting node learns its peers late.
+/// Maximum number of rounds that skip the usual interval while no peers are known. A starting node learns of its peers
+/// only after a delay.
 const EARLY_ROUNDS: u32 = 20;
 /// Clock readings older than this are ignored.
 const CLOCK_AGE_MAX: Duration = Duration::from_secs(10);
 /// Timeout for a member to report its feature levels.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// Delay before the request for a member's feature levels is retried. A member that has just started may not answer.
+/// Delay before retrying a request for a member's feature levels. A member that has just started might not answer yet.
 const ANSWER_PAUSE: Duration = Duration::from_millis(100);
 
 /// A peer's latest report about itself.
@@ -68,7 +69,7 @@ pub(crate) struct PeerReport {
 }
 
 impl PeerReport {
-    /// `began_ms` is this node's clock at the request, and `took` is the round trip time.
+    /// `began_ms` is this node's clock when it sent the request, and `took` is the round trip time.
     fn new(hello: Hello, began_ms: u64, took: Duration) -> Self {
         let half = i64::try_from((took / 2).as_millis()).unwrap_or(i64::MAX);
         let offset = i128::from(hello.clock_ms) - i128::from(began_ms) - i128::from(half);
@@ -86,7 +87,8 @@ impl PeerReport {
         }
     }
 
-    /// Extrapolates the peer's clock, unaffected by jumps of this node's clock. `None` if the report is stale.
+    /// Estimates the peer's current clock from its report. Jumps of this node's clock do not affect the result. `None`
+    /// if the report is stale.
     pub(crate) fn clock_now_ms(&self) -> Option<u64> {
         let since = runtime::since(self.at);
         let passed_ms = units::millis(since);
@@ -200,9 +202,10 @@ impl<E: Engine> Greetings<E> {
                 self.reports.lock().insert(member.id, report.clone());
                 return Some(report);
             }
-            // A removed node is refused every two seconds, so the refusal is logged only once.
+            // A removed node is refused in every round, two seconds apart, so log only the first refusal.
             Err(PeerError::Refused(why)) => {
-                // The protocol has no error code for this refusal. Every release begins the reason with these words.
+                // The protocol has no error code for "not a member", so match the text. It starts with these words in
+                // every release.
                 if why.starts_with(&format!("node {} is not a member", self.node.id().0)) {
                     *self.removed_at.lock() = Some(runtime::now());
                 }
@@ -249,7 +252,8 @@ impl<E: Engine> Greetings<E> {
         self.reports.lock().values().any(test)
     }
 
-    /// Asks a member which feature levels it supports. Its last report is not used: its release may have changed since.
+    /// Asks a member which feature levels it supports. The cached report is not used, because the member may run
+    /// another release by now.
     pub(crate) async fn levels_now(&self, member: &Member) -> Option<Levels> {
         if member.id == self.node.id() {
             return Some(self.node.machine().levels());

@@ -37,7 +37,7 @@ pub(super) struct Presence {
 }
 
 impl Presence {
-    /// Records an unanswered greeting, and returns whether it was logged. The first miss is never logged.
+    /// Records an unanswered greeting. Returns whether a warning was logged. The first miss in a row is never logged.
     pub(super) fn missed(&self, member: &Member, name: Option<&str>, reason: &str) -> bool {
         let mut absences = self.absences.lock();
         let Some(absence) = absences.get_mut(&member.id) else {
@@ -64,7 +64,7 @@ impl Presence {
         true
     }
 
-    /// Records an answer, and returns whether it was logged.
+    /// Records a peer's answer to a greeting. Returns whether this call logged that the peer is back.
     pub(super) fn answered(&self, member: &Member, name: Option<&str>) -> bool {
         let absence = self.absences.lock().remove(&member.id);
         let Some(absence) = absence.filter(|absence| absence.logged_at.is_some()) else { return false };

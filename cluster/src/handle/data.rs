@@ -17,7 +17,7 @@ use crate::read::ReadMode;
 
 impl<E: Engine> Cluster<E> {
     /// Returns a view that satisfies `mode` and has applied `min_index`. Waits at most five seconds for the index, and
-    /// two for a linearizable read.
+    /// at most two seconds for a linearizable read.
     pub async fn read(&self, mode: ReadMode, min_index: Option<u64>) -> Result<View<E>, ReadError> {
         self.features().reads.read(mode, min_index).await
     }
@@ -36,7 +36,7 @@ impl<E: Engine> Cluster<E> {
         self.features().attachments.open(id, deadline).await
     }
 
-    /// Returns the records of `ids`, in order. Fetches locally missing attachments until the deadline.
+    /// Returns the records of `ids`, in order. Tries until the deadline to fetch attachments that are not stored here.
     pub async fn describe_attachments(
         &self,
         ids: Vec<AttachmentId>,
@@ -76,8 +76,9 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.
-    /// Takes at most five seconds. Many items are split into several log entries. If one entry fails, the later ones
-    /// are not written, because they may depend on it. An item that is too large fails alone.
+    /// Takes at most five seconds. A long list of items is split into several log entries. If one entry fails, the
+    /// later ones are not written, because they may depend on it. An item that is too large fails without affecting the
+    /// others.
     pub async fn propose(&self, principal: Principal, items: Vec<Item>) -> Vec<Result<Answer, ProposeError>> {
         self.features().proposals.propose(principal, items, &BucketChecks::new()).await
     }

@@ -23,7 +23,7 @@ use crate::runtime;
 use crate::server::PeerServer;
 use crate::settings::Settings;
 
-/// Raft counts as idle when log and state stay unchanged for `QUIET`. The wait ends after `QUIET_DEADLINE`.
+/// Raft counts as idle when log and state stay unchanged for `QUIET`. `wait_quiet` gives up after `QUIET_DEADLINE`.
 const QUIET: Duration = Duration::from_millis(15);
 const QUIET_DEADLINE: Duration = Duration::from_millis(100);
 
@@ -116,8 +116,8 @@ impl<E: Engine> Cluster<E> {
         self.inner.server.serve(io, identity)
     }
 
-    /// Closes all peer connections, inbound and outbound. Both sides present their certificates again, so a certificate
-    /// that is no longer trusted loses its access.
+    /// Closes all peer connections, inbound and outbound. On reconnecting, both sides present their certificates again,
+    /// so a peer whose certificate is no longer trusted loses access.
     pub fn reconnect(&self) {
         self.features().node.peers().reset();
         self.inner.server.close_connections();

@@ -27,9 +27,9 @@ impl<E: Engine> Cluster<E> {
         self.features().fitness.has(Obstacle::Draining)
     }
 
-    /// Makes `members` the first voters, names the cluster and applies `items` in the same log entry. `items` must be a
-    /// few commands of feature level 1. Call it on one node only. Give the members the lowest ids, because later nodes
-    /// get ids above the highest member's.
+    /// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and `items`.
+    /// `items` must be a few commands of feature level 1. Call this on one node only. Give the members the lowest ids,
+    /// because later nodes get ids above the highest member id.
     pub async fn initialize(
         &self,
         members: Vec<Member>,

@@ -36,7 +36,8 @@ use crate::{latency, runtime, simulation};
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
 /// Longest wait for each step of a shutdown.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
-/// Up to this many unflushed bytes, replaying at the next start is faster than flushing at shutdown.
+/// A shutdown skips the flush if at most this many bytes are unflushed, because replaying them at the next start is
+/// faster.
 pub(crate) const REPLAYED_BYTES_MAX: u64 = 256 * 1024;
 
 impl<E: Engine> Cluster<E> {
@@ -81,8 +82,8 @@ impl<E: Engine> Cluster<E> {
     async fn begin(self, configured: Timers) -> Result<Self, StartError> {
         self.features().spawn_tasks(configured.election_max_ms).map_err(storage)?;
         self.verify_data().map_err(storage)?;
-        // Until Raft has responded once, its metrics list no members, not even this node. If it fails,
-        // [`Self::failure`] has the reason.
+        // Until Raft has responded once, its metrics list no members, not even this node. If Raft fails instead of
+        // responding, [`Self::failure`] has the reason.
         drop(runtime::timeout(FIRST_ANSWER_MAX, self.features().raft.with_raft_state(|_| ())).await);
         Ok(self)
     }
@@ -93,14 +94,15 @@ impl<E: Engine> Cluster<E> {
         if self.is_leader()
             && let Err(error) = self.features().transfer.transfer_here(None).await
         {
-            // Continue the shutdown. The other nodes still elect a leader, only later than with a transfer.
+            // Continue the shutdown. The other nodes still elect a leader, but that takes longer than a transfer.
             tracing::warn!(%error, "leadership transfer before shutdown failed");
         }
         self.features().node.set_stopping();
         if runtime::timeout(STOP_DEADLINE, self.features().raft.shutdown()).await.is_err() {
             tracing::warn!("raft did not stop in time");
         }
-        // Wait for the running batch, so that the flush includes it and the next start need not replay it.
+        // Wait until the current batch of entries is applied, so that the flush includes it and the next start need not
+        // replay it.
         let mut applied = self.features().node.applied();
         let ended = async { while applied.changed().await.is_ok() {} };
         if runtime::timeout(STOP_DEADLINE, ended).await.is_err() {
@@ -190,7 +192,8 @@ fn check_identity(settings: &Settings, log: &Identity, state: &Identity) -> Resu
         incarnation: settings.incarnation,
         edge: settings.edge,
     };
-    // The certificate decides the role, so an edge that gets a voter's certificate keeps its data.
+    // Ignore the stored role, because the certificate decides it. An edge that gets a voter's certificate thus keeps
+    // its data.
     let same = |found: &Identity| Identity { edge: wanted.edge, ..*found } == wanted;
     if !same(log) || !same(state) {
         return Err(StartError::Settings(format!(

@@ -22,7 +22,8 @@ use crate::status::{MemberStatus, Role, Status};
 use crate::types::{matched, named_members, voters};
 
 impl<E: Engine> Cluster<E> {
-    /// This node's clock minus the median of the voters' clocks, in milliseconds, reduced by the measurement error.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. Each peer's offset is first moved
+    /// towards zero by its measurement error.
     pub fn clock_deviation_ms(&self) -> Option<i64> {
         self.features().skew.clock_deviation_ms()
     }
@@ -47,11 +48,12 @@ impl<E: Engine> Cluster<E> {
         self.features().node.machine().quarantine()
     }
 
-    /// Whether this node is a member. True from when its log has the entry that adds the node, until its removal. A
-    /// network partition does not affect the result.
+    /// Whether this node is a member. Membership begins when this node's log has the entry that adds the node, and ends
+    /// when the node is removed. A network partition does not affect the result.
     pub fn is_member(&self) -> bool {
-        // A removed node seldom receives the entry that removes it, so a leader's refusal counts as a removal. A
-        // deposed leader may wrongly refuse a new member, so a later confirmation by a leader overrides the refusal.
+        // A removed node seldom receives the entry that removes it, so this node counts as removed once a leader
+        // refuses it as a non-member. But a deposed leader may wrongly refuse a new member. The refusal is therefore
+        // ignored if a leader has confirmed this node's state since then.
         let is_confirmed_since = |since: Duration| {
             u64::try_from(self.leader_age_ms()).is_ok_and(|age_ms| Duration::from_millis(age_ms) < since)
         };
@@ -70,12 +72,13 @@ impl<E: Engine> Cluster<E> {
         self.features().replication.freshness.age()
     }
 
-    /// Heartbeats that this node sent as leader, and how many were still unanswered when the next was due.
+    /// Returns how many heartbeats this node sent as leader, and how many of them were still unanswered when the next
+    /// was due.
     pub fn heartbeats(&self) -> (u64, u64) {
         self.features().replication.heartbeats.counts()
     }
 
-    /// Proposals that the queue in front of Raft has shed since the start.
+    /// Number of proposals that the queue in front of Raft has refused since startup.
     pub fn proposals_refused(&self) -> u64 {
         self.features().admission.queue().refused()
     }
@@ -85,8 +88,8 @@ impl<E: Engine> Cluster<E> {
         self.features().tracker.changes()
     }
 
-    /// The latest leaders that this node saw, oldest first. The first one after a restart may have been elected long
-    /// before its recorded time.
+    /// The most recent leaders that this node saw, oldest first. Each has the time when this node first saw it. The
+    /// first leader seen after a restart may have been elected much earlier.
     pub fn leaderships(&self) -> Vec<Leadership> {
         self.features().tracker.history()
     }

@@ -27,9 +27,9 @@ use crate::types::{RaftLogId, RaftMetrics, TypeConfig};
 /// Buffered bytes that trigger a flush of the state. A node may hold three such buffers: the open one, one that is
 /// being flushed, and one that a long scan still reads.
 const FLUSH_BYTES: u64 = 20 * 1024 * 1024;
-/// Unflushed entries that trigger a flush of the state.
+/// Number of unflushed entries at which the state is flushed.
 const FLUSH_ENTRIES: u64 = 20_000;
-/// Time after the last flush that triggers another, if anything was applied.
+/// The state is flushed this long after the previous flush, if any entry was applied since.
 const FLUSH_INTERVAL: Duration = Duration::from_secs(10);
 const ROUND: Duration = Duration::from_secs(1);
 const NOTES_PER_ROUND: u32 = 20;
@@ -75,7 +75,8 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Estimates the size of the log written before this start, and adds it to `applied_bytes`. Returns the samples.
+    /// Estimates the size of the log written before this process started, and adds it to `applied_bytes`. Returns the
+    /// estimate as `Marks`.
     async fn earlier_marks(&self) -> Marks {
         let (log, applied) = (self.node.log().clone(), self.node.applied_index());
         let earlier = TypeConfig::spawn_blocking(move || retention::estimate(&log, applied)).await;
@@ -102,8 +103,8 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Stops a node that is a clone, whose epoch was abandoned, or whose data is damaged. One damaged block is reason
-    /// enough, because the same fault may have hit other blocks that still read without error.
+    /// Stops this node because it is a clone, its epoch was abandoned, or its data is damaged. One damaged block is
+    /// reason enough, because the same fault may have hit other blocks that still read without error.
     async fn stop_after_failure(&self) {
         tracing::error!(why = self.node.failure(), "this node stops");
         if let Err(error) = self.raft.shutdown().await {
@@ -200,8 +201,8 @@ impl<E: Engine> Housekeeping<E> {
         Ok(metrics.snapshot.map_or(0, |id| id.index))
     }
 
-    /// Purges the log behind the snapshot, keeping what `retention` asks for. `surplus` is the last index that must be
-    /// purged to meet the retention's byte limit.
+    /// Purges log entries that the snapshot covers, except those that `retention` keeps. `surplus` is the last index
+    /// that must be purged to meet the byte limit of `retention`.
     async fn purge(&self, retention: LogRetention, surplus: u64) {
         let Some(snapshot) = self.snapshot_index() else { return };
         let persisted = self.node.machine().persisted_applied().map_or(0, |id| id.index);

@@ -1,7 +1,7 @@
-//! Log retention behind a snapshot, so that a follower can catch up without a snapshot after a short absence.
+//! Decides how much log to keep behind a snapshot, so that a briefly absent follower can catch up from the log alone.
 //!
-//! Invariant: the log keeps at most `entries_kept` entries and about `bytes_kept` bytes. The size of entries from
-//! before the last restart is estimated and counted too, so that restarts do not let the log grow.
+//! Invariant: the log keeps at most `entries_kept` entries and about `bytes_kept` bytes. Entries written before the
+//! last restart count too, with an estimated size, so that restarts do not let the log grow.
 
 use std::collections::VecDeque;
 
@@ -11,7 +11,7 @@ use tally::units;
 /// Number of samples that `Marks` keeps per `bytes_kept` bytes of log.
 const MARKS: u64 = 64;
 
-/// Entries sampled for the estimate.
+/// Number of entries that `estimate` reads.
 const SAMPLES: u64 = 128;
 
 /// Estimates the log size up to `applied` from evenly spaced entries. Returns pairs of index and cumulative bytes.

@@ -17,13 +17,13 @@ use crate::local::LocalNode;
 use crate::quorum::is_majority;
 use crate::runtime::{self, Instant};
 
-/// How long a draining follower waits for a known leader.
+/// How long a draining follower waits until a leader is known.
 const DRAIN_LEADER_DEADLINE: Duration = Duration::from_secs(5);
 
-/// Election timeouts without a leader after which a drained node may resume.
+/// A drained node may resume after this many election timeouts without a leader.
 const LEADERLESS_ELECTIONS: u64 = 10;
 
-/// Consecutive checks that must find no leader.
+/// Number of consecutive checks that must find no leader before a drained node resumes.
 const LEADERLESS_ROUNDS: u32 = 10;
 
 /// The time of the last message from a leader, whether or not Raft accepted the message.
@@ -83,8 +83,9 @@ impl<E: Engine> Drain<E> {
         leader
     }
 
-    /// Resumes a drained node if a majority is reachable but has no leader: this node may be the only one with the
-    /// whole log. Needs several consecutive checks, because one silent period may be a stall of this node.
+    /// Ends this node's drain if a majority is reachable but has no leader, because this node may be the only one with
+    /// the whole log. Several consecutive checks must agree, because a stall of this node can also look like a silent
+    /// leader.
     pub(crate) fn end_drain_without_leader(&self) {
         let timers = self.node.settings().timers;
         let timeout = Duration::from_millis(LEADERLESS_ELECTIONS * timers.election_max_ms);

@@ -29,7 +29,7 @@ use crate::{quorum, runtime};
 
 /// Longest time that proposals are held while the successor catches up.
 const HOLD: Duration = Duration::from_millis(50);
-/// Leadership is not transferred to a requested node that lags by more entries than this.
+/// Maximum number of entries by which a requested successor may lag. Above it, the transfer is refused.
 pub const LAG_ENTRIES_MAX: u64 = 1_000;
 
 /// A guard that delays new proposals until the guard is dropped.
@@ -116,7 +116,7 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 
     /// Chooses the successor. Returns `None` if this node has lost leadership. Waits up to three election timeouts for
-    /// a candidate, because one that has just started may not answer yet.
+    /// a candidate to answer, because a node that has just started might not answer yet.
     async fn successor(&self, to: Option<NodeId>) -> Result<Option<NodeId>, OperateError> {
         let timers = self.node.settings().timers;
         let timeout = Duration::from_millis(3 * timers.election_max_ms);
@@ -158,9 +158,9 @@ impl<E: Engine> LeaderTransfer<E> {
             .any(|id| wanted(id) && silent(id) && self.eligibility.unfit(NodeId(id)).is_none())
     }
 
-    /// This node and the peers that acknowledged a heartbeat sent within the minimum election timeout. That time spans
-    /// at least three heartbeats, so a peer that missed them all is stopping or still starting. A peer without a
-    /// control connection is left out too: a transfer is announced only once, and would not reach that peer.
+    /// Returns this node and the peers that acknowledged a heartbeat sent within the minimum election timeout. That
+    /// time spans at least three heartbeats, so a peer that missed them all is stopping or still starting. Peers
+    /// without a control connection are omitted: the transfer message is sent only once, and would not reach them.
     pub(crate) fn answering(&self, metrics: &RaftMetrics) -> BTreeSet<u64> {
         let within = Duration::from_millis(self.node.settings().timers.election_min_ms);
         let mut answering = self.followers.within(metrics.current_term, within);
@@ -223,8 +223,9 @@ impl<E: Engine> LeaderTransfer<E> {
 }
 
 /// Ends a leadership transfer that the successor has not completed within an election timeout. In openraft, the old
-/// leader ends a transfer only by standing for election. An unfit node must not stand, so it would remain leader and
-/// refuse all proposals. This node therefore votes for the successor in the next term, and so becomes a follower.
+/// leader ends a transfer only by standing for election. A node that must not lead cannot stand, so it would remain
+/// leader and refuse all proposals. This node therefore votes for the successor in the next term, and so becomes a
+/// follower.
 async fn step_down_after_transfer<E: Engine>(
     transfer: Weak<LeaderTransfer<E>>,
     led: store::Vote,
@@ -240,7 +241,8 @@ async fn step_down_after_transfer<E: Engine>(
     let last_log_id = transfer.node.log().state().last.map(raft_log_id);
     let request =
         VoteRequest { vote: raft_vote(vote), last_log_id, leadership_transfer_from: Some(raft_vote(led)) };
-    // Refused when this node has voted in that term or in a later one. Fails only when this node stops.
+    // The vote is refused if this node has already voted in the next term or a later one. The call fails only when this
+    // node stops.
     if transfer.raft.vote(request).await.is_ok_and(|response| response.vote_granted) {
         tracing::warn!(
             successor = successor.0,

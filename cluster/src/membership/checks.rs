@@ -17,7 +17,7 @@ use crate::{quorum, runtime};
 /// Longest wait for a new voter to fetch the log and attachments. Shorter than the timeout of the whole change, so that
 /// the caller gets a specific error instead of a timeout.
 const CATCH_UP_MAX: Duration = Duration::from_secs(20);
-/// Entries that a learner may be behind when it is promoted.
+/// Maximum number of entries by which a learner may lag when it is promoted.
 const PROMOTE_LAG_ENTRIES_MAX: u64 = 1_000;
 /// Interval between checks of a new voter's attachments.
 const ATTACHMENTS_PAUSE: Duration = Duration::from_millis(500);
@@ -137,7 +137,7 @@ impl<E: Engine> Membership<E> {
         };
         let waited = self.raft.wait(Some(CATCH_UP_MAX)).metrics(caught_up, "learner caught up").await;
         waited.map(drop).map_err(|_| {
-            // Not `Unavailable`: the client would retry at once and finally report only a timeout.
+            // Do not return `Unavailable` here: the client would retry at once, and in the end report only a timeout.
             OperateError::Precondition(texts::learner_behind(id.0))
         })
     }

@@ -30,7 +30,7 @@ use crate::settings::EDGES_MAX;
 use crate::types::{members, next_voters, voters};
 
 const CHANGE_DEADLINE: Duration = Duration::from_secs(30);
-/// Fewest voters that tolerate the loss of one.
+/// Minimum number of voters with which the cluster survives the loss of one voter.
 const SAFE_VOTERS_MIN: usize = 3;
 
 /// Executes an operator's changes on the leader, or forwards them to it.
@@ -142,7 +142,8 @@ impl<E: Engine> Membership<E> {
             return Err(OperateError::Precondition(texts::replacement_votes(new.0, old.0)));
         }
         if !removes_old && !adds_new && membership.get_joint_config().len() == 1 {
-            // A retry of a completed replacement. An intervening change may have left the old voter as a learner.
+            // The replacement is already complete, so this is a retry. Another change in between may have left the old
+            // voter as a learner.
             return self.remove_learner(&basis, old).await;
         }
         // Check all configurations: a voter whose removal was interrupted still votes, and may be replaced.
@@ -183,7 +184,8 @@ impl<E: Engine> Membership<E> {
         if !voters(membership).contains(&id.0) {
             return self.remove_learner(&basis, id).await;
         }
-        // After an interrupted removal, `next_voters` already lacks the voter. It still votes until a retry succeeds.
+        // After an interrupted removal, the voter is already absent from `next_voters`, but it still votes until a
+        // retry succeeds.
         let mut target = next_voters(membership);
         target.remove(&id.0);
         if target.is_empty() {

@@ -30,8 +30,8 @@ impl<E: Engine> Proposals<E> {
         };
         let configurations = self.node.configurations();
         let mut refusals = Vec::with_capacity(items.len());
-        // The forms for which an item was refused. Later items for these forms depend on the refused one, so the rules
-        // would refuse them permanently. Refuse them here instead, with a retryable error.
+        // Forms that already have a refused item. Later items for such a form depend on the refused item, so the state
+        // machine would refuse them permanently. Refuse them here instead, with a retryable error.
         let mut waiting = BTreeSet::new();
         for item in &mut items {
             let form = rule::form(item);

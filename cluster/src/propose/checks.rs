@@ -37,7 +37,8 @@ impl<E: Engine> WriteChecks<E> {
         Self { node, fitness, disk, reads }
     }
 
-    /// Returns how the attempt ends if the proposal must not be written, or `None` if it may.
+    /// If the proposal must not be written, returns the outcome of the attempt. Returns `None` if the proposal may be
+    /// written.
     pub(super) async fn refuse(&self, proposal: &Proposal, deadline: Instant) -> Option<Attempt> {
         if self.fitness.has(Obstacle::Clock) {
             // Leadership is moving to a node with a correct clock.
@@ -49,7 +50,8 @@ impl<E: Engine> WriteChecks<E> {
         if self.node.apply_lag() > APPLY_LAG_ENTRIES_MAX {
             return Some(Attempt::Refused(ProposeError::Overloaded));
         }
-        // The proposing node collected the holders. The leader decides whether they are a majority.
+        // The proposing node has listed the nodes that hold the attachments. The leader decides whether those nodes are
+        // a majority.
         let configurations = LazyCell::new(|| self.node.configurations());
         let mut referencing = proposal.items.iter().filter(|item| rule::attachment_refs(item).is_some());
         let writes_to_bucket = LazyCell::new(|| self.node.storage().writes_to_bucket());

@@ -1,7 +1,7 @@
-//! Passes proposals to Raft in groups. A group shares its appends, flushes and apply round.
+//! Passes proposals to Raft in groups. The proposals of a group are appended, flushed and applied together.
 //!
-//! Invariant: a proposal that finds Raft idle enters at once. Otherwise it waits until the group before it is applied, but
-//! at most [`GROUP_WAIT_MS_MAX`].
+//! Invariant: if Raft is idle, a proposal is passed on at once. Otherwise it waits until the previous group is applied,
+//! but at most [`GROUP_WAIT_MS_MAX`].
 
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ struct QueuedWrite {
     committed: Committed,
 }
 
-/// The queue that feeds Raft. Its task ends when this is dropped or Raft stops.
+/// The queue that feeds Raft. Its background task ends when this value is dropped or Raft stops.
 pub(super) struct Gatherer(mpsc::Sender<QueuedWrite>);
 
 impl Gatherer {
@@ -37,7 +37,7 @@ impl Gatherer {
         Self(sender)
     }
 
-    /// Writes one entry. Returns its index and answers, or how the attempt ended instead.
+    /// Writes one entry. Returns its index and answers. On failure, returns the outcome of the attempt.
     pub(super) async fn write(&self, proposal: ProposalBytes) -> Result<(u64, Vec<Answer>), Attempt> {
         let (responder, committed, answered) = ProgressResponder::new();
         self.0.try_send(QueuedWrite { proposal, responder, committed }).map_err(|error| match error {

@@ -38,7 +38,7 @@ use crate::settings::PROPOSE_DEADLINE_MS;
 use crate::skew::ClockSkew;
 use crate::types::ProposalBytes;
 
-/// Longest wait for a leader change between two attempts.
+/// Maximum time to wait for a leader change before the next attempt.
 const RETRY: Duration = Duration::from_millis(25);
 
 type Results = Vec<Result<Answer, ProposeError>>;
@@ -166,8 +166,8 @@ impl<E: Engine> Proposals<E> {
         let mut maybe_written = false;
         let mut changes = self.node.watch_server_metrics();
         loop {
-            // Mark the current value as seen. A new receiver reports it as a change, which would skip the pause between
-            // attempts.
+            // Mark the current metrics as seen. Otherwise the new watch receiver would report them as a change, and the
+            // pause between attempts would be skipped.
             changes.changed().now_or_never();
             let attempt = match self.node.leader() {
                 Some(leader) if leader == self.node.id() => self.write_here(proposal, deadline).await,
@@ -182,7 +182,7 @@ impl<E: Engine> Proposals<E> {
                 Attempt::Refused(error) => return Err(error),
                 Attempt::Unknown if !may_repeat || !may_forward => return Err(ProposeError::Unknown),
                 Attempt::Unknown => maybe_written = true,
-                // The forwarding node finds the new leader itself.
+                // These items were forwarded here. Their sender finds the new leader itself.
                 Attempt::NotWritten if !may_forward && !self.admission.is_held() => {
                     return Err(ProposeError::NoLeader);
                 }
@@ -199,8 +199,8 @@ impl<E: Engine> Proposals<E> {
 
     /// On the leader: stamps the proposal with this node's id and time, and writes it to Raft.
     async fn write_here(&self, proposal: &mut Proposal, deadline: Instant) -> Attempt {
-        // Queue first, so that the checks below are current when the entry enters Raft. System and operator entries
-        // skip the queue: they are few, and queued writes may depend on them.
+        // Wait in the queue first, so that the checks below are still valid when the entry enters Raft. System and
+        // operator entries skip the queue: they are few, and queued writes may depend on them.
         let _slot = match proposal.header.principal {
             Principal::System | Principal::Operator => None,
             Principal::Session { .. } | Principal::Sms { .. } | Principal::Public => {
@@ -237,7 +237,7 @@ impl<E: Engine> Proposals<E> {
     }
 }
 
-/// The outcome of an item of the system principal. A refusal by the rules is an error.
+/// Converts the result of a system command into its outcome. A refusal by the rules is an error.
 pub(crate) fn system_outcome(result: Result<Answer, ProposeError>) -> Result<Outcome, OperateError> {
     let message = |error| match error {
         ProposeError::NoLeader => texts::write_no_leader(),

@@ -1,7 +1,7 @@
 //! Confirms for a linearizable read that a majority still follows this leader.
 //!
-//! Invariant: only responses to requests sent after the read arrived count. openraft's own confirmation also counts
-//! responses to appends. It matches them by index and assumes one response per request, but `rpc::pacing` drops
+//! Invariant: a response counts only if its request was sent after the read arrived. openraft's own confirmation also
+//! counts responses to appends. It matches them by index and assumes one response per request, but `rpc::pacing` drops
 //! requests and `rpc::batch` splits them. So openraft could mistake an old response for a new one: a leader that was
 //! deposed during a pause could resume, read the responses from before the pause, and consider itself confirmed.
 

@@ -1,4 +1,5 @@
-//! Local, bounded-staleness and linearizable reads. Linearizable reads share rounds: one read index request each.
+//! Local, bounded-staleness and linearizable reads. Linearizable reads are batched into rounds, and each round requests
+//! the read index once.
 //!
 //! Invariant: a linearizable read joins only a round that has not started, because a started round may have asked the
 //! leader before the read arrived. If no leader confirms in time, the read fails. It never falls back to local data.
@@ -38,7 +39,7 @@ pub enum ReadMode {
     Linearizable,
 }
 
-/// Most concurrent rounds. Two, so that one stuck round does not block all reads.
+/// Maximum number of concurrent rounds. With two, one stuck round does not block all reads.
 const ROUNDS_MAX: usize = 2;
 const ROUND_DEADLINE: Duration = Duration::from_secs(1);
 /// Wait between two attempts when there is no leader.
@@ -100,7 +101,7 @@ impl<E: Engine> Reads<E> {
             if !self.wait_applied(wanted, deadline).await {
                 return Err(ReadError::BehindIndex { wanted, applied: self.node.applied_index() });
             }
-            // The wait for the index may have exceeded the allowed age.
+            // The state may have become too old during the wait for `min_index`.
             if let ReadMode::Bounded { max_age_ms } = mode {
                 self.check_age(max_age_ms)?;
             }
@@ -171,7 +172,8 @@ impl<E: Engine> Reads<E> {
         self.is_followed(read.term).await.then_some(read.index)
     }
 
-    /// Serves a follower's request from the leader's own rounds, so that many reads share one confirmation.
+    /// Returns a read index for a follower. The request joins one of the leader's own rounds, so that many reads share
+    /// one confirmation.
     pub(crate) async fn read_index_for_peer(self: &Arc<Self>) -> Option<u64> {
         if self.node.is_leader() { self.join_round().await } else { None }
     }

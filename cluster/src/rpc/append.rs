@@ -174,7 +174,7 @@ struct Pipeline {
 }
 
 impl Pipeline {
-    /// Runs until the next answer, the end, or a failure.
+    /// Runs until the next response arrives, the input ends, or the stream fails.
     async fn step(mut self) -> Option<(Output, Option<Self>)> {
         loop {
             if self.in_flight.is_empty() {
@@ -253,8 +253,8 @@ impl Pipeline {
         let (sent, pulse) = (AppendInfo::of(&request), self.session.pulse());
         let frame = wire::append::encode_request(&Append { request, pulse });
         self.in_flight.push_back(AppendInfo { bytes: frame.len(), ..sent });
-        // The channel's capacity equals the window, so it is full only if the connection is stuck. The deadline then
-        // ends the session.
+        // The channel's capacity equals the limit on appends in flight, so the channel is full only if the connection
+        // is stuck. The response timeout then ends the session.
         if self.sender.as_ref().is_none_or(|sender| sender.try_send(frame).is_err()) {
             self.sender = None;
         }

@@ -21,9 +21,10 @@ const ENTRY_BYTES: usize = 64;
 
 /// A response that takes longer than this means that the appends in flight saturate the link.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(600);
-/// Rate that timeouts assume while the append size limit is at its maximum: 40 Mbit/s.
+/// Link speed (40 Mbit/s) used to compute timeouts while the append size limit is at its maximum.
 const FAST_BYTES_PER_MS: usize = 5_000;
-/// Rate that timeouts assume after a failure or a slow response has lowered the append size limit: 400 kbit/s.
+/// Link speed (400 kbit/s) used to compute timeouts once a failure or a slow response has lowered the append size
+/// limit.
 const SLOW_BYTES_PER_MS: usize = 50;
 /// Longest transfer time that is allowed at the slow rate. The keep-alive ends a silent connection by then anyway.
 const SLOW_TIME_MAX: Duration = Duration::from_secs(2);
@@ -51,7 +52,7 @@ impl BatchLimit {
         }
     }
 
-    /// Adjusts the limit after an append of `bytes` was answered in `took`.
+    /// Adjusts the limit after a response. `bytes` is the append's size, and `took` is its response time.
     pub(crate) fn answered(&self, bytes: usize, took: Duration) {
         let limit = self.bytes();
         let next = if bytes * 2 < limit {

@@ -1,6 +1,6 @@
 //! Detects a clone: a second process that runs with the data and certificate of a member.
 //!
-//! Each process draws a random id, called its "run", and sends it with greetings and their answers. The process at the
+//! Each process draws a random run id, and sends it in every greeting and every response to one. The process at the
 //! member's address is the original.
 //!
 //! Invariant: a restart is never mistaken for a clone. A process counts as a clone only if the original answers between

@@ -70,7 +70,7 @@ struct State {
     address: String,
     sender: Option<Sender>,
     connecting: Option<Connecting>,
-    /// Consecutive failed attempts, counted only as far as they lengthen the backoff.
+    /// Number of consecutive failed connect attempts. Capped once the backoff has reached its maximum.
     failures: u32,
     /// The end of the backoff, and the error of the last attempt. Calls fail with that error until the backoff ends.
     retry_at: Option<(Instant, PeerError)>,
@@ -105,7 +105,7 @@ impl Link {
         &self.peer
     }
 
-    /// Whether this is the link to that member in its present incarnation.
+    /// Whether this link connects to `peer`: both the id and the incarnation must match.
     pub(crate) fn is_to(&self, peer: &Member) -> bool {
         self.peer.id == peer.id && self.peer.incarnation == peer.incarnation
     }
@@ -134,7 +134,7 @@ impl Link {
         unanswered.record(result.unwrap_or(Err(PeerError::Timeout)))
     }
 
-    /// Like [`Self::call`], but cancelling it before the deadline does not count as an unanswered call.
+    /// Like [`Self::call`], but a call that is cancelled before the deadline does not count as unanswered.
     pub(crate) async fn ask(
         &self,
         route: Route,

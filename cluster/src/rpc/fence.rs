@@ -24,7 +24,7 @@ struct Acknowledgements {
 }
 
 impl Acknowledgements {
-    /// The index that the peer must have.
+    /// The index up to which the peer must have all entries.
     const fn floor(&self, term: u64) -> u64 {
         if self.term == term && self.acknowledged > self.committed {
             self.acknowledged
@@ -53,7 +53,8 @@ impl Fence {
         mark.committed = mark.committed.max(index.min(committed));
     }
 
-    /// Records that a peer denies having `index` in `term`. Returns the lost index if this newly fences the peer.
+    /// Records that a peer reported in `term` that it lacks the entry at `index`. Returns the lost index if this call
+    /// fences the peer.
     pub(crate) fn denied(&self, peer: &Member, term: u64, index: u64) -> Option<u64> {
         let mut marks = self.0.lock();
         let mark = marks.get_mut(&(peer.id, peer.incarnation))?;
@@ -64,7 +65,7 @@ impl Fence {
         None
     }
 
-    /// Whether a peer is fenced, and the index it lost.
+    /// The index that a fenced peer lost, or `None` if the peer is not fenced.
     pub(crate) fn lost(&self, peer: &Member) -> Option<u64> {
         self.0.lock().get(&(peer.id, peer.incarnation))?.lost
     }

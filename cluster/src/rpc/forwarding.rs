@@ -149,7 +149,8 @@ impl Stream {
         Ok(())
     }
 
-    /// Delivers the next group's responses. With nothing in flight it only notices the end of the stream. Cancel safe.
+    /// Delivers the next group's responses. If no group is in flight, this call only detects the end of the stream.
+    /// Cancel safe.
     async fn receive(&mut self) -> Result<(), PeerError> {
         let frame = match self.in_flight.front() {
             None => self.responses.next().await,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counts sent heartbeats, and those still unanswered when the next was due.
+/// Counts all sent heartbeats, and separately those still unanswered when the next was due.
 #[derive(Debug, Default)]
 pub(crate) struct Heartbeats {
     sent: AtomicU64,

@@ -115,8 +115,8 @@ impl LocalIdentity {
     }
 }
 
-/// The highest epoch that a voter of this cluster has reported. The history of a lower epoch is abandoned, and its
-/// nodes must stop.
+/// The highest epoch that a voter of this cluster has reported. Any lower epoch is abandoned, and nodes that are still
+/// in one must stop.
 #[derive(Debug, Default)]
 pub(crate) struct NewestEpoch(AtomicU64);
 

@@ -20,7 +20,7 @@ pub(super) type Requests = Pin<Box<dyn Stream<Item = Request> + Send>>;
 
 /// Time between two updates of the commit index under a steady stream of writes.
 const INTERVAL: Duration = Duration::from_millis(4);
-/// Consecutive appends after which writes count as a steady stream.
+/// Number of consecutive appends after which writes count as a steady stream.
 const STREAK_MIN: u32 = 16;
 /// Longest gap between two appends of a steady stream.
 const GAP_MAX: Duration = Duration::from_millis(20);
@@ -31,8 +31,8 @@ struct Pacer {
     entries_at: Option<Instant>,
     /// The commit index that the follower has, and when it was sent.
     sent: Option<(Option<RaftLogId>, Instant)>,
-    /// A held-back empty append with a newer commit index, and when it is due. It is dropped if entries carry the index
-    /// first.
+    /// A delayed empty append that carries a newer commit index, and when it is due. It is dropped if an append with
+    /// entries delivers that index first.
     owed: Option<(Request, Instant)>,
 }
 
@@ -101,7 +101,7 @@ mod tests {
         raft_log_id(store::LogId { term: 1, index })
     }
 
-    /// The append of an entry, and then that of its commit index.
+    /// Two appends: the first carries the entry at `index`, and the second commits it.
     fn appends(index: u64) -> [Request; 2] {
         let (vote, before) =
             (raft_vote(store::Vote { term: 1, node: 1, committed: true }), index.checked_sub(1).map(id));
@@ -117,7 +117,7 @@ mod tests {
         ]
     }
 
-    /// Sends 100 writes at this interval. Returns the number of appends that the follower gets.
+    /// Sends 100 writes, `gap` apart. Returns the number of appends that the follower gets.
     async fn appends_sent(gap: Duration) -> usize {
         let (sender, mut receiver) = mpsc::channel(1);
         let mut output =

@@ -1,7 +1,8 @@
 //! Sends a snapshot in three steps: offer the manifest, send the missing chunks, finish.
 //!
-//! Invariant: the receiver reports what it already has, so a broken transfer resumes. The sender continues after it
-//! loses leadership, because the next leader's snapshot has other files, so its transfer would start from zero.
+//! Invariant: the receiver reports what it already has, so a broken transfer resumes. The sender continues even after
+//! it loses leadership. The next leader's snapshot has different files, so a transfer from that leader would start from
+//! zero.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +31,7 @@ const FINISH_DEADLINE: Duration = Duration::from_mins(10);
 
 /// Initial and minimum chunk size.
 const CHUNK_BYTES_MIN: usize = 16 * 1024;
-/// Longest time that a chunk should occupy the link. Pings queue behind it and time out after a second.
+/// Maximum number of consecutive retries of a broken transfer without progress.
 const CHUNK_TIME_MAX: Duration = Duration::from_millis(300);
 /// Most retries of a broken transfer that make no progress.
 const RETRIES_MAX: u32 = 10;
@@ -40,10 +41,12 @@ const NEED_INTERVAL: Duration = Duration::from_secs(5);
 
 type Response = SnapshotResponse<TypeConfig>;
 
-/// The receiver's refusal while another node sends it a snapshot. Peers compare this text.
+/// The receiver's refusal while another node is sending it a snapshot. Senders recognise this refusal by its exact
+/// text.
 pub(crate) const OTHER_SENDER: &str = "another node is sending a snapshot";
 
-/// Sends a snapshot until it is installed. If this future is dropped, the transfer continues while `may_continue` holds.
+/// Sends a snapshot until it is installed. If this future is dropped, the transfer continues while `may_continue`
+/// returns true.
 pub(crate) async fn send<E: Engine>(
     link: Arc<Link>,
     transfer: Transfer,

@@ -1,5 +1,5 @@
-//! Outgoing snapshot transfers: one at a time and rate limited. Each transfer places a hold on the log, which keeps the
-//! entries that the receiver will need from being purged.
+//! Outgoing snapshot transfers: one at a time and rate limited. Each transfer places a hold on the log, so that the
+//! entries that the receiver will need are not purged.
 //!
 //! Invariant: a hold lasts until the receiver has caught up with the sender's current snapshot. It ends early, with a
 //! logged error, after half an hour without progress, or when the receiver is four million entries behind (about a
@@ -22,7 +22,7 @@ const TRANSFERS_MAX: usize = 1;
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
 /// Longest time that the log is held for a receiver that makes no progress.
 const HOLD_MAX: Duration = Duration::from_mins(30);
-/// Most log entries that are kept for one receiver.
+/// Maximum number of log entries kept for one receiver.
 const HOLD_ENTRIES_MAX: u64 = 4_000_000;
 /// After this time, a running transfer logs its rate and its estimated remaining time.
 const SLOW_AFTER: Duration = Duration::from_secs(20);
@@ -37,25 +37,25 @@ struct LogHold {
     warned: bool,
 }
 
-/// Log holds, the concurrency limit and byte counters of snapshot transfers.
+/// State shared by all snapshot transfers: holds on the log, the concurrency limit and byte counters.
 pub(crate) struct Transfers {
     holds: Mutex<BTreeMap<NodeId, LogHold>>,
     slots: Arc<Semaphore>,
     stopped: watch::Sender<bool>,
     /// Rate limits for log lines, by receiver and topic.
     pub(crate) reminders: Reminders<(NodeId, &'static str)>,
-    /// Snapshot bytes sent, received, and already present when an offer was repeated.
+    /// Three counters of snapshot bytes: sent, received, and already present when a transfer resumed.
     sent: AtomicU64,
     received: AtomicU64,
     resumed: AtomicU64,
 }
 
-/// Bytes of snapshots since the start of this node.
+/// Snapshot traffic since this node started, in bytes.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct SnapshotBytes {
     pub sent: u64,
     pub received: u64,
-    /// Not transferred again, because an interrupted attempt had delivered them.
+    /// Bytes that were not transferred again, because an interrupted attempt had delivered them.
     pub resumed: u64,
 }
 
@@ -89,8 +89,9 @@ impl Transfers {
     pub(crate) async fn begin(self: &Arc<Self>, peer: NodeId, index: u64) -> Option<Transfer> {
         let fresh =
             LogHold { index, progress_at: runtime::now(), active: false, installed: false, warned: false };
-        // A repeated transfer keeps the peer's hold, including the timer. The hold moves to a new snapshot only if the
-        // peer made no progress, has installed the earlier snapshot, or has exceeded the hold's limits.
+        // A repeated transfer keeps the peer's hold, including its progress timer. The hold moves to the new snapshot's
+        // index only if the peer has made no progress, has installed the earlier snapshot, or has exceeded the hold's
+        // limits.
         let renew = |hold: &mut LogHold| {
             if hold.index != index && (!hold.active || hold.installed || hold.warned) {
                 *hold = fresh;
@@ -143,7 +144,7 @@ impl Transfers {
         self.received.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    /// Counts offered bytes that were already here.
+    /// Counts the bytes of an offered snapshot that this node already had.
     pub(crate) fn resumed(&self, bytes: u64) {
         self.resumed.fetch_add(bytes, Ordering::Relaxed);
     }
@@ -161,7 +162,8 @@ impl Transfers {
     }
 
     /// Advances each hold to its receiver's last index in `matched`. A hold ends if its receiver is not in `matched`.
-    /// It also ends once the receiver is past the index `snapshot`, because later entries are not purged anyway.
+    /// It also ends once the receiver is past `snapshot`, the current snapshot's index, because later entries are not
+    /// purged anyway.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };

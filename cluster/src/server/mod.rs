@@ -139,7 +139,8 @@ impl<E: Engine> PeerServer<E> {
         let envelope = Envelope::from_header(header)?;
         let known = self.node.member(envelope.from).map(|member| member.incarnation);
         let checked = self.node.peers().myself().check(&envelope, &certificate, known);
-        // A newer epoch stops this node. So accept one only from a voter whose header matches its certificate.
+        // A newer epoch stops this node, so trust the sender's epoch only if the sender is a voter whose header matches
+        // its certificate.
         let is_trusted = !certificate.edge && certificate.node == envelope.from;
         if let Err(IdentityError::Epoch { theirs, .. }) = checked
             && is_trusted

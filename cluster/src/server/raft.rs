@@ -50,7 +50,7 @@ impl<E: Engine> RaftHandlers<E> {
     pub(super) fn stream(self: &Arc<Self>, body: Incoming) -> PeerBody {
         let (answers, receiver) = mpsc::channel(APPENDS_IN_FLIGHT_MAX);
         let responder = Arc::clone(self);
-        // A pulse counts only after Raft has accepted its append.
+        // The leader's freshness data (`Pulse`) is used only after Raft has accepted the append that carried it.
         let pulse = Arc::new(Mutex::new(Pulse::default()));
         let (latest, reader) = (Arc::clone(&pulse), Arc::clone(self));
         let requests = futures_util::stream::unfold(Frames::new(body), move |mut frames| {
@@ -106,7 +106,8 @@ impl<E: Engine> RaftHandlers<E> {
     pub(super) async fn vote(&self, frame: Bytes) -> Result<Bytes, Refusal> {
         let frame = wire::vote::REQUEST.decode(frame)?;
         let request = if frame.transfer {
-            // Read the vote from Raft, because the metrics may lag. Raft compares it again when it handles the request.
+            // Read this node's vote from Raft, because the metrics may lag. Raft checks that vote again when it handles
+            // the request.
             let own = self.raft.with_raft_state(|state| *state.vote_ref()).await;
             frame.request_at(own.map_err(Refusal::unavailable)?)
         } else {

@@ -30,14 +30,15 @@ type Response = SnapshotResponse<TypeConfig>;
 
 /// Minimum time that a sender must be silent before another node may start a new transfer.
 const SILENCE_MIN: Duration = Duration::from_secs(3);
-/// The silence must also last this many election timeouts.
+/// The sender must also be silent for at least this many election timeouts.
 const SILENT_ELECTIONS: u64 = 10;
 
 /// The one transfer that this node accepts.
 struct IncomingTransfer<E: Engine> {
     sender: NodeId,
     active_at: Instant,
-    /// Each running request of the sender holds a clone of this `Arc`, so its count shows whether any is running.
+    /// Each running request of the sender holds a clone of this `Arc`, so the reference count shows whether a request
+    /// is running.
     requests: Arc<()>,
     /// `None` while a request works on the snapshot.
     snapshot: Option<IncomingSnapshot<E>>,
@@ -103,7 +104,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         Ok(offsets)
     }
 
-    /// Refuses snapshots while it is unknown which state is correct.
+    /// Refuses snapshots while the voters' states differ and none has a majority.
     fn refuse_while_split(&self) -> Result<(), String> {
         if self.equality.is_split() {
             return Err("states differ and none has a majority; nothing is installed".into());
@@ -150,9 +151,9 @@ impl<E: Engine> SnapshotReceiver<E> {
         installed.map_err(|error| error.to_string())
     }
 
-    /// The vote to install the snapshot with: the sender's, or that of a later leader. A snapshot holds only committed
-    /// entries, so every later leader could have sent it. Waits until a running election ends, because Raft would
-    /// discard the snapshot during one.
+    /// Returns the vote with which to install the snapshot: the sender's, or that of a later leader. A snapshot holds
+    /// only committed entries, so any later leader could have sent it. If an election is running, waits for it to end,
+    /// because Raft would discard the snapshot during an election.
     async fn vote_for_install(&self, sent: RaftVote) -> RaftVote {
         let decided = |metrics: &RaftMetrics| metrics.vote <= sent || store_vote(&metrics.vote).committed;
         let metrics = self.raft.wait(Some(self.silence_max())).metrics(decided, "a leader is known").await;

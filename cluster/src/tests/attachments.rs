@@ -120,7 +120,8 @@ async fn attachment_is_replicated_before_its_form_is_accepted() {
     for node in world.all().iter().filter(|node| stored.holders.contains(&node.settings().node)) {
         assert!(holds(node, id));
     }
-    // The leader refuses holders that are not a majority of the voters, whichever node lists them.
+    // The leader refuses an item unless the attachment's listed holders are a majority of the voters, even if a peer
+    // forwarded the item.
     for few in [&[][..], &[leader.settings().node.0], &[1, 8, 9], &[2, 2, 2]] {
         let results =
             leader.features().proposals.propose_forwarded(OFFICER, vec![report(2, &[id], few)]).await;

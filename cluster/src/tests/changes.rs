@@ -17,7 +17,7 @@ use crate::{Cluster, OperateError, Role, runtime};
 type Disk = StepDisk<MemoryDisk>;
 type Node = Cluster<StepEngine<MemoryDisk>>;
 
-/// Minimum number of durable steps of a change at which the test cuts the power. Each round tries one step.
+/// The test tries at least this many durable steps of a change, cutting the power at one step in each round.
 const STEPS_MIN: u64 = 5;
 /// Maximum number of steps that are tried. Later steps are unrelated to the change.
 const STEPS_MAX: u64 = 16;
@@ -68,7 +68,7 @@ async fn execute(node: &Node, operation: Operation, id: u64) -> Result<(), Opera
     }
 }
 
-/// Finds the leader without waiting for all nodes to agree: a removed node may keep running and never learn of it.
+/// Finds the leader without waiting for all nodes to agree: a removed node may keep running and never learn who leads.
 async fn find_leader(world: &World<Disk>, what: &str) -> Node {
     let mut leader = None;
     until(what, || {
@@ -86,7 +86,7 @@ async fn retry_until_done(world: &World<Disk>, operation: Operation, id: u64, wh
         match execute(&find_leader(world, what).await, operation, id).await {
             Ok(()) => return,
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,
-            // The others must first notice that the victim is back.
+            // The other nodes must first notice that the victim is back.
             Err(OperateError::Precondition(text))
                 if ["majority", "no answer", "has not caught up"]
                     .iter()
@@ -147,7 +147,7 @@ async fn interrupt(
     let coordinator = coordinator.unwrap();
     disk.steps.arm(step);
     let loss = run_until_power_loss(world, &disk, &coordinator, operation, id).await;
-    // Writes that the last response did not wait for may still be unflushed. Losing them is harmless.
+    // The victim may still have unflushed writes that the last response did not depend on. Losing them is harmless.
     world.kill(dies).await;
     // No task of the killed node may write once the power is back.
     until("the killed node unlocks its data", || disk.inner.lock().unwrap().is_some()).await;
@@ -217,7 +217,8 @@ async fn at_every_step(victim: Victim) {
             break;
         }
     }
-    // A leader flushes before it responds. A new node may flush before or after the response, so both cases count.
+    // A leader flushes before it responds. A new node may flush before or after the response, so a power loss at either
+    // time counts.
     let enough = match victim {
         Victim::Leader => losses,
         Victim::Newcomer => losses + losses_after,

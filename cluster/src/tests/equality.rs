@@ -12,7 +12,7 @@ use tally::row::{Row, RowKey};
 use super::harness::{TIMEOUT, World, settings, until, write};
 use crate::{Cluster, ReadError, ReadMode, Scrub, Settings};
 
-/// Key of the ledger row, `docs/developing/data-format.md`.
+/// Key of the ledger row; see `docs/developing/data-format.md`.
 const LEDGER: [u8; 1] = [0x10];
 
 /// Changes one letter of the ledger row on a stopped node's disk. The checksum stays valid, as it would after a
@@ -30,7 +30,7 @@ fn tamper(disk: &MemoryDisk) {
     engine.flush().unwrap();
 }
 
-/// Returns three nodes and the id of the one with a tampered row.
+/// Returns a cluster of three nodes, and the id of the node with a tampered row.
 async fn tampered(settings: impl Fn(u64) -> Settings) -> (World<MemoryDisk>, u64) {
     let world = World::of(3).await;
     for id in [1, 2, 3] {
@@ -48,7 +48,7 @@ async fn tampered(settings: impl Fn(u64) -> Settings) -> (World<MemoryDisk>, u64
     (world, wrong)
 }
 
-/// Writes an item, then a time mark, at which all nodes record their state hash.
+/// Writes an item and then a `Mark` command, which makes all nodes record their state hash.
 async fn point(world: &World<MemoryDisk>) {
     let leader = world.node(world.leader().await);
     write(&leader, world.item()).await;

@@ -44,7 +44,7 @@ async fn leader_with_wrong_clock_stops_leading_until_corrected() {
     clock.0.store(60_000, Ordering::Relaxed);
     let other = world.leader_of_others(id).await;
     until("its clock is known to be wrong", || node.clock_deviation_ms().is_some_and(|ms| ms > 50_000)).await;
-    // Writes through this node still succeed, stamped by another node.
+    // Writes through this node still succeed, because the new leader timestamps them.
     write(&node, world.item()).await;
     until("all see it as wrong", || world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
     assert_refused(world.node(other).transfer(Some(NodeId(id))).await, "clock");
@@ -144,7 +144,7 @@ async fn learner_with_outdated_release_is_never_promoted() {
     world.add_disk(id.0, MemoryDisk::new());
     let joined = world.start_release(settings(id.0), before).await;
     leader.add_member(member(id.0)).await.unwrap();
-    // The new node is never promoted, whether it reports its feature levels or stops before it can.
+    // The new node is never promoted, regardless of whether it reports its feature levels before it stops.
     let follower = NodeId(world.follower().await);
     for refused in [leader.promote(id).await, leader.replace(follower, id).await] {
         let refused = refused.unwrap_err();

@@ -116,7 +116,7 @@ async fn relay_one_way(mut from: ReadHalf<DuplexStream>, mut to: WriteHalf<Duple
             }
         }
         to.shutdown().await.ok();
-        // Drain the other end until it closes.
+        // Discard further data until the sending side closes.
         while parts.recv().await.is_some() {}
     };
     futures_util::future::join(reading, writing).await;
@@ -127,7 +127,7 @@ fn incarnation(id: u64) -> [u8; 16] {
 }
 
 pub(super) fn settings(id: u64) -> Settings {
-    // Slow enough that a loaded machine does not elect all the time.
+    // These timers are slow enough to avoid constant elections on a loaded machine.
     let timers = Timers { heartbeat_ms: 100, election_min_ms: 500, election_max_ms: 800 };
     let (bytes_max, bytes_kept) = (u64::MAX, u64::MAX);
     let log_retention = LogRetention { entries_max: 1_000_000, bytes_max, entries_kept: 10, bytes_kept };
@@ -145,7 +145,8 @@ pub(super) fn settings(id: u64) -> Settings {
     }
 }
 
-/// The newest feature level of the releases under test. The extra levels have no effect and exist only to be raised.
+/// The newest feature level that test nodes support. Levels above the real ones have no effect; they only let tests
+/// raise the level.
 pub(super) const LEVEL_NEWEST: u32 = 100;
 
 /// A failed flush stops the node instead of aborting the test process.
@@ -214,7 +215,7 @@ impl<D: Disk> World<D> {
         let members = world.disks.keys().map(|id| member(*id)).collect();
         let first = *world.disks.keys().next().unwrap();
         world.node(first).initialize(members, "Uji".into(), Vec::new()).await.unwrap();
-        // A heartbeat can name the leader before a follower has the membership.
+        // A follower can learn the leader from a heartbeat before it has the membership, so wait for all nodes.
         world.all_applied().await;
         world
     }
@@ -316,7 +317,7 @@ impl<D: Disk> World<D> {
         item_with_key(number)
     }
 
-    /// Waits until every running node has applied the longest log.
+    /// Waits until every running node has applied up to the highest log index among them.
     pub(super) async fn all_applied(&self) {
         until("the same index everywhere", || {
             let indexes: BTreeSet<u64> = self.all().iter().map(Cluster::applied_index).collect();
@@ -361,7 +362,7 @@ pub(super) fn assert_refused<T>(result: Result<T, OperateError>, why: &str) {
     assert!(matches!(&error, OperateError::Precondition(text) if text.english().contains(why)), "{error}");
 }
 
-/// The node id that an answer allocated.
+/// The newly allocated node id in `answer`.
 pub(super) fn number(answer: &Answer) -> u64 {
     let Outcome::NodeAllocated(id) = answer.outcome else { panic!("unexpected outcome {answer:?}") };
     id.0

@@ -140,7 +140,7 @@ async fn membership_change_with_invalid_node_id_is_refused() {
         (node.remove(NodeId(99), false).await, "never given out"),
         (node.replace(NodeId(99), others[0]).await, "never given out"),
         (node.replace(others[0], NodeId(99)).await, "not a member"),
-        // Replacing a voter with another voter would only remove the first.
+        // Replacing a voter with an existing voter is refused, because it would amount to a removal.
         (node.replace(others[0], others[1]).await, "votes already"),
         (node.replace(others[0], others[0]).await, "itself"),
         (node.promote(NodeId(99)).await, "not a member"),
@@ -158,7 +158,7 @@ async fn removed_or_replaced_leader_transfers_leadership_first() {
     let leader = world.leader().await;
     let term = world.node(leader).status().term;
     let other = world.node(world.follower().await);
-    // Sent to the leader itself, which responds after its own removal.
+    // This request goes to the leader itself, which responds after its own removal.
     world.node(leader).remove(NodeId(leader), false).await.unwrap();
     until("it is gone", || !other.status().members.iter().any(|member| member.member.id.0 == leader)).await;
     until("it follows another", || other.leader().is_some_and(|now| now != NodeId(leader))).await;
@@ -213,7 +213,7 @@ async fn change_planned_on_outdated_membership_is_refused() {
     let refused = leader.features().membership.change_members(&outdated, change(), true).await.unwrap_err();
     assert!(matches!(refused, OperateError::Unavailable(_)), "{refused}");
 
-    // Simulates another change between the two steps of a replacement: the old voter stays as a learner.
+    // Simulate a replacement that another change interrupted between its two steps: the old voter remains a learner.
     let basis = leader.features().membership.basis().await.unwrap();
     leader.features().membership.change_members(&basis, change(), true).await.unwrap();
     let is_member = || leader.status().members.iter().any(|member| member.member.id.0 == old);
@@ -254,7 +254,7 @@ async fn leader_is_reelected_after_transfer_to_dead_successor() {
     world.agree().await;
     let leader = world.node(world.leader().await);
     let others: Vec<_> = world.all().into_iter().filter(|node| !node.is_leader()).collect();
-    // No other node starts an election.
+    // Prevent the followers from starting an election.
     for node in &others {
         node.features().raft.runtime_config().elect(false);
     }
@@ -305,7 +305,8 @@ async fn restarted_follower_refuses_votes_during_leader_lease() {
     world.agree().await;
     let (leader, follower) = (world.leader().await, world.follower().await);
     let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
-    // The follower stops first, so that its stored vote names the leader. No heartbeat renews the lease afterwards.
+    // The follower stops first, so that its stored vote is still for the leader. No heartbeat renews the lease
+    // afterwards.
     for id in [follower, candidate, leader] {
         world.kill(id).await;
     }

@@ -8,7 +8,8 @@ use tally::command::Principal;
 use super::harness::{TIMEOUT, World, until, write};
 use crate::{Cluster, Settings};
 
-/// Stops a follower and purges the leader's log beyond it. Returns the follower's settings and last index.
+/// Stops a follower and purges the leader's log past the follower's last index. Returns the follower's settings and
+/// that index.
 async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
     let away = world.follower().await;
     let settings = world.node(away).settings().clone();
@@ -27,7 +28,7 @@ async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
     (settings, behind)
 }
 
-/// Builds a snapshot, and waits until the log is purged up to the entries that are kept.
+/// Builds a snapshot, and waits until the log is purged up to a few entries before the snapshot.
 async fn purge(node: &Cluster<MemoryEngine>) {
     let index = node.snapshot().await.unwrap();
     node.machine().flush().unwrap();

@@ -23,7 +23,7 @@ async fn only_client_writes_are_refused_when_most_disks_are_full() {
         async move { node.propose(CLIENT, vec![item]).await.pop().unwrap() }
     };
     submit(1).await.unwrap();
-    // On a disk this large, `Scarce` begins at 4 GiB of free space and `Critical` at 2 GiB.
+    // On this 100 GiB disk, `Scarce` begins at 4 GiB of free space and `Critical` at 2 GiB.
     fill(&world, 1, 3);
     fill(&world, 2, 3);
     until("two are scarce", || {

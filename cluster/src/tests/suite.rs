@@ -65,7 +65,7 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for Gapless<E> {
 
 struct Builder<D, F>(F, PhantomData<fn() -> D>);
 
-/// Keeps the directory of a disk until a test is over.
+/// Keeps an engine's temporary directory alive until the test ends.
 type Guard = Option<tempfile::TempDir>;
 
 impl<D, F> StoreBuilder<TypeConfig, LogStore<D::Engine>, Gapless<D::Engine>, Guard> for Builder<D, F>

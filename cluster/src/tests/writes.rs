@@ -109,7 +109,7 @@ async fn linearizable_read_on_any_node_sees_earlier_writes() {
             assert!(view.ledger().unwrap().next_node.0 > given, "round {round}");
         }
     }
-    // Concurrent reads share rounds and all succeed.
+    // Concurrent reads share read index requests, and all of the reads succeed.
     let node = world.node(world.follower().await);
     let reads = (0..200).map(|_| node.read(ReadMode::Linearizable, None));
     for view in futures_util::future::join_all(reads).await {

@@ -111,8 +111,8 @@ impl From<CallError> for Failure {
 }
 
 impl Client {
-    /// A client of the nodes at `endpoints` (URLs without path) that trusts the authority in `ca`. A call gives up
-    /// after `patience`, which is raised to at least one second.
+    /// Creates a client for the nodes at `endpoints` (URLs without path). It trusts the certificate authority in `ca`.
+    /// A call gives up after `patience`, which is raised to at least one second.
     pub fn new(
         endpoints: Vec<String>,
         ca: Option<&Path>,

@@ -13,7 +13,7 @@ use crate::password;
 use crate::target::{Listener, Target};
 use node_setup::context::Context;
 
-/// A cluster for a command that signs in.
+/// Options that select the cluster, for commands that sign in.
 #[derive(Clone, Debug, Args)]
 pub struct Connection {
     #[command(flatten)]
@@ -81,7 +81,7 @@ impl Connection {
     fn officers(&self) -> Result<Officers, Failure> {
         let Context { nodes, ca, admin, .. } = self.target.context(Listener::Officer)?;
         let endpoints = nodes.into_iter().map(|node| node.officer).collect();
-        // Ops listeners on loopback use plain HTTP; officer listeners always use TLS.
+        // A CA certificate is required: officer listeners always use TLS, unlike ops listeners on loopback.
         if ca.is_none() {
             return Err(Failure::usage(text!(
                 "sebutkan --cluster FILE, atau --officer URL --ca FILE --username NAME",

@@ -43,7 +43,8 @@ pub struct DownloadRequest<'w> {
     pub folder: &'w Path,
     /// Whether to keep the compressed bytes too.
     pub keep_gzip: bool,
-    /// Overall timeout. Some files take a node a long time to generate. Each node is tried at least once regardless.
+    /// Overall timeout, which must allow for files that are slow to generate. Each node is tried at least once, even
+    /// after the timeout.
     pub patience: Duration,
 }
 
@@ -143,7 +144,7 @@ impl Downloads {
                     Duration::ZERO
                 }
                 Err(AttemptError::Unreachable(cause)) => {
-                    // The node may hang, so later downloads start at the next one.
+                    // This node may be hung, so later downloads start at the next node.
                     self.preferred.store((position + 1) % self.endpoints.len(), Ordering::Relaxed);
                     why = format!("{base}: {cause}");
                     PAUSE

@@ -15,7 +15,7 @@ use tally::units;
 use crate::target::{Listener, Target};
 use crate::transport::HttpTransport;
 
-/// A cluster for an operator's command.
+/// Options that select the cluster, for operator commands.
 #[derive(Clone, Debug, Args)]
 pub struct Operator {
     #[command(flatten)]
@@ -37,8 +37,8 @@ impl Operator {
     pub fn transport(&self) -> Result<Arc<HttpTransport>, Failure> {
         let context = self.target.context(Listener::Ops)?;
         let identity = context.certificate.as_deref().zip(context.key.as_deref());
-        // Without a client certificate, use only `--ca`. Plain HTTP needs no CA certificate, and this user may be
-        // unable to read the context's CA file.
+        // Without a client certificate, take the CA only from `--ca`, not from the context. Plain HTTP needs no CA
+        // certificate, and this user may be unable to read the context's CA file.
         let ca = if identity.is_some() { context.ca.as_deref() } else { self.target.named_authority() };
         if identity.is_some() && ca.is_none() {
             return Err(Failure::usage(text!(

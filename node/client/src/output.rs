@@ -12,7 +12,7 @@ use node_setup::text;
 use parking_lot::Mutex;
 use serde::Serialize;
 
-/// Most notes that are kept for the JSON output.
+/// Maximum number of notes kept for the JSON output.
 const NOTES_MAX: usize = 100;
 /// Interval between progress lines when there is no terminal.
 const LINE_INTERVAL: Duration = Duration::from_secs(10);
@@ -98,8 +98,8 @@ impl Output {
     }
 }
 
-/// A progress bar on standard error. Without a terminal it writes a line at intervals, so a short job writes none.
-/// `total` of `None` shows a counter.
+/// A progress bar on standard error. Without a terminal, it prints a progress line at intervals instead, so a short job
+/// prints nothing. If `total` is `None`, it shows a counter.
 pub fn progress(total: Option<u64>) -> ProgressBar {
     let bar = progress_with_figures(total, "{human_pos}/{human_len} {per_sec:0} {eta} {msg}");
     if bar.is_hidden() {

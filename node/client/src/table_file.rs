@@ -7,7 +7,7 @@ use node_setup::messages::{Language, language};
 use node_setup::text;
 use table::{Cause, Fault, Input, Row, Shape, Table};
 
-/// Most errors that one failure message lists.
+/// Maximum number of errors listed in one failure message.
 const FAULTS_MAX: usize = 20;
 
 /// An open table. It can be read more than once.
@@ -71,7 +71,7 @@ impl TableFile {
         shape.header(&self.input)
     }
 
-    /// Notes on the sheets and columns that this shape ignores.
+    /// Returns notes that tell the operator which sheets and columns are ignored when the file is read with `shape`.
     pub fn notes(&self, shape: &Shape) -> Vec<String> {
         let mut notes: Vec<String> = self.input.notes.iter().map(|note| localised(note).to_owned()).collect();
         if let Ok(table) = Table::open(&self.input, shape) {

@@ -28,7 +28,7 @@ pub fn fields(errors: Option<&[FieldError]>) -> String {
 
 /// Why a node is not ready.
 pub fn not_ready(node: &Cluster) -> Vec<String> {
-    // In English, keep the node's own lines, because they also name the failed check.
+    // In English, keep the node's original messages, because they also include the name of the failed check.
     let causes = node.not_ready_causes.iter().filter(|_| language() != Language::English);
     let texts = causes.map(|cause| translated(cause.as_ref())).chain(std::iter::repeat(None));
     node.not_ready.iter().zip(texts).map(|(line, text)| text.unwrap_or_else(|| line.clone())).collect()
@@ -43,7 +43,7 @@ pub fn unavailable(last: String, problem: Option<&ProblemBody>) -> String {
     }
 }
 
-/// Describes a rule that `form` breaks, with the values of the form fields that the flag points to.
+/// Describes the rule that `form` breaks according to `flag`. Includes the values of the form fields involved.
 pub fn flag(flag: &Flag, form: &Value) -> String {
     let english = match flag.rule.as_str() {
         _ if language() != Language::English => None,
@@ -71,8 +71,8 @@ pub fn flag(flag: &Flag, form: &Value) -> String {
     format!("{}: {english} ({}).", flag.rule, sum.into_iter().chain(boxes).collect::<Vec<_>>().join(", "))
 }
 
-/// The detail of a problem. The default advice is written for officers, so it may be replaced with advice for
-/// operators.
+/// The `detail` text of an error response. The default text is advice for officers, so it may be replaced with advice
+/// for operators.
 pub fn detail(problem: &ProblemBody) -> String {
     translated(problem.extra.cause.as_ref()).unwrap_or_else(|| match Code::parse(&problem.code) {
         Some(code) if code.advice() != problem.detail => problem.detail.clone(),

@@ -34,12 +34,12 @@ pub(super) fn by_largest_remainder(total: u64, weights: &[u64]) -> Vec<u64> {
     shares
 }
 
-/// A pseudo-random number that depends only on seed, name and purpose.
+/// A pseudo-random number that depends only on `seed`, `name` and `purpose`.
 pub(super) fn draw(seed: u64, name: u64, purpose: u64) -> u64 {
     let start = seed
         .wrapping_add(name.wrapping_mul(0x9e37_79b9_7f4a_7c15))
         .wrapping_add(purpose.wrapping_mul(0xd1b5_4a32_d192_ed03));
-    // Apply the splitmix64 finaliser twice, so that consecutive names give unrelated numbers.
+    // Apply the splitmix64 finaliser twice, so that consecutive values of `name` give unrelated results.
     mix(mix(start))
 }
 

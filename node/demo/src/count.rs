@@ -13,13 +13,14 @@ use super::register::{Province, RegisterStation};
 
 /// The default seed. Another seed gives other forms with the same provincial sums.
 pub(super) const SEED: u64 = 20_240_214;
-/// Most registered voters at a station, and therefore most ballots cast there (rule R17).
+/// Maximum number of registered voters at a station, and therefore of ballots cast there (rule R17).
 const REGISTERED_MAX: u64 = 300;
 /// Target maximum of valid votes, which leaves a margin for invalid ones.
 const VALID_MAX: u64 = 285;
 /// How far a station's size may lie from its province's mean, per mille.
 const SIZE_SPREAD_MAX: u64 = 350;
-/// Largest deviation of a candidate pair's share from its provincial share, per mille: by regency, village and station.
+/// Maximum random deviation of a candidate pair's vote share from its share in the province, per mille. One deviation
+/// each applies to the regency, the village and the station.
 const LEAN_REGENCY: u64 = 150;
 const LEAN_VILLAGE: u64 = 150;
 const LEAN_STATION: u64 = 100;
@@ -56,12 +57,13 @@ pub(super) struct ProvinceCount<'register> {
     province: &'register Province,
     seed: u64,
     totals: Votes,
-    /// The option that gets each station's remaining votes. It is the largest option, so the remainder is not negative.
+    /// Index of the option with the most votes. At each station it gets the votes left over by the other options.
+    /// Because it is the largest, that remainder is not negative.
     rest: usize,
     step: u64,
     start: u64,
     spread: u64,
-    /// Total weights of the stations' sizes and of each option's votes.
+    /// Sums over all stations: first of the size weights, then of each option's vote weights.
     size_whole: u64,
     lean_whole: Votes,
     /// Position in the iteration order. The fields below are the running sums up to this position.

@@ -11,7 +11,7 @@ const ARRIVAL: &str = include_str!("../../assets/arrival.csv");
 /// Seconds of election night in one step of the table.
 const STEP_S: u64 = 600;
 
-/// Arrivals up to the end of each step.
+/// The cumulative number of arrived forms at the end of each time step.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Curve {
     arrived: Vec<u64>,

@@ -42,7 +42,7 @@ pub(super) struct Marker {
     pub(super) base_port: u16,
     /// Password of [`ADMINISTRATOR`].
     pub(super) password: String,
-    /// Whether the nodes are fully created. After an interruption they are created again.
+    /// Whether creation of the nodes has finished. If it was interrupted, the next run recreates them.
     pub(super) made: bool,
 }
 
@@ -62,7 +62,7 @@ pub(super) struct Directory {
     /// The absolute path.
     pub(super) path: PathBuf,
     pub(super) mark: Marker,
-    /// The scanner address that overrides the nodes' settings, if any.
+    /// The address of a virus scanner, if any. It overrides the address in the nodes' settings.
     pub(super) scanner: Option<String>,
     /// Whether a release before 0.3.0 created the directory. Its node names then start at `node-0`.
     names_from_zero: bool,

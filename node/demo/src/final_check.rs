@@ -1,6 +1,7 @@
 //! The final check of a demo: compares every node's result with the expected one.
 //!
-//! Invariant: hashes are compared at one index only, the newest that most nodes reported.
+//! Invariant: state hashes are compared at a single log index, the one reported by the most nodes. On a tie the newest
+//! index is used.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +18,7 @@ const AGREE_MAX: Duration = Duration::from_secs(30);
 /// How long to wait for a node that does not respond.
 const ALL_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Limit for the hashes kept per node.
+/// Maximum number of state hashes kept per node.
 const HASHES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -51,9 +52,9 @@ impl FinalComparison {
     }
 }
 
-/// Polls until all nodes agree at one index. After `ALL_MAX` an agreeing majority is enough. After `AGREE_MAX` it
-/// returns the last responses. If the nodes agree on a sum other than `expected`, it recomputes `expected` by calling
-/// `revise`.
+/// Polls until all nodes agree at one log index. After `ALL_MAX`, it is enough that a majority agrees. After
+/// `AGREE_MAX`, returns the last responses even without agreement. If the nodes agree on a sum other than `expected`,
+/// calls `revise` to recompute `expected`.
 pub(super) async fn compare_nodes(
     remote: &Remote,
     expected: &mut Option<Votes>,

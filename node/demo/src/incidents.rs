@@ -26,7 +26,7 @@ pub(super) struct Incident {
     pub(super) paper: Form,
     /// The misread form that is sent first, if any.
     pub(super) misread: Option<Form>,
-    /// The SHA-256 of its uploaded picture.
+    /// The SHA-256 of the uploaded picture of the paper form.
     pub(super) picture: Option<String>,
 }
 
@@ -52,7 +52,7 @@ impl Incident {
         self.misread.as_ref().unwrap_or(&self.paper)
     }
 
-    /// Completes the form's first submission with a confirmation of the broken rule, a reason and the picture.
+    /// Adds three things to the form's first submission: a confirmation of the broken rule, a reason, and the picture.
     pub(super) fn reported(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             confirm: vec![if self.misread.is_some() { "R07" } else { "R12" }.to_owned()],

@@ -18,10 +18,10 @@ use tally::region::RegionCode;
 use super::apportion::{draw, draw_between};
 use super::count::{SEED, StationForm};
 
-/// Candidates per party list if the number of seats is unknown, and DPD candidates per province.
+/// Number of candidates on a party list when the number of seats is unknown, and number of DPD candidates per province.
 const LIST_LENGTH: u32 = 8;
 const DPD_CANDIDATES: u32 = 18;
-/// Thousands of votes for the DPR in 2024, by ballot number (decree KPU 360/2024).
+/// Each party's ballot number and its votes for the DPR in 2024, in thousands (decree KPU 360/2024).
 const PARTY_VOTES: [(u64, u64); 18] = [
     (1, 16_116),
     (2, 20_072),
@@ -42,7 +42,7 @@ const PARTY_VOTES: [(u64, u64); 18] = [
     (17, 5_879),
     (24, 643),
 ];
-/// Thousands of votes assumed for a local party of Aceh, which has no national figure.
+/// Assumed votes, in thousands, of a local party in Aceh. Such a party has no national result.
 const LOCAL_PARTY_VOTES: u64 = 5_000;
 /// A party with fewer national votes than this (in thousands) gets no random local variation, which could lift it over
 /// the electoral threshold.
@@ -59,7 +59,7 @@ pub(super) struct Legislature {
     pub(super) contests: Vec<Contest>,
     /// For each contest, the running sum of its options' popularity.
     weights: Vec<Vec<u64>>,
-    /// For each region, the positions in `contests` of the contests whose constituency lists that region.
+    /// Maps a region to the contests whose constituency lists that region. The values are indexes into `contests`.
     by_region: BTreeMap<RegionCode, Vec<usize>>,
 }
 

@@ -18,9 +18,9 @@ use super::register::Register;
 use super::remote::Remote;
 use super::screen::{Screen, figure};
 
-/// Definitions in one call.
+/// Maximum number of definitions in one request.
 const CHUNK: usize = 2_000;
-/// Contests in one call: about a megabyte.
+/// Maximum number of contests in one request. They take about a megabyte.
 const CONTESTS_CHUNK: usize = 50;
 const CALLS_MAX: usize = 6;
 /// Sends definitions concurrently and reports progress.
@@ -35,7 +35,7 @@ pub(super) struct Loader {
 }
 
 impl Loader {
-    /// A loader for `whole` rows, labelled `what` in the progress output.
+    /// Creates a loader. `whole` is the total number of rows, and `what` is their label in the progress output.
     fn new(remote: &Arc<Remote>, screen: &Screen, what: String, whole: u64) -> Self {
         Self {
             remote: Arc::clone(remote),
@@ -145,7 +145,7 @@ pub(super) async fn legislature(remote: &Remote, screen: &Screen) -> Result<(), 
     Ok(())
 }
 
-/// A station's definition. Its registered voters come from its form.
+/// Builds a station's definition. The number of registered voters is taken from the station's form.
 pub(super) fn entry(station: &StationForm) -> StationEntry {
     StationEntry {
         code: station.place.code.to_string(),

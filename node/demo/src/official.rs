@@ -7,13 +7,13 @@ use super::apportion::by_largest_remainder;
 use super::register::{BrokenAsset, Register};
 
 const OFFICIAL_RESULTS: &str = include_str!("../../assets/official-results.csv");
-/// Pairs on the ballot of 2024.
+/// Number of candidate pairs on the ballot of 2024.
 pub(super) const OPTIONS: usize = 3;
 
 /// Votes of each option, in the order of the ballot.
 pub(super) type Votes = [u64; OPTIONS];
 
-/// Official votes of each province of the register, in its order.
+/// The official votes of each province, in the order of `register.provinces`.
 pub(super) fn per_province(register: &Register) -> Result<Vec<Votes>, BrokenAsset> {
     let mut votes = vec![[0; OPTIONS]; register.provinces.len()];
     for (codes, row) in rows()? {
@@ -37,7 +37,8 @@ pub(super) fn per_province(register: &Register) -> Result<Vec<Votes>, BrokenAsse
     Ok(votes)
 }
 
-/// The provinces and votes of each row of the shipped table, except the national row.
+/// Parses the built-in table of official results. Returns each row's province codes and votes, and skips the national
+/// row.
 fn rows() -> Result<Vec<(Vec<u64>, Votes)>, BrokenAsset> {
     let mut rows = Vec::new();
     for line in OFFICIAL_RESULTS.lines().skip(1) {

@@ -26,7 +26,7 @@ const END_PERCENT: (u64, u64) = (70, 100);
 #[derive(Clone, Debug)]
 pub(super) struct Play<'register> {
     provinces: Vec<Lane<'register>>,
-    /// The provinces by when their next form is due.
+    /// A queue of the provinces, ordered by the due time of their next form.
     due: BinaryHeap<Reverse<(u64, usize)>>,
 }
 

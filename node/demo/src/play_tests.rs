@@ -93,7 +93,8 @@ fn generated_forms_add_up_to_official_result_for_any_seed() {
     let register = Register::shipped().unwrap();
     let official = official::per_province(&register).unwrap();
     for seed in [0, 1, 77, u64::MAX] {
-        // Jakarta has the closest race, Central Papua the fullest stations, abroad the smallest province list.
+        // Test three provinces: Jakarta (31) has the closest race, Central Papua (94) has the fullest stations, and 99
+        // holds the stations abroad.
         for (province, totals) in register.provinces.iter().zip(&official) {
             if ![31, 94, 99].contains(&province.code) {
                 continue;

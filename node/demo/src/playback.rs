@@ -32,7 +32,7 @@ use super::screen::{Screen, figure};
 use super::tour::Tour;
 use super::{faults, loader, real_rows};
 
-/// Limit for the incidents that get a picture.
+/// Maximum number of incidents that get a picture.
 const PICTURES_MAX: usize = 20;
 /// Interval between rounds of corrections. Misread forms stay held until the next round.
 const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);

@@ -17,7 +17,7 @@ use super::curve::Curve;
 use super::official::{self, Votes};
 
 const BATCH_FORMS_MAX: usize = 250;
-/// Limit for the stations that are queued and sorted together. An interrupted demo resends that whole group.
+/// Maximum number of stations that are queued and sorted as one group. An interrupted demo resends the whole group.
 const QUEUED_MAX: usize = 300_000;
 const BATCHES_MAX: usize = 6;
 /// Interval for checking the simulated clock.
@@ -38,7 +38,7 @@ pub(super) enum Ending {
 }
 
 pub(super) trait FormSink: Send + Sync + 'static {
-    /// Submits forms to the node selected by `turn`. Returns one outcome per form, in order, or none if the node did
+    /// Submits forms to the node selected by `turn`. Returns one outcome per form, in order, or `None` if the node did
     /// not respond.
     fn submit(&self, turn: usize, forms: &[StationForm]) -> impl Future<Output = Option<Vec<Ending>>> + Send;
 }
@@ -57,7 +57,7 @@ pub(super) struct PlayProgress {
     pub(super) per_second: u64,
     /// Simulated time on election day, in milliseconds since noon.
     pub(super) night_ms: u64,
-    /// Sum of the votes of all forms issued so far.
+    /// Sum of the votes of all forms taken from the iterator so far.
     pub(super) votes: Votes,
 }
 
@@ -79,7 +79,7 @@ pub(super) struct Player<C, F> {
     sink: Arc<C>,
     forms: F,
     pace: ArrivalSchedule,
-    /// Forms handed out so far.
+    /// Number of forms taken from the iterator so far.
     next: u64,
     /// Batches started so far. Each batch tries a different node first, in round-robin order.
     batches: usize,
@@ -92,7 +92,7 @@ pub(super) struct Player<C, F> {
 }
 
 impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
-    /// `whole` is the total number of forms. `done` is the number already stored, which the player skips.
+    /// `whole` is the total number of forms. The first `done` forms are already stored, and are skipped.
     pub(super) fn new(sink: Arc<C>, forms: F, pace: ArrivalSchedule, whole: u64, done: u64) -> Self {
         let mut player = Self {
             sink,

@@ -21,7 +21,7 @@ use super::directory::{Directory, unusable};
 /// How long a node may take to stop by itself.
 const STOP_MAX: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Limit for attempts to read a process's command line. After that the command line counts as empty.
+/// Maximum number of attempts to read a process's command line. After the last attempt it is treated as empty.
 const POLLS_MAX: usize = 2_000;
 
 /// The command that starts a node. It depends on neither the environment nor the working directory.
@@ -87,7 +87,7 @@ pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     pid_in_file(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
         let processes = fs::read_dir("/proc").ok()?.filter_map(Result::ok);
         let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        // Do not retry an empty command line, because every kernel thread has one. This can miss a process that has
+        // Read each command line only once: an empty one is normal for kernel threads. This can miss a process that has
         // just started, but the next call finds it.
         pids.find(|pid| serves(*pid, &settings, 1))
     })
@@ -165,12 +165,12 @@ pub(super) fn send(pid: u32, signal: Signal) {
 /// Reports when a node exits or comes back, based on its pid file.
 #[derive(Debug)]
 pub(super) struct Watch {
-    /// The process seen last and the command that starts it, per node.
+    /// For each node: the last seen process id, and the command that starts the node.
     seen: Vec<(Option<u32>, String)>,
 }
 
 impl Watch {
-    /// Starts from the processes that run now.
+    /// Records the currently running node processes as the initial state.
     pub(super) fn new(directory: &Directory) -> Result<Self, Failure> {
         let seen = (0..directory.mark.nodes)
             .map(|node| Ok((running(directory, node), shell(&command(directory, node)?))))
@@ -296,7 +296,7 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let elsewhere = tempfile::tempdir().unwrap();
         let (directory, another) = (directory(parent.path()), directory(elsewhere.path()));
-        // The pid files name the test's own process and a node of another demo.
+        // One pid file holds the id of the test's own process, and another holds the id of another demo's node.
         let own = std::process::id().to_string();
         durable::write(&directory.pid_file(0), own.as_bytes(), Access::Everyone).unwrap();
         let mut other = stand_in(&another, 1);

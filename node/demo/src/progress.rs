@@ -26,8 +26,8 @@ pub(super) struct Progress {
     /// Whether each station reports all five contests, instead of only the presidential one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) five_ballots: bool,
-    /// Whether `played` counts in the order where provinces report at different times. Releases up to 0.3.0 used
-    /// another order, in which all provinces advance evenly.
+    /// Whether `played` is a position in the staggered order, where provinces report at different times. Releases up to
+    /// 0.3.0 used another order, in which all provinces advance evenly.
     #[serde(default)]
     pub(super) staggered: bool,
 }
@@ -54,7 +54,8 @@ impl Progress {
         write_json(&directory.join("progress.json"), self)
     }
 
-    /// Sets the number of ballots (`None`: as before). It cannot change once the contests are loaded.
+    /// Sets the number of ballots; `None` keeps the current number. The number cannot change once the contests are
+    /// loaded.
     pub(super) fn with_ballots(self, ballots: Option<u8>) -> Result<Self, Failure> {
         let five_ballots = ballots.map_or(self.five_ballots, |count| count == 5);
         if self.loaded && five_ballots != self.five_ballots {

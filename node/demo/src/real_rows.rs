@@ -40,7 +40,8 @@ pub(super) async fn play(
     }
     let abroad = data.join(ABROAD_FILE);
     let rejects = directory.path.join("rejects.csv");
-    // Remove an old rejects file: after exit code 1, its presence distinguishes refused rows from a failed import.
+    // Remove any old rejects file. If the import exits with code 1, a new rejects file shows that rows were refused,
+    // rather than that the import failed.
     drop(std::fs::remove_file(&rejects));
     let mut more: Vec<PathBuf> =
         ["--confirm", "--add-stations", "abroad", "--rejects"].map(PathBuf::from).into();

@@ -61,9 +61,9 @@ impl Recount {
         }
     }
 
-    /// Returns the presidential sum, and the number of forms that visitors have added, changed or held. `sent` yields
-    /// the station, digest and votes of each of the demo's forms. Those votes are summed, unless the feed shows another
-    /// form or a held one at that station.
+    /// Returns the sum of the presidential votes, and the number of forms that visitors have added, changed or held.
+    /// `sent` yields the station, digest and votes of each form that the demo sent. Where the feed shows a different
+    /// form or a held form for a station, the feed takes precedence over `sent`.
     pub(super) fn sum(&self, sent: impl Iterator<Item = (String, String, Vec<u32>)>) -> (Votes, usize) {
         let (mut sum, mut others) = (Votes::default(), self.forms.clone());
         for (station, digest, votes) in sent {

@@ -1,7 +1,7 @@
 //! The demo's requests to the cluster. They use the same listeners and HTTP client as every other command.
 //!
-//! Invariant: a resent write keeps its key. Writes start at the nodes in round-robin order, so that all nodes share the
-//! work.
+//! Invariant: a resent write keeps its idempotency key. Each write tries a different node first, in round-robin order,
+//! so that all nodes share the work.
 
 use std::future::ready;
 use std::sync::OnceLock;
@@ -42,9 +42,9 @@ use super::official::{OPTIONS, Votes};
 use super::player::{Ending, FormSink};
 use super::recount::Recount;
 
-/// How long a batch is retried before control returns to the player, which reports progress.
+/// How long a batch is retried before control returns to the caller, which reports progress.
 const BATCH_PATIENCE: Duration = Duration::from_secs(10);
-/// Stations in one request when each has five forms.
+/// Maximum number of stations in one request when each station has five forms.
 const BATCH_STATIONS_MAX: usize = 50;
 /// How long a request that defines master data is retried.
 const DEFINE_PATIENCE: Duration = Duration::from_mins(1);
@@ -323,7 +323,7 @@ async fn get<T: DeserializeOwned>(client: &Client, path: &str) -> Option<T> {
     client.get(path).await.ok().map(|answer| answer.value)
 }
 
-/// The shipped contest, as a JSON request body and parsed.
+/// Returns the built-in presidential contest, both as a JSON request body and as a parsed `Contest`.
 pub fn contest(partial_forms: bool) -> Result<(serde_json::Value, Contest), Failure> {
     let broken = || {
         Failure::failed(text!(

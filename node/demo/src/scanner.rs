@@ -14,7 +14,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-/// Limits of one session. Sessions are served one at a time.
+/// Time and size limits of one scan session. Sessions are served one at a time.
 const SESSION_MAX: Duration = Duration::from_secs(10);
 const SESSION_BYTES_MAX: u64 = 2 * api_contract::limits::UPLOAD_BYTES_MAX;
 

@@ -17,7 +17,7 @@ pub(super) struct Screen {
 }
 
 impl Screen {
-    /// An empty screen: the bar appears with the first progress.
+    /// Creates an empty screen. The bar appears on the first call to `progress`.
     pub(super) fn new() -> Self {
         let bar = progress_with_figures(Some(0), "{msg}");
         bar.finish_and_clear();

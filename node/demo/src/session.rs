@@ -131,8 +131,8 @@ async fn start_and_wait(
         leader = ready(directory, &remote) => leader?,
         _ = stopping.wait_for(|stop| *stop) => return Ok(()),
     };
-    // The tour invites the visitor to kill the leader, and its links point to the first node. So move the leadership
-    // to another node.
+    // The tour invites the visitor to kill the leader, but the tour's links point to the first node. So transfer
+    // leadership to another node.
     if leader == 1 && !arguments.no_play {
         leader = remote.spare_first_node().await.unwrap_or(leader);
     }

@@ -37,8 +37,8 @@ pub(super) struct Tour {
 }
 
 impl Tour {
-    /// Defines the visitor's stations and accounts, and renders one of the `models` as each station's paper form. The
-    /// officer's one-time code works only once, so each start issues a new code.
+    /// Defines the visitor's stations and accounts. For each station, draws a sample form from `models` as a picture of
+    /// the paper form. The officer's one-time code works only once, so each start issues a new code.
     pub(super) async fn prepare(
         directory: &Directory,
         remote: &Remote,
@@ -67,7 +67,7 @@ impl Tour {
         Ok(Self { code, password })
     }
 
-    /// Prints the tour. `misread` is a station whose form is corrected.
+    /// Prints the tour. `misread` is the station that the tour shows as an example of a misread form.
     pub(super) fn print(
         &self,
         directory: &Directory,

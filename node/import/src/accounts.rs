@@ -16,12 +16,13 @@ use tally::units;
 use super::codes::CodeStore;
 use super::rejects::Rejects;
 
-/// Limit for accounts with passwords in one request. Each costs the node up to two hashes of tens of milliseconds.
+/// Maximum number of accounts with passwords in one request. For each, the node computes up to two hashes, which take
+/// tens of milliseconds each.
 const PASSWORDS_MAX: usize = 50;
 /// Limit for accounts with one-time codes in one request.
 const CODES_MAX: usize = 5_000;
 
-/// Reads the whole file. Without `codes`, every account needs a password.
+/// Reads all accounts in the file. If `codes` is false, every account needs a password.
 pub fn read(file: &TableFile, codes: bool, rejects: &mut Rejects) -> Result<AccountList, Failure> {
     let mut list = AccountList::default();
     for row in file.table(&shape())? {
@@ -71,7 +72,8 @@ pub async fn preview(
     Ok(Defined { created: rows.saturating_sub(defined.changed + defined.unchanged), ..defined })
 }
 
-/// Splits the rows into requests. A new account without a password gets a code; with `reset` an existing one does too.
+/// Splits the rows into requests. A new account without a password gets a one-time code. With `reset`, an existing
+/// account does too.
 pub fn bodies(
     rows: &[AccountRow],
     reset: bool,

@@ -39,7 +39,7 @@ pub struct ConstituencyEntry {
 pub struct Party {
     pub number: u32,
     pub name: String,
-    /// The region of a local party.
+    /// For a local party, the region in which it runs.
     pub region: Option<RegionCode>,
 }
 

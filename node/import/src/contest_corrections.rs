@@ -23,7 +23,7 @@ pub(super) enum Difference {
     Corrected(Box<Contest>),
 }
 
-/// Adds the members of `stored` that `value` lacks.
+/// Copies into `value` the JSON fields of `stored` that it lacks.
 fn complete(value: &mut Value, stored: &Value) {
     if let Some((object, stored)) = value.as_object_mut().zip(stored.as_object()) {
         for (key, stored) in stored {
@@ -32,7 +32,8 @@ fn complete(value: &mut Value, stored: &Value) {
     }
 }
 
-/// Compares one contest and lists its changes. Fails if it adds or removes an option and the contest already has forms.
+/// Compares one contest with the stored one and lists the changes. Fails if an option is added to or removed from a
+/// contest that already has forms.
 pub(super) async fn compare(
     amender: &Amender<'_>,
     mut value: Value,

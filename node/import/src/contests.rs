@@ -37,10 +37,10 @@ const CORRECTIONS_AT_ONCE: usize = 16;
 /// Contests that have been checked and not yet sent.
 pub struct Spool {
     file: File,
-    /// The contest on each line of the file.
+    /// The contest identifier of each line of `file`, in line order.
     ids: Vec<ContestId>,
     digests: BTreeMap<ContestId, [u8; 32]>,
-    /// For each region, one contest that names it.
+    /// For each region, one of the contests that include that region.
     regions: BTreeMap<RegionCode, ContestId>,
 }
 
@@ -236,10 +236,10 @@ pub async fn stored(client: &Client, id: &str) -> Result<Contest, Failure> {
     };
     let path = format!("/api/v1/contests/{}", ContestId::parse(id).ok_or_else(missing)?);
     let contest = if let Some(page) = client.find::<ContestPage>(&path).await? {
-        // The identifier may name a whole election, which accepts no forms.
+        // The identifier may belong to a whole election rather than a contest. An election accepts no forms.
         (page.value.election.as_deref() != Some(id)).then_some(page.value.contest)
     } else {
-        // Releases before 0.3.0 have only the whole list.
+        // Releases before 0.3.0 serve only the list of all contests.
         let all = client.get::<contests::Contests>("/api/v1/contests").await?;
         all.value.contests.into_iter().find(|contest| contest.id == id)
     };

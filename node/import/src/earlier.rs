@@ -13,7 +13,7 @@ use tally::region::RegionCode;
 
 use super::constituencies::number;
 
-/// Above any country's number of voters, and small enough to sum.
+/// Maximum vote count in one row: more than any country has voters, but small enough to sum.
 const VOTES_MAX: u32 = 1_000_000_000;
 const NUMBER_MAX: u32 = 999;
 
@@ -54,8 +54,8 @@ fn too_many(region: RegionCode) -> table::Cause {
 }
 
 /// Reads the whole file. Returns the totals and the first line number of each region. A repeated row counts once. Rows
-/// of sums and of invalid votes are skipped. Ballot numbers are checked against `numbers`, those of the current
-/// election, unless that set is empty.
+/// that hold a sum or the invalid votes are skipped. `numbers` holds the ballot numbers of the current election. Unless
+/// it is empty, each ballot number in the file must be in it.
 pub fn read(
     file: &TableFile,
     numbers: &BTreeSet<u32>,
@@ -132,7 +132,7 @@ pub fn sum_upwards(
 ) -> Result<Vec<RegionCode>, Failure> {
     let (mut kept, mut all) = (Vec::new(), stored.clone());
     all.extend(totals.clone());
-    // Codes are ordered by level, so children come first.
+    // Codes are sorted from the top level down, so the reverse order visits children before their parents.
     for region in regions_above(totals).into_iter().rev() {
         if stored.get(&region).is_some_and(|own| Some(own) != sum_below(stored, region).as_ref()) {
             kept.push(region);

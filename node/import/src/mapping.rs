@@ -31,7 +31,8 @@ impl Names {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
-    /// The column with the station's code or, if `village` is set, its number.
+    /// The column that holds the station's code. If `village` is set, it holds the station's number within the village
+    /// instead.
     pub station: String,
     /// The columns that identify the village. Their joined cells are either its code or a key of `villages`.
     pub village: Option<Names>,
@@ -45,11 +46,12 @@ pub struct Mapping {
     pub only: BTreeMap<String, String>,
     /// Set if the feed has one row per box instead of one row per station.
     pub rows: Option<KeyedRows>,
-    /// For each of Rakit's columns: the feed's columns or, with `rows`, the feed's keys. Several values are summed.
+    /// Maps each of Rakit's columns to the feed's columns, or to the feed's row keys if `rows` is set. If several are
+    /// listed, their values are summed.
     pub columns: BTreeMap<String, Names>,
 }
 
-/// A feed in which the rows of a station follow each other, each with one number.
+/// The column mapping of a feed with one row per box. The rows of a station are consecutive.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyedRows {
@@ -60,7 +62,7 @@ pub struct KeyedRows {
     /// Keys whose rows are skipped. A form with any other unmapped key is refused.
     #[serde(default)]
     pub ignore: Vec<String>,
-    /// Whether the feed leaves out the rows that are 0.
+    /// Whether the feed omits the rows whose count is 0.
     #[serde(default)]
     pub absent_is_zero: bool,
 }

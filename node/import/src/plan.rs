@@ -6,7 +6,7 @@ use std::time::Duration;
 pub struct Plan {
     pub contest: String,
     pub confirm: bool,
-    /// With a reason, forms that differ from the stored ones are sent as corrections.
+    /// If a reason is given, forms that differ from the stored ones are sent as corrections.
     pub correction_reason: Option<String>,
     /// Whether the forms are marked as rehearsal forms, which the cluster accepts only during a rehearsal.
     pub rehearsal: bool,

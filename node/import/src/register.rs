@@ -37,7 +37,7 @@ pub fn read(
     Ok(register)
 }
 
-/// Compares with the newest state of the cluster. `progress` counts the regions that are read.
+/// Compares `register` with the newest state of the cluster. `progress` counts the regions that are read.
 pub async fn compare(
     client: &Client,
     register: Register,
@@ -87,7 +87,8 @@ pub async fn send(
     Ok(())
 }
 
-/// The first of `regions` that the cluster does not know. Siblings are adjacent, so each parent is read once.
+/// The first of `regions` that the cluster does not know. Sibling regions are adjacent in the map, so each parent's
+/// page is fetched only once.
 pub async fn first_unknown<'r, T>(
     client: &Client,
     regions: &'r BTreeMap<RegionCode, T>,
@@ -106,7 +107,8 @@ pub async fn first_unknown<'r, T>(
     Ok(None)
 }
 
-/// The codes of a region's children. Includes dissolved regions, because a contest keeps those in which it had forms.
+/// The codes of a region's children. Includes dissolved regions, because such a region stays in a contest that had
+/// forms there.
 fn child_codes(page: RegionPage) -> Vec<String> {
     let open = page
         .children

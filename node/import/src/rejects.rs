@@ -1,6 +1,7 @@
-//! Refused rows: for the terminal, for `--json`, and as a file that can be corrected and loaded.
+//! Collects refused rows for three outputs: the terminal, `--json`, and a file that the operator can correct and import
+//! again.
 //!
-//! Invariant: the file has every refused row. Memory holds only the first ones.
+//! Invariant: the file has every refused row. Only the first `LISTED_MAX` rejects are kept in memory.
 
 use std::fs::File;
 use std::io;
@@ -22,12 +23,12 @@ pub struct Reject {
     pub line: u64,
     /// The row's station, region or account, as written in the file.
     pub key: String,
-    /// The column at fault, if one is.
+    /// The column that caused the refusal, if any.
     pub column: Option<String>,
     pub value: Option<String>,
     /// The expected value or format.
     pub expected: String,
-    /// Where the row differs from a stored form.
+    /// The differences between the row and the stored form.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<Change>,
     /// The whole fault as one sentence.
@@ -92,7 +93,7 @@ impl Rejects {
             )));
         }
         let name = Path::new(table.file_name().unwrap_or_default()).with_extension("rejects.csv");
-        // The table may be a pipe, or on a read-only disk.
+        // The table may be a pipe or on a read-only disk, so the current directory is the fallback.
         let sibling = (table.is_file() && !table.starts_with("/dev")).then(|| table.with_file_name(&name));
         let paths = match chosen {
             Some(path) => vec![path.to_owned()],

@@ -25,7 +25,7 @@ use super::summary::{RowStatus, Summary};
 
 /// Limit for the forms in one batch.
 const BATCH_FORMS_MAX: usize = 500;
-/// Limit for the boxes in one batch. 500 long ballots would exceed the request size limit.
+/// Maximum number of boxes in one batch. Without it, 500 forms with many options would exceed the request size limit.
 const BATCH_BOXES_MAX: usize = 50_000;
 
 /// The result of a first pass over the file.
@@ -36,7 +36,7 @@ pub struct Survey {
     pub abroad: BTreeSet<StationCode>,
     /// Whether a row was exported during a rehearsal.
     pub rehearsal: bool,
-    /// Set if a row was exported from a contest other than the one being imported: the first such contest.
+    /// The first contest that a row was exported from and that differs from the contest being imported, if any.
     pub other_contest: Option<String>,
 }
 
@@ -68,17 +68,18 @@ pub fn survey(
     Ok(survey)
 }
 
-/// Collects the outcomes. They remain available if the import fails halfway.
+/// Runs an import and collects the outcome of each form. The outcomes remain available if the import fails halfway.
 pub struct Import<'i> {
     pub summary: Summary,
-    /// The boxes that corrections changed. Only the first ones are kept.
+    /// The boxes that were changed by corrections. Only the first `CHANGES_MAX` are kept.
     pub changes: Vec<Change>,
     rejects: &'i mut Rejects,
     /// Counts the forms that have an outcome.
     progress: &'i ProgressBar,
     /// Stations whose stored form matches the file.
     stored: BTreeSet<StationCode>,
-    /// The station of each repeated row. Such a row counts as unchanged only if the first row's form is stored.
+    /// The station of each row that repeats an earlier row. A repeat counts as unchanged only if the earlier row's form
+    /// is stored.
     repeated: Vec<StationCode>,
 }
 

@@ -2,8 +2,8 @@
 //!
 //! Invariant: two paths never share a file, and files never collide with folders: file names have a dot, folder names
 //! have none. No path escapes the directory, whatever a server sends. A valid path has only lowercase letters, digits,
-//! `-`, `_`, and single dots inside the last segment. The files of the transparency log are the exception: they keep
-//! the paths of their specification, which also keeps files and folders apart.
+//! `-`, `_`, and single dots inside the last segment. The files of the transparency log are the exception: they use the
+//! paths that the log's specification defines, and those paths do not collide with folders either.
 
 use std::fmt;
 
@@ -14,7 +14,8 @@ use transparency::forms;
 
 use super::media::Media;
 
-/// Limit for a path, in bytes: twice the longest Sirekap path with the longest contest identifier.
+/// Maximum length of a path, in bytes. It is twice the length of the longest Sirekap path, even with the longest
+/// contest identifier.
 const PATH_BYTES_MAX: usize = 160;
 /// The name of a folder's index file, without the extension. It is reserved: no URL path may use it.
 const OWN_NAME: &str = "index.";
@@ -47,7 +48,7 @@ impl fmt::Display for SitePath {
     }
 }
 
-/// Whether a path segment is a valid folder name or, if `last`, file name.
+/// Whether a path segment is a valid folder name, or a valid file name if `last` is set.
 fn allowed(part: &str, last: bool) -> bool {
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte);
     let dots = part.contains('.');
@@ -189,7 +190,8 @@ impl SitePath {
         Self::of(format!("/pemilu/hhcw/{contest}/{below}/{station}.json"), Media::Json)
     }
 
-    /// Sirekap's file with a council's sums for each constituency. With `code`, the file of that one constituency.
+    /// The path of the Sirekap file that lists a council's vote totals by constituency. If `code` is given, the path of
+    /// that one constituency's file.
     pub fn sirekap_council(election: &str, council: RegionCode, code: Option<&str>) -> Self {
         let steps: Vec<String> = steps(council).into_iter().chain(code.map(str::to_owned)).collect();
         let below = if steps.is_empty() { council.to_string() } else { steps.join("/") };
@@ -231,7 +233,7 @@ impl SitePath {
     }
 }
 
-/// The codes from the province down to a region; `None` for the nation.
+/// The region codes from the province down to `region`, joined with `/`. `None` for the nation.
 fn steps(region: RegionCode) -> Option<String> {
     let mut codes: Vec<String> =
         region.ancestry().filter(|code| *code != RegionCode::NATION).map(|code| code.to_string()).collect();

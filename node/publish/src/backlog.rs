@@ -45,7 +45,8 @@ impl Backlog {
         (self.failed.len() + self.postponed.len() + attachments.count(), &self.last_error)
     }
 
-    /// Fetches missing files within the time budget. `is_full_check` requests all files, for a draft that began empty.
+    /// Fetches missing files within the time budget. If `is_full_check` is set, the draft began empty, so all files are
+    /// requested.
     pub(super) async fn fetch(
         &mut self,
         source: &Source,

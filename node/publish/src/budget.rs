@@ -16,7 +16,8 @@ pub(super) struct FetchBudget {
 }
 
 impl FetchBudget {
-    /// `limit` is the time in which fetches may start. It is `None` if no later round would fetch the remaining files.
+    /// `limit` is how long from now new fetches may start. Pass `None` if no later round would fetch the remaining
+    /// files.
     pub(super) fn new(limit: Option<Duration>) -> Self {
         let ends = limit.map(|limit| Instant::now() + limit);
         // Leave time for two attempts. If the first times out, the node keeps generating the file for the second.

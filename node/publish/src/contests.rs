@@ -22,12 +22,12 @@ use super::walk::{SiteContest, contract_violation};
 
 pub(super) const CONTESTS: &str = "/api/v1/contests";
 
-/// The response of `/contests` and the contests to walk.
+/// The response of `/contests`, and the contests whose pages are to be published.
 #[derive(Clone)]
 pub(super) struct ContestList {
     pub(super) metadata: ResponseMetadata,
     pub(super) content: Arc<Content>,
-    /// The contest of the home page comes first.
+    /// All contests, starting with the one that the home page shows.
     pub(super) held: Arc<[SiteContest]>,
 }
 
@@ -124,7 +124,8 @@ fn in_order(
             kind: Kind::of(&kind).filter(|_| members.contains(&id)),
         });
         for ballot in ballots.extract_if(.., |ballot| ballot.election.as_ref() == Some(&kind)) {
-            // The pages show an election in place of its several contests, so list the election before them.
+            // If an election has several contests, the pages show the election instead of them. So list the election
+            // before its contests.
             let position = if ballot.id == kind { position } else { held.len() };
             held.insert(
                 position,

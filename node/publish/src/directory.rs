@@ -18,7 +18,7 @@ const VERSIONS: &str = "versions";
 const PARTIAL: &str = ".partial";
 const NEXT: &str = ".current";
 const LOCK: &str = ".lock";
-/// Digits of a version's name, so that names sort as their numbers do.
+/// Number of digits in a version's name. The fixed width makes names sort in numeric order.
 const DIGITS: usize = 10;
 
 /// The publishing directory, locked until this value is dropped.
@@ -126,7 +126,7 @@ impl Directory {
     pub fn publish(&self) -> Result<u64, Failure> {
         let next = self.current()?.unwrap_or(0).saturating_add(1);
         let (partial, version) = (self.partial(), self.version(next));
-        // One flush of the file system instead of one for each of many thousand files.
+        // Flush the whole file system once, instead of flushing thousands of files one by one.
         let flushed = File::open(&partial).and_then(|partial| Ok(syncfs(&partial)?));
         flushed.map_err(|error| disk_failure(&partial, &error))?;
         fs::rename(&partial, &version).map_err(|error| disk_failure(&version, &error))?;

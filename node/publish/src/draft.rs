@@ -119,7 +119,8 @@ impl<'d> Draft<'d> {
         self.entries.insert(path.clone(), entry);
     }
 
-    /// Whether the local file matches an entry, including the compressed variants, which differ between releases.
+    /// Whether the local file and its compressed variants match `entry`. The variants are compared too, because
+    /// releases may compress differently.
     fn has(&self, path: &SitePath, entry: &Entry) -> bool {
         let same = |former: &Entry| {
             (former.size, &former.sha256) == (entry.size, &entry.sha256)
@@ -199,7 +200,7 @@ impl<'d> Draft<'d> {
         paths.filter(|path| path.is_of_log()).cloned().collect()
     }
 
-    /// Records which version of its region's results a file shows.
+    /// Records `shown`, the version of the region's results that the file at `path` contains.
     pub fn mark(&mut self, path: &SitePath, shown: Option<ResultsVersion>) {
         if let Some(entry) = self.entries.get_mut(path) {
             entry.results = shown;

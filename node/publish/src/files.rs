@@ -25,7 +25,7 @@ use super::media::Media;
 use super::source::{FileResponse, Source};
 use super::walk::Page;
 
-/// Timeout for a download. The national files take a node longer than any page.
+/// Timeout for a download. A node takes longer to generate the national files than to render any page.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_mins(5);
 /// Timeout for an attachment, which the node may have to fetch from a peer.
 const ATTACHMENT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -146,7 +146,8 @@ pub(super) async fn fetch_region(
             budget.spend(began.elapsed());
             Outcome::Failed { address: path.to_string(), previous: Some(path), why }
         };
-        // Require a node that has reached the pages' index, because names and stations can change without a new form.
+        // Require a node that has applied the log index of the region's pages, because names and stations can change
+        // without a new form.
         outcomes.push(match source.fetch(path.as_str(), tag.as_deref(), seen, folder, limit).await? {
             FileResponse::File { media_type, download: Some(_), .. }
                 if !path.media().matches(&media_type) =>
@@ -178,7 +179,7 @@ pub(super) async fn fetch_region(
 
 pub(super) struct Attachment {
     sha256: String,
-    /// Log index at which a form referenced it.
+    /// Log index at which a form referenced the attachment.
     floor: u64,
     /// Media type and `ETag` of the local copy.
     known: Option<(Media, String)>,
@@ -203,7 +204,8 @@ impl Attachment {
         Self { sha256, floor, known }
     }
 
-    /// Fetches the attachment from a node that has applied the form that references it. Also returns that log index.
+    /// Fetches the attachment from a node that has applied the referencing form. Returns the attachment's hash, the log
+    /// index of that reference, and the outcome.
     pub(super) async fn fetch(
         self,
         source: &Source,

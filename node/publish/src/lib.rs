@@ -45,7 +45,7 @@ use bytes::Bytes;
 /// A link on a page: its path and its text.
 pub type PageLink = (String, String);
 
-/// The files of a static copy that no node lists or serves. They come from the site's templates.
+/// Files of the static site that the nodes either do not list or do not serve. They come from the site's templates.
 #[derive(Clone, Copy, Debug)]
 pub struct SiteFiles {
     /// Paths of the style sheets, scripts and icons.

@@ -38,7 +38,7 @@ pub(super) struct LogCopy<'r> {
 
 fn put(draft: &mut Draft<'_>, path: &str, bytes: Bytes, index: u64) -> Result<(), Failure> {
     let Some(path) = SitePath::parse(path) else { return Ok(()) };
-    // Hashes do not compress, and the other files are small or dense.
+    // Store no compressed variants: hashes do not compress, and the log's other files are small or already compact.
     let content = Content { plain: bytes, gzip: None, brotli: None };
     draft.put(&path, &content, &ResponseMetadata { index, late: false, etag: None })
 }
@@ -108,7 +108,8 @@ impl LogCopy<'_> {
         put(draft, CHECKPOINT, view.checkpoint.note.to_string().into(), index)
     }
 
-    /// Reads the signed files, waiting briefly until they cover log index `index`. `None` if the cluster has no log.
+    /// Reads the signed checkpoint and totals, waiting briefly until they cover Raft log index `index`. `None` if the
+    /// cluster has no transparency log.
     async fn covering(&self, index: u64) -> Result<Option<LogView>, Failure> {
         let began = Instant::now();
         let wait = if self.is_last { TOTALS_WAIT } else { CHECKPOINT_WAIT };

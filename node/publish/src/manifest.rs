@@ -14,7 +14,7 @@ use super::variants::Packing;
 /// The format that this release writes and reads.
 pub const FORMAT: u32 = 1;
 
-/// Which state of the count a version shows.
+/// The state of the vote count that a published version shows.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct State {
     pub cluster: String,
@@ -23,15 +23,15 @@ pub struct State {
     pub index: u64,
     /// Log time of the newest form, RFC 3339; null before the first form.
     pub at: Option<String>,
-    /// Whether all pages of each contest have the same index, so that they are consistent with each other. Each single
-    /// page adds up in any case.
+    /// Whether all pages of each contest have the same log index, so that they are consistent with each other. Even if
+    /// false, the sums within each page are correct.
     pub whole: bool,
     pub depth: Depth,
     pub sirekap: bool,
     pub contests: Vec<ContestState>,
 }
 
-/// Which state of a contest a version shows.
+/// The state of one contest that a published version shows.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContestState {
     pub contest: String,
@@ -45,7 +45,7 @@ pub struct ContestState {
     pub whole: bool,
 }
 
-/// Size and hash of a compressed variant of a file.
+/// Size and hash of a file, or of a compressed variant of it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct FileDigest {
     pub size: u64,
@@ -123,7 +123,7 @@ struct Document {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Manifest {
-    /// The state of the count that it shows.
+    /// The state of the vote count that this version shows.
     pub state: State,
     pub entries: Entries,
 }

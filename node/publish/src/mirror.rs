@@ -49,7 +49,7 @@ fn headers(path: &SitePath) -> Headers {
     }
 }
 
-/// Whether the file refers to other files, which must be uploaded first.
+/// Whether the file is uploaded last, because it refers to other files that must be in the bucket first.
 fn uploads_last(path: &SitePath) -> bool {
     path.media() == Media::Html || ["/log/checkpoint", "/log/totals"].contains(&path.as_str())
 }
@@ -154,7 +154,7 @@ impl Mirror {
         Manifest::decode(&bytes).map(Some).ok_or_else(|| self.occupied())
     }
 
-    /// Uploads a manifest without the compressed variants, because an object store does no content negotiation.
+    /// Uploads a manifest that lists no compressed variants, because an object store does no content negotiation.
     async fn write_list(&self, key: &str, list: &Manifest) -> Result<(), Failure> {
         let mut list = list.clone();
         for entry in list.entries.values_mut() {

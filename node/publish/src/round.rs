@@ -27,8 +27,8 @@ use super::source::Source;
 use super::variants::Content;
 use super::walk::{InconsistentRegions, Page, Plan, SiteContest, Walk, fetch_pages};
 
-/// Limit for walks per round. Each fetches only the pages that changed during the previous one. If pages are still
-/// inconsistent after the last walk, the version is published anyway, with `whole: false`.
+/// Maximum number of walks per round. Each further walk fetches only the pages that changed during the previous walk.
+/// If pages are still inconsistent after the last walk, the version is published anyway, with `whole: false`.
 const WALKS_MAX: usize = 6;
 /// Pause between walks. Nodes refresh their pages at this interval.
 const WALK_PAUSE: Duration = Duration::from_millis(250);
@@ -210,7 +210,8 @@ impl Publication {
         let floor = shown.into_iter().flat_map(|shown| &shown.contests).map(|contest| contest.index).max();
         let floor = floor.max(status.master_data_index).unwrap_or(0);
         let releases: BTreeSet<_> = status.nodes.iter().filter_map(|node| node.release.clone()).collect();
-        // Reread the list after an upgrade, which can add elections without changing any contest.
+        // Reread the contest list after a node upgrade, because a new release can add elections without changing any
+        // contest.
         let upgraded = releases != self.memory.releases;
         let contests =
             ContestList::read(&self.source, floor, self.contests.as_ref().filter(|_| !upgraded)).await?;
@@ -218,8 +219,8 @@ impl Publication {
         Ok(RoundInputs { status, contests, releases, floor })
     }
 
-    /// Whether to request every page: in the first round, periodically, and after a change that the change counters
-    /// miss (names, templates, the staleness notice).
+    /// Whether to request every page. True in the first round, periodically, and after a change that the regions'
+    /// change counts do not reflect (names, templates, the staleness notice).
     fn checks_everything(&self, begin: &RoundInputs) -> bool {
         let Some((base, full_check_at)) = self.base.as_ref().zip(self.memory.full_check_at) else {
             return true;
@@ -256,7 +257,7 @@ impl Publication {
         Ok(())
     }
 
-    /// The manifest's description of the draft: its log index, time and consistency, also for each contest.
+    /// Builds the draft's state for the manifest: log index, time and consistency, both overall and for each contest.
     fn state(&self, draft: &Draft<'_>, begin: &RoundInputs, unsettled: &InconsistentRegions) -> State {
         let mut newest = (0, None);
         let mut contests = Vec::new();

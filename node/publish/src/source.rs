@@ -24,7 +24,7 @@ use tally::units;
 use super::draft::ResponseMetadata;
 use super::media::Media;
 
-/// Largest page: a general election's list of contests has 50 MB.
+/// Maximum size of a page. It must fit the contest list of a general election, which is 50 MB.
 const PAGE_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Timeout of one attempt. A node renders an uncached page on request.
 const ATTEMPT_MS: u64 = 7_000;
@@ -69,8 +69,8 @@ fn header<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
 }
 
 impl Source {
-    /// A source for these URLs (without path) that trusts the authority in `ca` for TLS. A request fails after
-    /// `patience` without a response.
+    /// Creates a source for these base URLs (without path). TLS connections trust the certificate authority in `ca`. A
+    /// request fails if no response arrives within `patience`.
     pub fn new(endpoints: Vec<String>, ca: Option<&Path>, patience: Duration) -> Result<Self, Failure> {
         let deadline_ms = units::millis(patience);
         let nodes = endpoints.len();
@@ -97,7 +97,8 @@ impl Source {
         let (headers, download) = match self.downloads.fetch(wanted, |_| ()).await {
             Ok(download) => (download.headers.clone(), Some(download)),
             Err(DownloadError::Status { status: StatusCode::NOT_MODIFIED, headers, .. }) => (headers, None),
-            // No form references the file any more, the scanner flagged it, or it would exceed its format's size limit.
+            // No form references the file any more, the virus scanner flagged it, or the file would exceed its format's
+            // size limit.
             Err(DownloadError::Status {
                 status: StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::PAYLOAD_TOO_LARGE,
                 ..

@@ -29,7 +29,8 @@ pub struct Plan {
     pub in_flight: usize,
     /// Interval after which every page is requested again, regardless of change counts.
     pub recheck: Duration,
-    /// How long a round may delay its pages to fetch attachments and downloads; `None` if no other round follows.
+    /// How long a round may delay publishing its pages in order to fetch attachments and downloads; `None` if no other
+    /// round follows.
     pub files_max: Option<Duration>,
 }
 
@@ -45,8 +46,8 @@ pub(super) struct SiteContest {
 }
 
 impl SiteContest {
-    /// The constituency's code, such as `3201` for `pdpr-3201`, or `3201-psu`. `None` for other identifiers, which
-    /// Sirekap's files cannot express.
+    /// The constituency's code: `3201` for the contest `pdpr-3201`, and `3201-psu` for `pdpr-3201-psu`. `None` for an
+    /// identifier with another pattern, which Sirekap's files cannot express.
     fn code(&self) -> Option<&str> {
         let code = self.contest.as_str().strip_prefix(self.kind?.id)?.strip_prefix('-')?;
         let digits = code.split('-').next()?;
@@ -60,8 +61,8 @@ impl SiteContest {
             .map(|code| SitePath::sirekap_candidates(list, code))
     }
 
-    /// The path of Sirekap's file of sums by constituency; `None` unless `region` is at the council's level. The file
-    /// changes with that region's sums.
+    /// The path of the Sirekap file that lists vote totals by constituency. `None` unless `region` is at the level that
+    /// elects a council. The file changes whenever the totals of `region` change.
     pub(super) fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
         let kind = self.kind.filter(|kind| kind.council == Some(region.level()))?;
         let code = if self.election { None } else { Some(self.code()?) };
@@ -118,7 +119,7 @@ impl FetchedPage {
 
 /// The pages to request for one region or form.
 pub(super) struct Requests {
-    /// Pages that need not match the JSON page `numbers`, such as those of the register.
+    /// Pages that need not match the JSON page `numbers`, such as pages of the region and station register.
     pub(super) register: Vec<Page>,
     /// Pages that display the data of the JSON page `numbers`, and must match it.
     pub(super) shown: Vec<Page>,

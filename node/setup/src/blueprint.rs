@@ -25,7 +25,7 @@ use crate::context::{Context, ContextAccount, ContextNode};
 
 /// Port offset between consecutive nodes.
 const PORTS_PER_NODE: u16 = 10;
-/// Port offset between the tunnels to the ops listeners of different machines.
+/// Offset between the local ports of consecutive SSH tunnels. Each tunnel leads to one machine's ops listener.
 const PORTS_PER_TUNNEL: u16 = 100;
 const NODES_MAX: usize = 9;
 
@@ -40,7 +40,8 @@ pub struct Blueprint {
     pub hosts: Vec<String>,
     /// First port. On one machine, node `i` uses four ports, starting at `base_port + 10 i`.
     pub base_port: u16,
-    /// Settings to copy, except for names, addresses and the authority's files. `None` selects the defaults.
+    /// Template for each node's settings. Node names, addresses and the paths of files from the certificate authority
+    /// are not copied. `None` selects the defaults.
     pub model: Option<Settings>,
     /// Whether nodes are named by their position from 0, as in releases before 0.3.0, instead of by their id.
     pub names_from_zero: bool,
@@ -82,7 +83,8 @@ impl Blueprint {
         Ok(planned.iter().map(PlannedNode::made).collect())
     }
 
-    /// Creates everything except the data: the authority, and certificates and settings of nodes numbered from `first`.
+    /// Creates everything except the nodes' data: the authority, and each node's certificates and settings. Node ids
+    /// start at `first`.
     pub fn plan(&self, first: u64) -> Result<Vec<PlannedNode>, Failure> {
         if self.nodes == 0 || self.nodes > NODES_MAX {
             return Err(Failure::usage(text!(

@@ -69,14 +69,15 @@ fn variable(name: &str) -> Option<PathBuf> {
     std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
-/// `$XDG_CONFIG_HOME/rakit/context.json`, else below the home directory.
+/// Path of the user's default context: `$XDG_CONFIG_HOME/rakit/context.json`, or else `~/.config/rakit/context.json`.
 fn default_path() -> Option<PathBuf> {
     let base = variable("XDG_CONFIG_HOME").filter(|path| path.is_absolute());
     Some(base.or_else(|| Some(variable("HOME")?.join(".config")))?.join("rakit").join(CONTEXT_FILE))
 }
 
 impl Context {
-    /// The context of `--cluster`, or else the discovered one. `flags` lists the alternatives for the error message.
+    /// Reads the context given with `--cluster`, or else searches for one. If none is found, the error message suggests
+    /// the options in `flags`.
     pub fn find(named: Option<&Path>, flags: &str) -> Result<Self, Failure> {
         static NOTE: Once = Once::new();
         if let Some(path) = named.map(Path::to_owned).or_else(|| variable(VARIABLE)) {
@@ -111,7 +112,7 @@ impl Context {
                 "{shown}: not a context.json or cluster.json: {error}"
             ))
         };
-        // Operators edit this file, some with Notepad.
+        // Strip a byte order mark: operators edit this file, some of them with Notepad.
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
         let mut context: Self = serde_json::from_slice(bytes).map_err(|error| wrong(error.to_string()))?;
         match context.format {
@@ -170,7 +171,7 @@ pub fn make_default(context: &Path) -> bool {
     if let Ok(present) = link.canonicalize() {
         return present == target;
     }
-    // A link to a cluster that was deleted is replaced.
+    // Replace any dangling symlink to the context of a deleted cluster.
     let cleared =
         link.parent().map_or(Ok(()), durable::create_directory).and_then(|()| durable::remove(&link));
     cleared.and_then(|()| std::os::unix::fs::symlink(target, link)).is_ok()

@@ -12,7 +12,7 @@ use crate::failure::{Failure, Obstacle};
 use crate::tls::identity::NodeName;
 use crate::{stderr, text};
 
-/// The epoch of a history that was never restored.
+/// The epoch of a cluster that has never been restored.
 const FIRST_EPOCH: u64 = 1;
 
 /// Creates the data of a node of a new cluster. Returns its random incarnation.
@@ -29,7 +29,7 @@ pub fn identity(name: NodeName, epoch: u64) -> Result<Identity, Failure> {
     Ok(Identity { cluster: name.cluster, epoch, node: name.node.0, incarnation, edge: name.edge })
 }
 
-/// Creates the data of a new node with the incarnation that was sent to the cluster.
+/// Creates the data of a new node with a given incarnation, such as the one that a joining node sent to the cluster.
 pub fn create_incarnation(
     directory: &Path,
     name: NodeName,

@@ -15,7 +15,7 @@ pub enum Exit {
     Usage,
     /// The cluster or node is not healthy.
     Unhealthy,
-    /// No leader, no answer, out of time.
+    /// The cluster has no leader, a node did not respond, or the operation timed out.
     Unavailable,
     /// A directory, port, certificate or version does not meet a precondition.
     Precondition,
@@ -90,9 +90,10 @@ impl std::error::Error for Failure {}
 pub enum Obstacle {
     /// An operator must repair it.
     Final(Failure),
-    /// Worth a short wait: a port in use or a missing file. If it does not clear soon, the configuration is wrong.
+    /// A failure that may clear soon, such as a port in use or a missing file. If it outlasts a short wait, the
+    /// configuration is wrong.
     Brief(Failure),
-    /// Clears when another service has set the clock or assigned a network address.
+    /// A failure that may need a long wait. It clears when another service sets the clock or assigns a network address.
     Lasting(Failure),
 }
 

@@ -40,7 +40,7 @@ fn has_links(file: &Path) -> bool {
     !linked.is_err_and(unsupported)
 }
 
-/// A lock must be granted, and must keep a second owner out.
+/// Whether file locks work: an exclusive lock must succeed, and a second lock on the same file must then fail.
 fn has_locks(file: &File, path: &Path) -> bool {
     let lock = |file: &File| flock(file, FlockOperation::NonBlockingLockExclusive).is_ok();
     lock(file) && !File::open(path).is_ok_and(|second| lock(&second))

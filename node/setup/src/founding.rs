@@ -78,8 +78,8 @@ impl Founding {
     /// The plan, if this node has one to carry out.
     pub fn load(data: &Path) -> Result<Option<Self>, Failure> {
         let path = data.join(FILE);
-        // Read the level file before the plan. A running founder removes them in the opposite order. So if the plan is
-        // found, this read happened before the level file was removed.
+        // Read the level file before the plan. A running founder removes the plan first and the level file second. So
+        // if the plan still exists afterwards, the level file had not been removed when it was read.
         let level = read_level(&data.join(LEVEL_FILE));
         let Some(plan) = durable::read_json::<Self>(&path)? else { return Ok(None) };
         let readable = plan.members.iter().all(|member| cluster_from_hex(&member.incarnation).is_some());

@@ -61,7 +61,7 @@ impl InvitationFile {
         if file.format != FORMAT {
             return Err(wrong(format!("format {}", file.format)));
         }
-        // Validate now, before a node id is used up.
+        // Validate the cluster identifier now, before the join uses up a node id.
         file.cluster().ok_or_else(|| wrong(format!("cluster {:?}", file.cluster)))?;
         Ok(file)
     }

@@ -1,7 +1,7 @@
 //! The saved progress of `rakit join`, so that the command can resume.
 //!
-//! `TLS-DIRECTORY.joining` holds keys, request and answer until the data is complete. Then `DATA/joined.json` records
-//! the invitation until the node first serves.
+//! `TLS-DIRECTORY.joining` holds the node's keys, the join request and the cluster's answer until the data directory is
+//! complete. Then `DATA/joined.json` records the invitation until the node starts serving.
 //!
 //! Invariant: a node does not serve until its join has finished. So a resumed join can safely create an empty log: the
 //! node has not yet voted or acknowledged anything under this incarnation.
@@ -36,7 +36,7 @@ pub struct Progress {
     pub answer: Option<JoinAnswer>,
 }
 
-/// A join that has ended.
+/// The record of a finished join.
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {

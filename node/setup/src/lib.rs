@@ -1,6 +1,7 @@
-//! The files of a node: settings, certificates, the data directory and the records of founding and joining.
+//! The files of a node: settings, certificates, the data directory and the records of founding or joining a cluster.
 //!
-//! Shared by the serving process and the tools. Also holds their error type and their two languages, see [`messages`].
+//! The server and the tools share this crate. It also holds their error type and the choice between Indonesian and
+//! English messages (see [`messages`]).
 #![forbid(unsafe_code)]
 
 pub mod blueprint;

@@ -38,7 +38,7 @@ pub fn read(data: &Path) -> io::Result<Option<Seed>> {
     seed.map(Some).ok_or_else(damaged)
 }
 
-/// Writes the checksum of a key that has none.
+/// Writes the key's checksum file if it is missing.
 pub fn add_checksum(data: &Path) -> io::Result<()> {
     let path = data.join(CHECKSUM_FILE);
     if path.try_exists()? {

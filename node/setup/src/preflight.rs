@@ -1,7 +1,7 @@
 //! Detects problems in the settings early, for `rakit config check` and the startup log.
 //!
-//! Invariant: a fault is certain to cause a failure. Missing files are only a warning, because `init` and `join` create
-//! them.
+//! Invariant: a problem is reported as a fault only if it is certain to cause a failure. Missing files are only a
+//! warning, because `init` and `join` create them.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -63,7 +63,7 @@ pub fn times(settings: &Settings, node: NodeName) -> Findings {
     findings
 }
 
-/// Finds certificates that clients will refuse: names that differ from the listeners', or a missing chain.
+/// Finds certificates that clients will refuse, because they do not cover a listener's host or lack their chain.
 pub fn names(settings: &Settings, node: NodeName) -> Findings {
     let (files, listeners, mut findings) = (&settings.tls, &settings.listeners, Findings::default());
     let (path, id) = (&files.server_certificate, node.node.0);

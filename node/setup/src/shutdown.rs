@@ -1,7 +1,7 @@
 //! When and how a node stops.
 //!
-//! Invariant: a graceful stop reports not ready, transfers leadership, finishes open requests and flushes, in that
-//! order. A second signal ends the process at once.
+//! Invariant: in a graceful stop, the node reports that it is not ready, transfers leadership, finishes open requests
+//! and flushes, in that order. A second signal ends the process at once.
 
 use tokio::runtime::Handle;
 use tokio::signal::unix::{Signal, SignalKind, signal};

@@ -62,7 +62,8 @@ impl Queue {
     }
 }
 
-/// Starts the writer thread. When writes resume after lines were dropped, it calls `report` with their number.
+/// Starts the writer thread. When writes resume after lines were dropped, the thread calls `report` with the number of
+/// dropped lines.
 pub fn start_queue(report: fn(u64)) -> Result<(), Failure> {
     let writer = move || {
         let (queue, mut reported) = (QUEUE.wait(), 0);
@@ -100,7 +101,7 @@ pub fn drain() {
     }
 }
 
-/// Passes each call to [`write()`]. `tracing` writes an event in one call.
+/// A writer that forwards to [`write()`]. `tracing` writes each event in a single call.
 #[derive(Clone, Copy, Debug)]
 pub struct Writer;
 

@@ -24,7 +24,8 @@ impl Backlog {
 }
 
 impl State {
-    /// Builds the gateway's report. Its waiting counts include the files in gammu's inbox and outbox.
+    /// Builds the gateway's report. The numbers of waiting messages and answers include the files in gammu's inbox and
+    /// outbox.
     pub(super) fn report(&self, inbox: Backlog, outbox: Backlog, now: u64) -> GatewayReport {
         let Totals { received, accepted, rejected, unknown, dropped, answered, .. } = self.totals;
         let (mut waiting, mut unsent) = (inbox, outbox);

@@ -1,6 +1,8 @@
-//! The gateway's loop: it takes events and inbox files, commits their records with one flush, and then acts.
+//! The gateway's loop. It reads events and inbox files, commits the resulting journal records with one flush, and then
+//! acts on them.
 //!
-//! Invariant: a file is removed or moved, and a request or response is sent, only after the journal commit for it.
+//! Invariant: a file is removed or moved, and a request or response is sent, only after the related records are
+//! committed to the journal.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -28,20 +30,20 @@ use super::state::{Answer, Record, Route};
 
 /// Limit for the events in the channel, and in one commit.
 const EVENTS_MAX: usize = 1_024;
-/// Requests in flight to the cluster, and to the send URL.
+/// Limits for concurrent requests: submissions to the cluster, and answers to the send URL.
 const SUBMISSIONS_IN_FLIGHT_MAX: usize = 64;
 const ANSWERS_IN_FLIGHT_MAX: usize = 8;
-/// Limit for the outbox files of one commit. Each holds an open file descriptor.
+/// Maximum number of outbox files staged per commit. Each holds an open file descriptor.
 const STAGED_MAX: usize = 128;
 /// The capacity of a sender's queue, as a multiple of the messages allowed per sender in ten minutes.
 const WAITING_WINDOWS: usize = 10;
 /// The longest wait for an event.
 const TICK: Duration = Duration::from_millis(100);
-/// The period of reports, reminders and expiry.
+/// Interval for updating the report, sending reminders and removing expired entries.
 const UPKEEP_MS: u64 = 3_000;
 /// No reminder about missing parts is sent this soon after a start: the modem or provider may still hold those parts.
 const REMINDER_DELAY_MS: u64 = 60_000;
-/// How long a stop waits for requests to the send URL. An unfinished one is repeated after the next start.
+/// How long shutdown waits for requests to the send URL. An unfinished request is repeated after the next start.
 const STOP_MS_MAX: u64 = 5_000;
 
 /// Input from the network's thread.
@@ -79,13 +81,15 @@ pub struct Engine {
     reports: watch::Sender<GatewayReport>,
     warnings: Warnings,
     began: Instant,
-    /// Uptimes in milliseconds: when the next upkeep is due, and the deadline of a requested stop.
+    /// When the next upkeep is due, in milliseconds of uptime. `stop_at` is the deadline of a requested stop, on the
+    /// same clock.
     upkeep_at: u64,
     stop_at: Option<u64>,
 }
 
 impl Engine {
-    /// Reads the journal. `rate` limits the messages per sender that are sent to the cluster in ten minutes.
+    /// Reads the journal. `rate` is the maximum number of one sender's messages submitted to the cluster in ten
+    /// minutes.
     pub fn open(
         directory: &Path,
         spool: Option<&Path>,

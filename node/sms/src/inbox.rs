@@ -1,10 +1,11 @@
 //! Reads the inbox of `gammu-smsd`'s `files` service.
 //!
-//! A file is named `IN<date>_<time>_<serial>_<sender>_<part>.txt`. The daemon writes it in place, and writes one for
-//! each part of a concatenated SMS. The time has no zone, so it orders messages but is not passed on.
+//! A file is named `IN<date>_<time>_<serial>_<sender>_<part>.txt`. The daemon writes each file in place, one per part
+//! of a concatenated SMS. The time in the name has no zone, so it is used to order messages but is not sent to the
+//! cluster.
 //!
-//! Invariant: a file is read only after it has stopped changing, and a sender's later files wait for it. The directory
-//! is listed again only after all files of the previous listing were tried.
+//! Invariant: a file is read only after it has stopped changing, and the same sender's later files wait until then. The
+//! directory is listed again only after all files of the previous listing were tried.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, VecDeque};
@@ -36,7 +37,7 @@ const LISTING_PAUSE: Duration = Duration::from_millis(200);
 /// stalled.
 const SETTLE_MS: u64 = 1_000;
 const EMPTY_SETTLE_MS: u64 = 60_000;
-/// Limit for the candidate messages that one part is compared with.
+/// Maximum number of messages checked when finding the message that a part belongs to.
 const CANDIDATES_MAX: usize = 64;
 /// Limit for the bytes read from a file. It exceeds the longest text that a node accepts, in UTF-16.
 const FILE_BYTES_MAX: u64 = 4_096;
@@ -64,7 +65,8 @@ pub(super) struct Inbox {
     unread: VecDeque<Files>,
     listed_at: u64,
     next_listing: Instant,
-    /// The files of this listing that could not be read, and the senders whose files are still changing.
+    /// Counts the messages of this listing that were unreadable or deferred. `deferred` has the senders whose files are
+    /// still changing.
     skipped: Backlog,
     deferred: BTreeSet<Sender>,
     warnings: Warnings,
@@ -215,8 +217,9 @@ impl Inbox {
         fs::metadata(self.path.join(name)).ok().as_ref().map(modified_ms)
     }
 
-    /// Reads a message; `None` while one of its files may still change. Ages are measured at the time of the listing:
-    /// if a file was fresh then, the daemon may have written a further part that the listing lacks.
+    /// Reads a message; `None` while one of its files may still change. A file's age is measured at the time of the
+    /// directory listing. If the file was new then, the daemon may since have written another part, which the listing
+    /// lacks.
     fn read(&self, files: &Files) -> io::Result<Option<Message>> {
         let (mut texts, mut arrived_at) = (Vec::new(), None);
         for name in &files.names {

@@ -1,7 +1,7 @@
 //! The file that holds the gateway's state.
 //!
-//! After a line with the version, each commit is one line: the CRC-32C of a JSON list of records in eight hexadecimal
-//! digits, a space, and that list.
+//! The first line has the version. Each further line is one commit: a checksum, a space, and a JSON list of records.
+//! The checksum is the list's CRC-32C in eight hexadecimal digits.
 //!
 //! Invariant: a commit is read whole or not at all. Only the last one can be torn. A bad checksum before a valid line
 //! means damage, and the gateway refuses to start. One process at a time locks the directory.
@@ -24,7 +24,7 @@ const HEADER: &[u8] = b"rakit sms journal 1\n";
 const GROWTH_BYTES_MIN: usize = 8 * 1024 * 1024;
 /// Longest interval between compactions. They remove the texts of finished messages, which contain officers' codes.
 const COMPACTION_PERIOD: Duration = Duration::from_hours(1);
-/// Records in one line of a compaction.
+/// Maximum number of records per line in a compacted journal.
 const LINE_RECORDS_MAX: usize = 1_000;
 
 /// The open journal of a locked directory.
@@ -120,7 +120,7 @@ fn rewrite(directory: &Path, state: &State) -> io::Result<(File, usize)> {
 }
 
 impl Journal {
-    /// Creates or locks the directory, and reads its state.
+    /// Creates the directory if needed, locks it, and reads the state from the journal.
     pub(super) fn open(directory: &Path) -> Result<(Self, State), Failure> {
         if !directory.is_dir() {
             durable::create_directory(directory).map_err(|error| unusable(directory, &error))?;
@@ -147,7 +147,7 @@ impl Journal {
         self.file.write_all(&line).and_then(|()| self.file.sync_data()).map_err(|error| self.failed(&error))
     }
 
-    /// Compacts the file if that is due. All changes of `state` must be committed.
+    /// Compacts the file if a compaction is due. All changes to `state` must already be committed.
     pub(super) fn compact_if_due(&mut self, state: &State) -> Result<(), Failure> {
         let is_large = self.appended_bytes > self.compacted_bytes.max(GROWTH_BYTES_MIN);
         if is_large || (self.appended_bytes > 0 && self.compacted_at.elapsed() > COMPACTION_PERIOD) {

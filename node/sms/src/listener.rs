@@ -25,13 +25,14 @@ use super::responses::Post;
 
 /// Limit for a request body. The longest text takes 5 KiB when escaped, and providers add up to 2 KiB of other fields.
 const BODY_BYTES_MAX: usize = 32 * 1024;
-/// Keeps the process below 1,024 file descriptors, including the outbox's batch and the connections to nodes.
+/// Connection limit. It keeps the process below 1,024 file descriptors, even with a batch of outbox files and the
+/// connections to nodes open.
 const CONNECTIONS_MAX: usize = 640;
 /// Shortest allowed token. Failed attempts are not rate-limited, so the token must be too long to guess.
 const TOKEN_CHARACTERS_MIN: usize = 16;
 const TOKEN_FILE_BYTES_MAX: u64 = 1_024;
 
-/// A bound socket, and the hash of its token.
+/// A bound socket, and the hash of the token that providers must send.
 pub struct Listener {
     socket: TcpListener,
     token_hash: [u8; 32],

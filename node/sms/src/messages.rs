@@ -67,7 +67,8 @@ fn add(counter: &mut u64, count: usize) {
     *counter = counter.saturating_add(units::to_u64(count));
 }
 
-/// Truncates an overlong text, but leaves it just too long for a node, so that the node still classifies it as unknown.
+/// Truncates an overlong text to just above the nodes' length limit, so that a node still classifies the text as
+/// unknown.
 fn truncate_text(text: &mut String) {
     text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
@@ -115,7 +116,8 @@ impl Messages {
         self.records.push(record);
     }
 
-    /// The number for a new submission or answer. It saturates, because it starts from a value in the journal.
+    /// The number for a new submission or answer. The addition saturates, because the previous number is read from the
+    /// journal.
     const fn next_number(&self) -> u64 {
         self.state.totals.number.saturating_add(1)
     }
@@ -166,8 +168,8 @@ impl Messages {
         Some(number)
     }
 
-    /// Drops and counts a message whose sender has too many waiting. A flood is recorded as one rejection, so that it
-    /// does not push others out of the list of recent rejections.
+    /// Drops and counts a message whose sender has reached the queue limit. A flood from one sender is recorded as one
+    /// rejection, so that it does not push other entries out of the list of recent rejections.
     fn drop_message<T>(&mut self, sender: &Sender, text: &String, now: u64) -> Option<T> {
         add(&mut self.state.totals.dropped, 1);
         let is_same = |earlier: &SmsRejection| earlier.cause == "rate" && earlier.sender == sender.as_str();
@@ -179,8 +181,8 @@ impl Messages {
 
     /// Stores a segment. Returns the whole text once all segments have arrived.
     fn join(&mut self, place: Place, text: String, from: (&Sender, Route), now: u64) -> Option<String> {
-        // Phones reuse reference numbers. If the stored group is old or has another text for this segment, it belongs
-        // to an earlier message and is discarded.
+        // Phones reuse reference numbers. If the stored group is old or has a different text for this segment, the
+        // group belongs to an earlier message and is discarded.
         let is_other = |group: &&Group| {
             let stored = place.number.checked_sub(1).and_then(|index| group.parts.get(index)?.as_ref());
             !is_within(group.at, now, HOUR_MS) || stored.is_some_and(|stored| *stored != text)
@@ -281,8 +283,8 @@ impl Messages {
         route == Route::Gammu || self.has_send_url
     }
 
-    /// Records a node's result, which is `None` if the node refused the request itself. With `is_awaited`, the answer
-    /// goes into the HTTP response to the provider.
+    /// Records a node's result for a submission. `result` is `None` if the node refused the request as invalid. If
+    /// `is_awaited` is set, the answer goes into the HTTP response to the provider.
     pub(super) fn decide(&mut self, number: u64, result: Option<SmsResult>, is_awaited: bool, now: u64) {
         let Some(submission) = self.state.submissions.get(&number).cloned() else { return };
         let Submission { identity, route, sender, texts, .. } = submission;
@@ -327,7 +329,7 @@ impl Messages {
         self.state.arrivals.get(identity).is_some_and(|arrival| arrival.reply == Reply::Pending)
     }
 
-    /// The answer to put into the response to a post. Only the first delivery is counted.
+    /// Returns the answer to put into the HTTP response to the provider. Only its first delivery counts as answered.
     pub(super) fn deliver(&mut self, identity: &Identity, now: u64) -> Option<String> {
         match self.state.arrivals.get(identity)?.reply.clone() {
             Reply::Pending | Reply::Empty => None,

@@ -1,7 +1,7 @@
 //! The gateway's calls to the cluster.
 //!
-//! Invariant: all calls share one session. When it ends, a single sign-in renews it for all calls. A submission is
-//! retried until a node answers 200 or refuses its body as invalid.
+//! Invariant: all calls share one session. When the session ends, a single sign-in renews it for all calls. A
+//! submission is retried until a node answers 200 or refuses the request body as invalid.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::path::Path;
@@ -33,12 +33,14 @@ use super::state::{Route, Submission};
 /// Overall timeout of a submission or a sign-in, across all nodes. One attempt takes up to 7 s.
 const PATIENCE: Duration = Duration::from_secs(15);
 const ATTEMPT_MS: u64 = 7_000;
-/// How long the start waits for the cluster. After that the gateway stores messages until the cluster answers.
+/// How long the gateway waits for the cluster at startup. After that it stores messages until the cluster answers.
 const START_PATIENCE: Duration = Duration::from_secs(5);
-/// Pauses after a failed sign-in. The pause after a refusal is long: a node allows five wrong passwords in ten minutes.
+/// The pause after a failed sign-in. If the account was refused, the longer pause below applies, because a node allows
+/// only five wrong passwords in ten minutes.
 const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
 const REFUSED_SIGN_IN_PAUSE: Duration = Duration::from_secs(150);
-/// Interval for resending an unchanged report. It saves traffic, but a restarted node still gets the report soon.
+/// Interval for resending an unchanged report. It is long enough to save traffic, and short enough that a restarted
+/// node soon gets the report.
 const REPORT_REPEAT: Duration = Duration::from_secs(10);
 
 /// The last sign-in: its token or failure.
@@ -88,7 +90,7 @@ impl Nodes {
         Ok(Self { any: client(urls), each, sign_in_client: client(urls), username, password, session })
     }
 
-    /// Fails with [`Exit::Usage`] if the account is wrong.
+    /// Signs in and returns the token. Fails with [`Exit::Usage`] if the account is refused or has the wrong role.
     async fn sign_in(&self) -> Result<String, Failure> {
         let username = &self.username;
         match self.sign_in_client.sign_in(username, &self.password).await.map(|response| response.value) {
@@ -109,7 +111,8 @@ impl Nodes {
         }
     }
 
-    /// The session's token. Signs in if there is none, or if it equals `ended`, a token that a node has refused.
+    /// Returns the session's token. Signs in if there is no token, or if it equals `ended`, the token that a node has
+    /// refused.
     async fn token(&self, ended: Option<&str>) -> Result<String, Failure> {
         let mut session = self.session.lock().await;
         let is_current = |(at, result): &&(Instant, Result<String, Failure>)| match result {
@@ -125,7 +128,7 @@ impl Nodes {
         result
     }
 
-    /// Sends a call in the session, and once more in a new one after a 401.
+    /// Sends a call with the session's token. After a 401, retries once with a new session.
     async fn send(&self, client: &Client<HttpTransport>, call: &Call) -> Result<Response<Bytes>, Failure> {
         let send = async |token: &str| {
             let call = call
@@ -142,7 +145,7 @@ impl Nodes {
         send(&self.token(Some(&token)).await?).await.map_err(failure)
     }
 
-    /// Fails if the account is wrong. Only warns if the cluster is down, or has SMS off.
+    /// Fails if the account is refused or has the wrong role. Only warns if the cluster is down or has SMS disabled.
     pub async fn check(&self) -> Result<(), Failure> {
         let call = Call::new(Method::GET, "/api/v1/me/sms");
         let fault = match tokio::time::timeout(START_PATIENCE, self.send(&self.any, &call)).await {
@@ -164,8 +167,8 @@ impl Nodes {
 
     async fn post(&self, submission: Submission) -> Result<Response<Bytes>, Failure> {
         // The node needs a message's age, because a message sent during a rehearsal may wait here until the rehearsal
-        // is over. Send a duration, because this machine's date may be wrong. Only a provider's timestamp is sent as
-        // a time.
+        // is over. Send the age as a duration, because this machine's clock may be wrong. An absolute time is sent only
+        // if the provider supplied it.
         let waited_ms = now_ms().saturating_sub(submission.sent_at.unwrap_or(submission.at));
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
@@ -204,7 +207,8 @@ impl Nodes {
                     response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
                 Attempt::Throttled(seconds.unwrap_or(10_u64).saturating_mul(1_000))
             }
-            // A 4xx without a node's problem body comes from a proxy, which an operator can fix, so it is retried.
+            // Only a 4xx with a node's problem body is final. One without it comes from a proxy, which an operator can
+            // fix, so the submission is retried.
             (400 | 413 | 422, Ok(_)) => Attempt::Invalid(refusal(&response)),
             _ => Attempt::Failed(refusal(&response)),
         }

@@ -22,10 +22,10 @@ use super::{journal, unusable};
 
 /// Limit for the files in the outbox. Further answers wait in the journal.
 const FILES_MAX: u64 = 200_000;
-/// Limit for the failed answers that are counted.
+/// Maximum number of files in `error/` that are checked when counting the backlog.
 const ERROR_FILES_MAX: usize = 10_000;
 
-/// The outbox, which no other gateway uses.
+/// Gammu's outbox, locked against other gateways.
 pub(super) struct Outbox {
     spool: PathBuf,
     path: PathBuf,
@@ -48,8 +48,8 @@ fn outgoing(folder: &Path) -> impl Iterator<Item = DirEntry> {
 }
 
 impl Outbox {
-    /// Opens the outbox, and completes the moves of an earlier process. `unmarked` are the answers that the journal has
-    /// not marked as answered.
+    /// Opens the outbox, and finishes moving the files that an earlier process staged. `unmarked` lists the answers
+    /// that the journal has not marked as answered.
     pub(super) fn open<'a>(
         spool: &Path,
         unmarked: impl Iterator<Item = &'a Answer>,
@@ -85,7 +85,7 @@ impl Outbox {
             .map_err(|error| unusable(&self.staging, &error))
     }
 
-    /// Moves all staged files into the outbox. The journal must have marked their answers.
+    /// Moves all staged files into the outbox. The journal must already have marked them as answered.
     pub(super) fn release(&self) -> Result<(), Failure> {
         let moved = fs::read_dir(&self.staging).and_then(|entries| {
             let names = entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<BTreeSet<_>>>()?;
@@ -103,7 +103,8 @@ impl Outbox {
         let first = outgoing(&self.path).inspect(|_| backlog.add(1, None)).min_by_key(DirEntry::file_name);
         backlog.add(0, first.and_then(|entry| entry.metadata().ok()).as_ref().map(modified_ms));
         self.is_full = backlog.count >= FILES_MAX;
-        // A move sets the `ctime` of the file and of its new folder, so `sent/` has the time of the last success.
+        // Moving a file sets the `ctime` of the file and of its new folder. So the `ctime` of `sent/` is the time of
+        // the last successful send.
         let changed = |file: &fs::Metadata| (file.ctime(), file.ctime_nsec());
         let folder_changed = |name: &str| fs::metadata(self.spool.join(name)).ok().as_ref().map(changed);
         let last_success = folder_changed("sent");

@@ -22,9 +22,9 @@ const SENDER_FIELDS: [&str; 4] = ["from", "sender", "msisdn", "phonenumber"];
 const TEXT_FIELDS: [&str; 3] = ["text", "message", "body"];
 const ID_FIELDS: [&str; 4] = ["messagesid", "messageid", "message_id", "id"];
 const SENT_AT_FIELDS: [&str; 2] = ["sent_at", "receivedat"];
-/// Time fields in other formats. They are used only to distinguish messages.
+/// Time fields whose formats are not parsed. Their values are used only to distinguish messages.
 const TIME_FIELDS: [&str; 3] = ["time", "timestamp", "message-timestamp"];
-/// If a provider sends no id or time, a sender's equal texts in one period of this length count as one message.
+/// If a provider sends no id or time, identical texts from one sender within one such period count as one message.
 const REPEAT_PERIOD_MS: u64 = 60_000;
 /// The longest text that a node accepts fits into this many UCS-2 segments.
 const SEGMENTS_MAX: usize = 32;
@@ -119,8 +119,8 @@ fn unescape(text: &str) -> Vec<u8> {
     percent_encoding::percent_decode_str(&text.replace('+', " ")).collect()
 }
 
-/// Decodes UTF-8, or the UCS-2 that Kannel forwards without `mo-recode`. A zero byte before a character indicates
-/// UCS-2.
+/// Decodes UTF-8, or the UCS-2 that Kannel forwards when its `mo-recode` option is off. A byte pair in which only the
+/// first byte is zero indicates UCS-2.
 fn text_of(bytes: &[u8]) -> String {
     if bytes.as_chunks().0.iter().any(|[high, low]| *high == 0 && *low != 0) {
         utf16(bytes, u16::from_be_bytes)
@@ -144,12 +144,12 @@ pub(super) fn tokens(head: &Parts) -> Vec<String> {
         scheme.eq_ignore_ascii_case("bearer").then(|| credentials.trim().to_owned())
     });
     let mut query = Fields::default();
-    // A token has no spaces, so a plus sign stands for itself.
+    // A token has no spaces, so keep `+` literal instead of decoding it as a space.
     query.add_form(&head.uri.query().unwrap_or_default().replace('+', "%2B"));
     in_header.into_iter().chain(query.texts.remove("token")).collect()
 }
 
-/// The fields of a request, and the format that its body's type suggests.
+/// Returns the fields of a request, and the response format suggested by the type of the request body.
 fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
     let (mut fields, text) = (Fields::default(), text_of(body));
     fields.add_form(head.uri.query().unwrap_or_default());
@@ -157,7 +157,7 @@ fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
     let kannel_sender = header(head, "x-kannel-from");
     let object = serde_json::from_slice::<Value>(body).ok().filter(Value::is_object);
     if let Some(object) = object.filter(|_| kannel_sender.is_none()) {
-        // SMS Gateway for Android wraps its message.
+        // The app "SMS Gateway for Android" nests the message under `payload`.
         fields.add_object(object.pointer("/payload/textMessage"));
         fields.add_object(object.get("payload"));
         fields.add_object(Some(&object));

@@ -12,7 +12,8 @@ use super::state::Identity;
 /// How long a post waits for its answer. It must stay below the providers' timeouts; Twilio's is 15 s.
 const WAIT_MS: u64 = 5_000;
 
-/// Receives a post's answer once its message is on disk. It is dropped if the message was not stored.
+/// The channel for a post's answer, used once the post's message is on disk. The channel is dropped if the message was
+/// not stored.
 pub(super) type Responder = oneshot::Sender<Option<String>>;
 
 pub(super) struct Post {
@@ -22,7 +23,7 @@ pub(super) struct Post {
     pub(super) responder: Responder,
 }
 
-/// The open posts, with deadlines on a monotonic clock. The listener's connections limit their number.
+/// The open posts, with deadlines on a monotonic clock. Their number is bounded by the listener's connection limit.
 #[derive(Default)]
 pub(super) struct Responses {
     open: BTreeMap<Identity, (u64, Responder)>,
@@ -51,7 +52,8 @@ impl Responses {
         self.open.get(identity).is_some_and(|(_, responder)| !responder.is_closed())
     }
 
-    /// Prepares the responses of the posts that are decided, closed or overdue.
+    /// Prepares the response for each post whose message is decided, whose connection is closed or whose deadline has
+    /// passed.
     pub(super) fn prepare(&mut self, messages: &mut Messages, uptime: u64, now: u64) {
         let is_over = |identity: &Identity, (deadline, responder): &mut (u64, Responder)| {
             uptime >= *deadline || responder.is_closed() || !messages.is_pending(identity)
@@ -61,7 +63,7 @@ impl Responses {
         }
     }
 
-    /// Sends the prepared responses. Their records must be committed.
+    /// Sends the prepared responses. The related journal records must already be committed.
     pub(super) fn send(&mut self) {
         for (responder, answer) in self.ready.drain(..) {
             // A provider that has disconnected gets the answer if it posts again.

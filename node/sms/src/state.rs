@@ -13,7 +13,7 @@ use tally::ids::hex;
 use super::sender::Sender;
 
 pub(super) const HOUR_MS: u64 = 60 * 60 * 1_000;
-/// How long identities, parts and unsent answers are kept.
+/// How long message identities, parts of incomplete forms and unsent answers are kept.
 pub(super) const RETENTION_MS: u64 = 48 * HOUR_MS;
 /// A sender gets at most one answer to unrecognised texts within this period.
 pub(super) const UNKNOWN_PERIOD_MS: u64 = 24 * HOUR_MS;
@@ -40,7 +40,7 @@ pub(super) enum Route {
     Http,
 }
 
-/// One message, or all parts of a form, that waits for the cluster.
+/// A single message or a complete multipart form, waiting to be submitted to the cluster.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Submission {
     pub(super) number: u64,
@@ -75,7 +75,7 @@ impl Group {
     }
 }
 
-/// A message that has arrived, or a form of several parts that was accepted.
+/// The entry that detects duplicates of a received message or of an accepted multipart form.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Arrival {
     pub(super) at: u64,
@@ -106,7 +106,7 @@ pub(super) struct Answer {
     pub(super) text: String,
 }
 
-/// The times of the answers to a sender without a valid MAC or code.
+/// When answers were given to a sender that has no valid MAC or code. Used to limit such answers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Quota {
     pub(super) unknown_at: Option<u64>,
@@ -215,7 +215,7 @@ impl State {
         });
     }
 
-    /// The records that give this state.
+    /// The journal records that rebuild this state.
     pub(super) fn records(&self) -> impl Iterator<Item = Record> {
         let arrival = |key: &Identity| Some(Record::Arrival(key.clone(), self.arrivals.get(key)?.clone()));
         (self.order.iter().filter_map(arrival))

@@ -18,7 +18,7 @@ use super::{AttachmentStore, OwnerNote};
 /// detect an outage while there are no uploads.
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How long the alarm stays on after the check of a form's attachment timed out.
+/// How long the alarm stays on after a timeout in checking that a form's attachment is stored.
 const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
 
 pub(super) const OWNER_MISSING: &str =
@@ -91,8 +91,8 @@ impl AttachmentStore {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
-            // A missing owner note means a wrong address, because even a copy of the bucket has one. So fail despite
-            // `take_over`.
+            // A missing owner note means that the bucket's address is wrong, because even a copied bucket has the note.
+            // So fail even with `take_over`.
             Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(
@@ -162,7 +162,7 @@ impl AttachmentStore {
         AttachmentStatus { lost, missing: local.missing.max(lost), ..local }
     }
 
-    /// Attachments that this node has moved since its start.
+    /// Number of attachments that this node has moved since it started.
     pub fn moved(&self) -> u64 {
         self.state.lock().moved
     }

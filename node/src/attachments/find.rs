@@ -19,8 +19,8 @@ use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
 /// Timeout for fetching an attachment from another node.
 pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
-/// The fetch timeout after a move to the bucket. Nodes then hold only attachments of forms that raced with the move's
-/// start.
+/// Timeout for fetching from another node after a finished move to the bucket. By then, nodes hold only the attachments
+/// of forms that raced with the start of the move.
 const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 
 type Lookup = Result<Option<Attachment>, BucketError>;

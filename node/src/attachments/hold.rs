@@ -19,13 +19,14 @@ use tokio::time::{Instant, timeout_at};
 use super::find::find_in_bucket;
 use super::{AttachmentStore, HOLDS_MAX, unavailable};
 
-/// Timeout for all checks of one request. A retry continues with those that are not confirmed yet.
+/// Timeout for all attachment checks of one request. A retry of the request checks only the attachments that are not
+/// confirmed yet.
 const HOLD_DEADLINE: Duration = Duration::from_secs(2);
 /// Capacity of each of the two maps of [`ConfirmationCache`].
 const CONFIRMED_MAX: usize = 50_000;
 
-/// Attachments recently confirmed to be in the bucket. Their forms need no request to the bucket, so they are accepted
-/// during an outage.
+/// Attachments recently confirmed to be in the bucket. Forms that reference them need no request to the bucket, and so
+/// are accepted even during a bucket outage.
 #[derive(Default)]
 pub(super) struct ConfirmationCache {
     /// The log index of the storage choice that the entries belong to.
@@ -109,8 +110,8 @@ impl AttachmentStore {
         Ok(Some(Ok(())))
     }
 
-    /// During a move to the nodes, copies an attachment that only the bucket has to this node, so that voters can fetch
-    /// it.
+    /// During a move to the nodes, copies an attachment to this node if only the bucket has it, so that voters can
+    /// fetch it.
     async fn copy_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
         let on_nodes =
             self.cluster.describe_attachments(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;

@@ -29,9 +29,10 @@ use tokio::sync::Semaphore;
 /// Limit for concurrent downloads from the bucket, and separately for lookups. A download stays in memory until it is
 /// checked.
 const READS_MAX: usize = 16;
-/// Limit for concurrent checks of new forms' attachments. It is separate, so that downloads cannot delay forms.
+/// Limit for concurrent checks of new forms' attachments. It is separate from the download limit, so that downloads
+/// cannot delay forms.
 const HOLDS_MAX: usize = 32;
-/// Attachments that a move or the scrub works on at once.
+/// Maximum number of attachments that a move or the scrub processes concurrently.
 const BACKGROUND_MAX: usize = 8;
 /// Interval at which background tasks read the choice of storage.
 const TICK: Duration = Duration::from_secs(1);
@@ -65,7 +66,8 @@ struct BucketState {
     scrub_failure: Option<String>,
     /// When the check of a form's attachment last timed out.
     slow_at: Option<tokio::time::Instant>,
-    /// The log index of the storage choice for which this node has copied the whole bucket to its disk.
+    /// Set once this node has copied the whole bucket to its disk: the log index of the storage choice that required
+    /// the copy.
     copied_index: Option<u64>,
 }
 
@@ -112,7 +114,8 @@ impl AttachmentStore {
         store
     }
 
-    /// The storage choice in this node's state. An unreadable state gives the default; the readiness check reports it.
+    /// The storage choice in this node's state. If the state is unreadable, returns the default; the readiness check
+    /// reports that error.
     fn choice(&self) -> StorageChoice {
         self.cluster.view().storage().unwrap_or_default()
     }

@@ -92,7 +92,8 @@ impl AttachmentStore {
         Ok(size)
     }
 
-    /// Returns the size of the bucket's checked copy. `None` if neither the bucket nor this node has an intact one.
+    /// Uploads an attachment if needed, and returns the size of the bucket's verified copy. `None` if neither the
+    /// bucket nor this node has an intact copy.
     async fn copy_to_bucket(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
         let local = self.on_disk(move |files| {
             match files.open_checked(id).and_then(|file| file.as_ref().map(read_whole).transpose()) {
@@ -132,7 +133,8 @@ impl AttachmentStore {
         Ok(())
     }
 
-    /// Returns `false` if the move was cancelled. `damaged` gets the first damage found.
+    /// Copies one folder to this node. Returns `false` if the move was cancelled. Stores the first error about a
+    /// damaged attachment in `damaged`.
     async fn copy_folder(
         &self,
         bucket: &Bucket,

@@ -31,14 +31,14 @@ const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
 /// Timeout for looking up an attachment's kind and size in the bucket. It is short, because a form's page waits for the
 /// lookup, and the shipped proxies time out after two seconds.
 const HEAD_DEADLINE: Duration = Duration::from_secs(1);
-/// How long lookups in the bucket are skipped after a failed read. It exceeds the time until the next background read
-/// fails, so lookups stay off throughout an outage.
+/// How long lookups in the bucket are skipped after a failed read. During an outage, the next background read fails
+/// within this time, so lookups stay off until the outage ends.
 const SKIP_TIME: Duration = Duration::from_secs(20);
 /// Longest time that a download from the bucket waits for a permit.
 const PERMIT_DEADLINE: Duration = Duration::from_secs(5);
 /// After the bucket refuses an upload, further uploads fail immediately for this long.
 const REFUSAL_TIME: Duration = Duration::from_secs(5);
-/// A larger attachment from the bucket is buffered in a temporary file instead of memory.
+/// Attachments from the bucket that exceed this size are buffered in a temporary file instead of memory.
 const IN_MEMORY_BYTES_MAX: usize = 256 * 1024;
 
 struct Reader(AttachmentInfo, Box<dyn Content>);
@@ -166,7 +166,8 @@ impl AttachmentStore {
         Ok(page.objects.iter().map(|object| object.id).collect())
     }
 
-    /// Stores a virus scan's verdict. Skips an unchanged verdict, or a rescan would rewrite every object in the bucket.
+    /// Stores a virus scan's verdict. An unchanged verdict is skipped, so that a rescan does not rewrite every object
+    /// in the bucket.
     async fn set_verdict(
         &self,
         choice: &StorageChoice,
@@ -283,7 +284,8 @@ impl Attachments for AttachmentStore {
                 (self.cluster.list_attachments(after, limit).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
-                // End the merged page where the first of the two lists ends. Beyond that id, it could have gaps.
+                // End the merged page at the smaller of the two lists' last ids. Beyond that id, the page could have
+                // gaps.
                 let end = ids.last().into_iter().chain(in_bucket.last()).min().copied();
                 ids.extend(in_bucket);
                 ids.retain(|id| Some(*id) <= end);

@@ -1,7 +1,8 @@
 //! The leader's scrub of the bucket: it verifies attachments that forms reference, and removes the others.
 //!
 //! Invariant: an object is deleted only from the trash, by the bucket's owner, after a linearizable read. Ages are
-//! measured on the store's clock alone. The position is saved in the bucket, so the next leader continues there.
+//! measured only on the object store's clock. The scrub's position is saved in the bucket, so the next leader continues
+//! there.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -88,7 +89,8 @@ impl AttachmentStore {
 }
 
 impl Pass<'_> {
-    /// Saves the progress in the bucket, and reads the store's clock. Fails unless this cluster and epoch own it.
+    /// Saves the progress in the bucket, and reads the object store's clock. Fails unless this cluster and epoch own
+    /// the bucket.
     async fn save(&mut self) -> Result<(), BucketError> {
         if self.store.read_owner(self.bucket).await? != Some(self.store.own_identity()) {
             return Err(unavailable("the bucket has another owner"));
@@ -137,7 +139,8 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// The attachments in a page's id range that forms reference. Shortens the range to hold at most `NAMED_MAX`.
+    /// Returns the referenced attachments in a page's id range. Shortens the range so that it has at most `NAMED_MAX`
+    /// of them.
     fn named(&self, after: Option<AttachmentId>, page: &mut Page) -> Result<Vec<AttachmentId>, BucketError> {
         let mut named = self.store.cluster.view().attachments(after, NAMED_MAX).map_err(unavailable)?;
         if let Some(last) = named.get(NAMED_MAX - 1) {
@@ -199,8 +202,9 @@ impl Pass<'_> {
         self.bucket.delete(Folder::Photos, id).await
     }
 
-    /// Copies an attachment back to the photos folder. The copy in the trash is deleted only once it is old, because an
-    /// earlier leader's request to delete the photo may still be in flight.
+    /// Copies an attachment back to the photos folder. The copy in the trash is deleted only after
+    /// `bucket.keep_unnamed_s`, because an earlier leader's request to delete the attachment from the photos folder may
+    /// still be in flight.
     async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;

@@ -27,11 +27,11 @@ use super::Gateway;
 
 /// Read rate limit for backups. It leaves half of a slow disk's bandwidth for normal work.
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
-/// Longest time that a chunk's read waits for other chunks to finish. It is shorter than a request's deadline.
+/// Longest time that the read of a chunk waits for other reads to finish. It is shorter than a request's deadline.
 const TURN_MAX: Duration = Duration::from_secs(20);
 /// How long a request waits for a new backup before the client must retry.
 const PREPARING_MAX: Duration = Duration::from_secs(5);
-/// Limit for backups on offer. Each pins files that would otherwise be deleted.
+/// Maximum number of backups offered at the same time. Each backup pins files that would otherwise be deleted.
 const OFFERS_MAX: usize = 2;
 /// A backup is released after this long without a fetch.
 const UNUSED_MAX: Duration = Duration::from_mins(30);
@@ -67,7 +67,8 @@ pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,
     turn: Semaphore,
-    /// When the state of the last offered backup was confirmed, in milliseconds since 1970; 0 for none since the start.
+    /// When the leader confirmed the state of the last offered backup, in milliseconds since 1970. It is 0 if no
+    /// confirmed backup was offered since the node started.
     pub(super) offered_ms: AtomicU64,
     /// Like `offered_ms`, for the last backup that a client has stored.
     pub(super) stored_ms: AtomicU64,
@@ -125,7 +126,7 @@ impl Offers {
         Some(Ok(summary))
     }
 
-    /// The backup of that name, marked as used now.
+    /// Finds the backup with this id, resets its idle timer and passes it to `show`.
     fn find<T>(&self, id: &str, show: impl FnOnce(&Offer) -> T) -> Option<T> {
         let mut state = self.state.lock();
         let offer = state.offers.iter_mut().find(|offer| offer.source.manifest().id == id)?;

@@ -101,12 +101,12 @@ impl Gateway {
         Arc::clone(&self.attachments)
     }
 
-    /// The signer of the transparency log. This gateway serves proofs for the totals that it signs.
+    /// The signer of the transparency log. This gateway serves proofs for the signed totals.
     pub(crate) fn signer(&self) -> Arc<Signer> {
         Arc::clone(&self.signer)
     }
 
-    /// Creates the publisher. It reads through this gateway, and public readiness depends on it.
+    /// Creates the publisher, which reads through this gateway. Public readiness depends on the publisher.
     pub fn publish(&self) -> Arc<Publisher> {
         Arc::clone(self.publisher.get_or_init(|| Publisher::new(Arc::new(self.clone()))))
     }

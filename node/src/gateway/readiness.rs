@@ -12,8 +12,8 @@ use texts::Message;
 
 use super::Gateway;
 
-/// After this many milliseconds without a leader, the node reports not ready to officers. That is less than the five
-/// seconds that a write waits, so a load balancer has dropped the node before the officer retries.
+/// After this many milliseconds without a leader, the officer readiness check fails. A write waits longer (five
+/// seconds), so a load balancer has dropped the node before the officer retries.
 const LEADER_AGE_MS_MAX: u64 = 3_000;
 /// The node waits this many election timeouts instead, if that is longer than `LEADER_AGE_MS_MAX`.
 const ELECTIONS_MAX: u64 = 3;

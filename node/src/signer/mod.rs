@@ -31,7 +31,8 @@ use self::key_file::KeyFile;
 /// How often a node checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// After this long without a state change, polling slows down to this interval. A state change ends the wait early.
+/// After this long without a state change, polling slows down. This is also the slower poll interval. A state change
+/// ends the wait early.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The pauses between two checks for work.
@@ -70,7 +71,7 @@ struct Round {
     log: LogState,
     signatures: Arc<Signatures>,
     keys: KeyList,
-    /// This node and its key, if the key is listed.
+    /// This node's id and signing key, if the key is in the key list.
     own: Option<(NodeId, SigningKey)>,
 }
 
@@ -123,7 +124,8 @@ impl Signer {
         answer.is_some_and(|answer| answer.is_ok())
     }
 
-    /// Reports a checkpoint that contradicts this node's state, once for each text.
+    /// Reports a checkpoint that contradicts this node's state. Saves its text in `refused`, so that it is reported
+    /// only once.
     fn refuse(&self, refused: &mut String, checkpoint: &SignedText) {
         refused.clone_from(&checkpoint.text);
         self.refusals.fetch_add(1, Ordering::Relaxed);
@@ -146,12 +148,13 @@ impl Round {
         Statement::of(&self.log, &self.keys, self.view.index(), self.at)
     }
 
-    /// Whether a checkpoint names the current keys.
+    /// Whether the checkpoint lists the current signing keys.
     fn has_keys_of(&self, checkpoint: &SignedText) -> bool {
         checkpoint.keys == self.keys.to_string()
     }
 
-    /// Whether the checkpoint names the current keys, and this node has a listed key and has not signed it yet.
+    /// Whether this node may sign the checkpoint: it must list the current keys, including this node's key, and must
+    /// not have this node's signature yet.
     fn may_sign(&self, checkpoint: &SignedText) -> bool {
         self.has_keys_of(checkpoint)
             && self.own.as_ref().is_some_and(|(node, _)| !checkpoint.is_signed_by(*node))
@@ -166,9 +169,9 @@ impl Round {
         Ok((same && stated.at <= own.at && has_history(&self.view, &stated)?).then_some(stated))
     }
 
-    /// Whether the leader should open a draft, a checkpoint that still collects signatures. An existing draft is
-    /// replaced only if this node refused it. Otherwise a draft is needed unless the signed checkpoint matches the
-    /// current log and keys.
+    /// Whether the leader should open a draft (a checkpoint that is still collecting signatures). If a draft exists, it
+    /// is replaced only if this node refused to sign it. If none exists, one is needed unless the signed checkpoint
+    /// matches the current log and keys.
     fn needs_draft(&self, kind: CheckpointKind, refused: &str) -> bool {
         let checkpoints = self.signatures.of(kind);
         if let Some(draft) = &checkpoints.draft {
@@ -180,7 +183,8 @@ impl Round {
             .is_none_or(|signed| signed.head != self.log.head())
     }
 
-    /// The command with this node's signature. A leader without a key still opens drafts, for the others to sign.
+    /// Builds the `Sign` command, with this node's signature if it has a key. A leader without a key still opens drafts
+    /// for the other voters to sign.
     fn sign(&self, statement: &Statement, opens: bool) -> LogCommand {
         let text = statement.to_string();
         let signature = |(node, key): &(NodeId, SigningKey)| NodeSignature {

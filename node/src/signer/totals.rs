@@ -19,20 +19,22 @@ use super::{PollTimer, Round, Signer};
 
 /// The least time from the start of one recomputation to the start of the next.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// The interval as a multiple of the last recomputation's CPU time. Under light load this uses at most 5% of a core.
+/// The interval between recomputations is this many times the CPU time of the last one. Under light load, they then use
+/// at most 5% of a core.
 const INTERVAL_FACTOR: u32 = 20;
-/// The longest interval.
+/// The longest interval between recomputations.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
-/// Totals older than this are late. Their recomputation then runs at normal priority, or a busy node would never catch
-/// up.
+/// Totals older than this are late. Late totals are recomputed at normal priority, because otherwise a busy node would
+/// never catch up.
 const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
 /// Niceness of a recomputation that is not late. It equals that of the public threads.
 const NICENESS: i32 = 10;
-/// The leader's next checkpoint waits until the previous one is signed. If that takes this long, it is recomputed.
+/// The leader holds back its next checkpoint until the previous one is signed. If the wait exceeds this limit, the
+/// leader recomputes the next checkpoint.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
 /// The file of the saved tree, in the data directory.
 const TREE_FILE: &str = "totals.tree";
-/// Minimum time between two saves of the tree. After a restart, the forms since the last save are read again.
+/// Minimum time between two saves of the tree. After a restart, the forms stored since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The state of the task that signs totals: their Merkle tree at one Raft index, and the task's timers.
@@ -89,8 +91,8 @@ impl Progress {
         }
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
-        // A rebuild from index 0 reads all forms and takes minutes, and a node with a wrong state keeps repeating it.
-        // So it stays at low priority even when the totals are late, or it would slow down officers.
+        // A rebuild from index 0 reads all forms and takes minutes, and a node with a wrong state rebuilds repeatedly.
+        // To avoid slowing down officers, a rebuild stays at low priority even when the totals are late.
         let may_wait = || self.index == 0 || Instant::now() < self.deadline;
         let mut low_priority_time = Duration::ZERO;
         if may_wait() {
@@ -156,7 +158,7 @@ impl Signer {
         }
     }
 
-    /// Resets the tree for a new transparency log. Loads the saved tree instead if it belongs to that log.
+    /// Switches to a new transparency log: resets the tree, then loads the saved tree if it belongs to that log.
     fn begin(&self, round: &Round, progress: &mut Progress) {
         progress.reset(round.log.name);
         self.totals.store(None);

@@ -1,4 +1,4 @@
-//! Backfills the transparency log, keeps its list of signers and keys current, and signs the checkpoints of its tree.
+//! Backfills the transparency log, updates its list of signers and keys, and signs the checkpoints of its Merkle tree.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use tokio::task::spawn_blocking;
 
 use super::{POLL_INTERVAL, PollTimer, Signer};
 
-/// The least time between two checkpoints. Each costs one entry of the Raft log for each voter.
+/// Minimum time between two checkpoints. A checkpoint costs one Raft log entry per voter.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
 /// The longest wait for a new key to be listed.
 const REPLACEMENT_MAX: Duration = Duration::from_secs(8);

@@ -1,6 +1,6 @@
-//! The lines on standard error. Filter and format can change while the node runs.
+//! Writes log lines to standard error. The filter and the format can change while the node runs.
 //!
-//! Each format has a permanent layer, and the inactive layer's filter is off. Swapping one layer would not work,
+//! Each format has a permanent layer, and the inactive layer's filter is off. Replacing a single layer would not work,
 //! because a layer cannot print spans that began in another format.
 
 use std::io::IsTerminal as _;
@@ -30,7 +30,8 @@ pub struct LogControl {
     current: Mutex<(String, String)>,
 }
 
-/// The filter for the layer with the format `own`: `filter` if that is the active `format`, otherwise off.
+/// The filter for the layer whose format is `own`. Returns `filter` if `own` equals the active `format`, and `off`
+/// otherwise.
 fn filter_of(own: &str, filter: &str, format: &str) -> Result<EnvFilter, String> {
     parse(if own == format { filter } else { "off" })
 }

@@ -1,4 +1,4 @@
-//! What a node reports about itself: events on standard error, one a line; traces for a collector; profiles.
+//! The node's telemetry: log events on standard error (one per line), traces for a collector, and CPU profiles.
 
 mod log;
 mod profile;

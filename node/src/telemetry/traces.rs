@@ -35,9 +35,9 @@ use tracing_subscriber::registry::{LookupSpan, SpanRef};
 const QUEUE_SPANS_MAX: usize = 8_192;
 /// Limit for spans in one export request.
 const BATCH_SPANS_MAX: usize = 512;
-/// Longest time from the end of a span to the collector.
+/// Longest delay between the end of a span and its export to the collector.
 const DELAY: Duration = Duration::from_secs(2);
-/// Longest wait for the collector's answer, and for the last spans when the node ends.
+/// Timeout for the collector's response, and for flushing the last spans at shutdown.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
 /// Limit for events in one span.
 const EVENTS_MAX: usize = 64;
@@ -108,7 +108,7 @@ fn exporter(collector: &str) -> Result<LoggingExporter, Box<dyn std::error::Erro
     Ok(LoggingExporter { exporter, failing: AtomicBool::new(false) })
 }
 
-/// An exporter that logs when the collector starts failing and when it recovers, instead of each failure.
+/// An exporter that does not log each failure. It logs only when the collector starts failing and when it recovers.
 #[derive(Debug)]
 struct LoggingExporter {
     exporter: opentelemetry_otlp::SpanExporter,
@@ -159,7 +159,7 @@ impl OpenSpan {
 }
 
 impl SpanLayer {
-    /// Opens a child span, or a root span if the fields name a sampled trace.
+    /// Opens a child span. A span without a parent becomes a root span if its fields hold the id of a sampled trace.
     fn open(
         &self,
         fields: Fields,

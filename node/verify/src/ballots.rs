@@ -40,11 +40,11 @@ pub struct Ballots {
     etag: Option<String>,
     pub catalog: Catalog,
     pub listed: BTreeMap<ContestId, Arc<Contest>>,
-    /// Contests that the site describes outside its list: retired ones, and those that are newer than the list.
+    /// Contests that the site describes but does not list: retired contests, and those that are newer than the list.
     unlisted: BTreeMap<ContestId, Contest>,
 }
 
-/// The election in an identifier such as `pdpr-3201`.
+/// The kind of election named in a contest identifier such as `pdpr-3201`.
 pub(crate) fn election_in(contest: ContestId) -> Option<&'static Kind> {
     let (kind, code) = contest.as_str().split_once('-')?;
     Kind::of(kind).filter(|_| code.parse::<u64>().is_ok())
@@ -95,7 +95,7 @@ fn parse_description(bytes: &[u8]) -> Option<Contest> {
 }
 
 impl Ballots {
-    /// Fetches the list, and returns whether it has changed. A site without one has no contests.
+    /// Fetches the list of contests, and returns whether it has changed. A site without a list has no contests.
     pub(crate) async fn refresh(&mut self, site: &Site) -> Result<bool, AuditError> {
         self.unlisted.clear();
         let (listed, etag) = match site.get_list(CONTESTS, self.etag.as_deref()).await? {
@@ -112,7 +112,7 @@ impl Ballots {
         Ok(is_changed)
     }
 
-    /// Fetches the description of a contest, unless there is one already.
+    /// Fetches the description of a contest, unless it is already known.
     pub(crate) async fn describe(
         &mut self,
         site: &Site,

@@ -1,7 +1,8 @@
-//! Fetches one site's pages, compares each when the recount reaches the page's log index, and finds missing pages.
+//! Fetches one site's pages, compares each page when the recount reaches its log index, and finds missing pages.
 //!
 //! Invariant: the log decides what must exist. A contest with a form must be in the site's list of contests, or marked
-//! as retired. A region with a form must have its pages, down to the deepest level at which the site has any.
+//! as retired. A region with a form must have its pages, down to the deepest region level for which the site has any
+//! page.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -26,7 +27,7 @@ use super::walk::{Collection, Reason, Selection, SirekapMismatch, Visits, Walk};
 
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub const RECHECK_PAUSE: Duration = Duration::from_secs(3);
-/// The data that no check compares. Scripts read these words, and `docs/using/verify.md` explains them.
+/// Names of the data that no check compares. Scripts read these names, and `docs/using/verify.md` explains them.
 pub const NOT_COMPARED: [&str; 10] = [
     "names",
     "parties",
@@ -50,9 +51,9 @@ pub struct SiteCheck<'c> {
     pub findings: Findings,
     /// Contests that have forms and are retired, according to the site.
     pub retired: Vec<ContestId>,
-    /// Contests that have forms but are left out of the sums of the election of the same kind.
+    /// Contests that have forms but are left out of an election's sums, although they are of that election's kind.
     pub excluded: Vec<ContestId>,
-    /// The number of Sirekap files that differ from their page, where a newer form may explain the difference.
+    /// The number of Sirekap files that differ from their region's page, where a newer form may explain the difference.
     pub sirekap_undecided: usize,
 }
 
@@ -119,8 +120,8 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Runs the final checks, once the recount has reached the checkpoint `log`. `accepted` are the contests that the
-    /// user knows to be retired or outside every election's sums.
+    /// Runs the final checks, once the recount has reached the checkpoint `log`. `accepted` lists the contests that the
+    /// user knows are retired or are not counted in any election's sums.
     pub async fn finish(
         &mut self,
         replay: &mut Replay,
@@ -132,12 +133,13 @@ impl<'c> SiteCheck<'c> {
             !self.ballots.listed.contains_key(id) && self.ballots.catalog.election(id).is_none()
         });
         self.compare_unlisted(&unlisted, replay, log).await?;
-        // A mirror may serve the log alone.
+        // A mirror may serve only the log, without any pages.
         if self.ballots.listed.is_empty() && self.compared.is_empty() {
             return Ok(());
         }
         for id in logged(replay) {
-            // Release 0.3.0 publishes no description of a retired contest, so an accepted contest may lack one.
+            // Release 0.3.0 publishes no description of a retired contest, so a contest in `accepted` may have no
+            // description.
             if accepted.contains(&id) && self.ballots.contest(id).is_none() {
                 self.excluded.push(id);
             } else {

@@ -105,7 +105,7 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
         Some(parties) => {
             shown.len() == parties.len() && shown.iter().collect::<BTreeSet<_>>() == parties.iter().collect()
         }
-        // Options can change until a contest has a form.
+        // A contest's options can change until its first form arrives.
         None => {
             replay.region(page.contest, RegionCode::NATION).index == 0
                 || replay.options(page.contest) == &*rows.options
@@ -156,7 +156,8 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
     }
 }
 
-/// Compares a page with the recount, and records what differs. `is_rehearsal` says whether the log is a rehearsal's.
+/// Compares a page with the recount, and records what differs. `is_rehearsal` is true if the log belongs to a
+/// rehearsal.
 pub(crate) fn compare(
     page: &Page,
     ballots: &Ballots,

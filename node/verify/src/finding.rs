@@ -36,7 +36,7 @@ pub enum FindingKind {
     Depth,
 }
 
-/// How a page fails a check: the kind, and the text for people.
+/// Why a page fails a check: the kind of finding, and a human-readable message.
 pub(crate) type Mismatch = (FindingKind, String);
 
 /// A fault or a notice.
@@ -61,10 +61,10 @@ impl Finding {
         self
     }
 
-    /// One line for people. It starts with the kind's stable name.
+    /// The finding as one human-readable line. It starts with the kind's stable name.
     pub fn line(&self) -> String {
         let word = serde_json::to_value(self.kind).unwrap_or_default();
-        // The text may quote a site, which must not control the terminal.
+        // The text may quote a site. Remove control characters, so that the site cannot control the terminal.
         let text = self.text.replace(char::is_control, " ");
         format!("[{}] {}: {text}", word.as_str().unwrap_or_default(), self.url)
     }
@@ -79,9 +79,9 @@ pub(crate) fn excerpt(text: &str) -> String {
 #[derive(Clone, Debug, Serialize)]
 pub struct Difference {
     pub(super) contest: String,
-    /// The region or station of the number.
+    /// The region or station that the number belongs to.
     pub(super) region: String,
-    /// The region whose page shows it.
+    /// The region whose page shows the number.
     pub(super) page: String,
     pub(super) index: u64,
     pub(super) field: String,
@@ -110,7 +110,8 @@ pub struct Findings {
     pub notices: Vec<Finding>,
     /// Whether a page contradicts the log in a way that neither a stale cache nor a changed list of contests explains.
     pub(crate) is_certain: bool,
-    /// Why the site's files may come from different points in time. If set, the check must be repeated later.
+    /// The reason to suspect that the site's files come from different points in time. If set, the check must be
+    /// repeated later.
     pub(crate) unsettled: Option<String>,
 }
 
@@ -150,7 +151,7 @@ impl Findings {
         }
     }
 
-    /// The failure of a check that must be repeated later.
+    /// The error to return if the check must be repeated later.
     pub fn unsettled_failure(&self) -> Option<Failure> {
         let (url, cause) = (&self.url, self.unsettled.as_ref()?);
         Some(Failure::unavailable(text!("{url}: {cause}; ulangi nanti", "{url}: {cause}; try again later")))

@@ -1,7 +1,7 @@
 //! Parses JSON that must mean the same to every parser.
 //!
-//! Invariant: a key occurs once in its object, and no key can pass for another. Of two equal keys, some parsers keep
-//! the first and others the last. Go and .NET also match keys without regard to case.
+//! Invariant: a key occurs only once in its object, and no key can be mistaken for another. If a key is repeated, some
+//! parsers keep the first value and others keep the last. Go and .NET also match keys without regard to case.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -57,7 +57,7 @@ fn remove_unknown(served: &mut Value, known: &Value, unknown: &mut Vec<String>) 
 /// could read different values from the bytes.
 pub(crate) fn unknown_keys(bytes: &[u8], parsed: &impl Serialize) -> Option<Vec<String>> {
     let mut unknown = Vec::new();
-    // Fast path: a node's page serialises back to the same bytes, so it needs no second parse.
+    // Fast path: a page exactly as a node wrote it serialises back to the same bytes, so it needs no second parse.
     if serde_json::to_vec(parsed).ok()? == bytes {
         return Some(unknown);
     }

@@ -49,7 +49,7 @@ const ENTITIES: [(&str, &str); 6] =
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct PageText {
-    /// The log index that the page names.
+    /// The log index shown on the page.
     pub(crate) index: u64,
     /// Whether the page has a headline about who is ahead. Pages of release 0.3.0 lack it and have another layout.
     pub(crate) has_headline: bool,
@@ -156,7 +156,8 @@ impl PageText {
         self.blocks.entry(block).or_default().push(text.to_owned());
     }
 
-    /// Records the data in a tag itself: the start of a row or cell, a bar's length, a link, a link preview's shares.
+    /// Records the data that the tag itself carries: the start of a row or cell, a bar's length, a link, or the vote
+    /// shares in a link preview.
     fn add_tag(&mut self, tag: &Tag<'_>, block: Option<&'static str>) -> Option<()> {
         self.has_headline |= tag.get("id") == "ringkas";
         match (tag.name, block) {

@@ -29,7 +29,8 @@ pub(crate) enum RowPlace {
 }
 
 impl RowPlace {
-    /// The names of [`Numbers::fields`]. `state` is encoded as in a log entry, and is 0 without a form.
+    /// The field names for [`Numbers::fields`]. `state` is encoded as in a log entry, and is 0 if the station has no
+    /// form.
     pub(crate) const fn fields(self) -> [&'static str; FIELD_COUNT] {
         let [third, fourth] = match self {
             Self::Region(_) => ["certified", "partial"],
@@ -39,11 +40,11 @@ impl RowPlace {
     }
 }
 
-/// The numbers of a row that the log determines.
+/// The numbers in a row that can be recomputed from the log.
 #[derive(Default)]
 pub(crate) struct Numbers {
     pub(crate) fields: [u64; FIELD_COUNT],
-    /// By the position of the option. Missing ones are 0.
+    /// The votes of each option, indexed by the option's position. Missing entries count as 0.
     pub(crate) votes: Vec<u64>,
     /// The votes that remain after disqualifications; `None` if no option is disqualified.
     pub(crate) counted: Option<Vec<u64>>,
@@ -74,11 +75,11 @@ pub struct Page {
     /// A contest or an election.
     pub contest: ContestId,
     pub region: RegionCode,
-    /// The log index that the page names.
+    /// The log index shown on the page.
     pub index: u64,
-    /// Whether it is the home page, or the top page of an election or single contest.
+    /// Whether it is the home page, or the top page of an election or of a standalone contest.
     pub(crate) is_top: bool,
-    /// Whether it is marked as a rehearsal's.
+    /// Whether the page is marked as belonging to a rehearsal.
     pub(crate) is_rehearsal: bool,
     pub(crate) content: Content,
 }
@@ -107,10 +108,10 @@ pub(crate) fn json_path(contest: ContestId, region: RegionCode) -> String {
     format!("/api/v1/results/{contest}/{region}")
 }
 
-/// The forms, stations, flagged forms and registered voters of a row.
+/// A row's counts of forms, stations, flagged forms and registered voters.
 pub(crate) type Counts = [u64; 4];
 
-/// Checks that the rows have rising codes and add up to the page's counts.
+/// Checks that the rows are in ascending order of code and add up to the page's counts.
 pub(crate) fn check_rows(own: Counts, rows: &[(u64, Counts)]) -> Result<(), Mismatch> {
     if !rows.is_sorted_by(|(one, _), (next, _)| one < next) {
         let text = text!("barisnya berulang atau tidak urut", "its rows are repeated or out of order");
@@ -144,7 +145,7 @@ fn counts(progress: &Progress) -> Counts {
     [progress.reported, progress.stations, progress.flagged, progress.registered.unwrap_or(0)]
 }
 
-/// Checks a JSON page against its own rows. Its rows must have passed [`Rows::of`].
+/// Checks a JSON page's counts against the sums of its rows. The rows must have passed [`Rows::of`].
 pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), Mismatch> {
     let row = |child: &ResultChild| match child {
         ResultChild::Region(line) => (line.code.parse().unwrap_or(0), counts(&line.progress)),
@@ -197,8 +198,8 @@ fn push_row(
 }
 
 impl Rows {
-    /// Packs a page's rows, and returns its child regions too. `None` if a row is not a child of `region`, or has other
-    /// options.
+    /// Packs a page's rows, and also returns its child regions. `None` if a row is not a child of `region`, or if a
+    /// row's options differ from `options`.
     pub(crate) fn of(
         page: &ResultsPage,
         region: RegionCode,

@@ -28,7 +28,7 @@ use super::site::{IN_FLIGHT_MAX, Site};
 use super::tiles::{TileFile, Tiles};
 
 const TILE_WIDTH: usize = 256;
-/// The first byte of a form whose parts are all known.
+/// A form's first byte says which of its parts are known. This value means all of them.
 const ALL_PARTS: u8 = 0x7f;
 
 /// What the log says about one region in one contest.
@@ -37,7 +37,7 @@ pub struct RegionLog {
     /// The log index and time of the region's last entry; 0 if it has none.
     pub(crate) index: u64,
     pub(crate) at: LogTime,
-    /// The log index of the region's last entry up to [`Replay::deadline`]. Its page must include that entry.
+    /// The log index of the region's last entry up to [`Replay::deadline`]. The region's page must include that entry.
     pub due_index: u64,
     /// The number of the region's stations that have a form.
     pub(crate) forms: u64,
@@ -46,10 +46,10 @@ pub struct RegionLog {
     shares: Shares,
 }
 
-/// A station's form after its last entry.
+/// The state of a station's form after the station's last log entry.
 #[derive(Clone, Copy, Default)]
 struct StationLog {
-    /// `None` without a form.
+    /// `None` if the station has no form.
     state: Option<TallyState>,
     revision: u32,
     is_partial: bool,
@@ -85,7 +85,7 @@ pub struct Replay {
     pub deadline: LogTime,
     recount: Recount,
     contests: BTreeMap<ContestId, LoggedContest>,
-    /// The root of each full bundle: the hashes of tile level 1.
+    /// The root hash of each full bundle. These are the hashes in tile level 1.
     bundle_roots: Vec<Hash>,
     /// How many tiles at the start of tile level 1 are already verified.
     verified_tiles: u64,
@@ -145,7 +145,7 @@ impl Replay {
         self.recount.size()
     }
 
-    /// The number of current forms.
+    /// The number of forms that the recount currently includes.
     pub fn forms(&self) -> usize {
         self.recount.stations().count()
     }

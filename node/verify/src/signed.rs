@@ -26,9 +26,11 @@ pub const KEYS: &str = "/log/keys";
 pub const WITNESSES: &str = "/log/witnesses";
 /// Pause between two reads of a live site's checkpoints.
 pub const POLL_PAUSE: Duration = Duration::from_millis(500);
-/// How often a live site is read before its files count as inconsistent. A site does not replace all files at once.
+/// Maximum number of reads of a live site before its files count as inconsistent. A site does not replace all files at
+/// once.
 const READS_MAX: u32 = 4;
-/// Limit for polls while a live site serves only one of its two checkpoints, `/log/checkpoint` and `/log/totals`.
+/// Maximum number of polls while a live site serves only one of its two checkpoints, `/log/checkpoint` and
+/// `/log/totals`.
 const START_POLLS_MAX: u32 = 20;
 
 /// A parsed checkpoint. Its signatures are unverified.
@@ -103,7 +105,7 @@ pub async fn witnesses(site: &Site) -> Result<Option<Vec<ListedWitness>>, Failur
 pub struct LogView {
     pub checkpoint: SignedCheckpoint,
     pub totals: SignedCheckpoint,
-    /// The key list that one of the checkpoints names.
+    /// The served key list. At least one of the two checkpoints contains its hash.
     pub keys: KeyList,
 }
 
@@ -174,7 +176,8 @@ impl LogView {
         Ok(Self { checkpoint, totals, keys })
     }
 
-    /// Both checkpoints, the older one first. That is usually `totals`, but a cache may keep `checkpoint` longer.
+    /// Both checkpoints, the older one first. The older one is usually `totals`, but a cache may serve a stale
+    /// `checkpoint`.
     pub const fn in_order(&self) -> [&SignedCheckpoint; 2] {
         if self.checkpoint.is_older_than(&self.totals) {
             [&self.checkpoint, &self.totals]

@@ -19,7 +19,7 @@ use super::json;
 const DEPTH_MAX: usize = 4;
 const KEY_BYTES_MAX: usize = 64;
 
-/// The values of a file that are not zero or false, by the keys that lead to them.
+/// A file's values, each stored under its path of JSON keys. Zero and false values are left out.
 type Values = BTreeMap<Vec<String>, String>;
 
 /// How a file differs from the page.
@@ -47,8 +47,8 @@ fn insert(values: &mut Values, keys: &[&str], value: &str) {
 
 fn flatten(value: &Value, keys: &[&str], values: &mut Values) {
     if keys.len() > DEPTH_MAX || keys.last().is_some_and(|key| key.len() > KEY_BYTES_MAX) {
-        // Copying such a long key path for each value could exhaust memory. Record a placeholder instead, which no
-        // valid file has.
+        // The key path is too long: copying it for each value could exhaust memory. Record a placeholder key instead,
+        // which no valid file has.
         insert(values, &["?"], "?");
     } else if let Some(object) = value.as_object() {
         for (key, value) in object {

@@ -23,11 +23,11 @@ use tally::units;
 use super::encoding::Encoding;
 use super::finding::{AuditError, Finding, FindingKind};
 
-/// Largest list of contests. A general election's has 50 MB.
+/// Size limit for the list of contests. The list for a general election is 50 MB.
 const LIST_BYTES_MAX: usize = 128 * 1024 * 1024;
-/// Timeout of one attempt at the list of contests.
+/// Timeout for one attempt to download the list of contests.
 const LIST_ATTEMPT_MS: u64 = 300_000;
-/// Retries, and the pause between them, while a rate limit answers 429.
+/// Maximum number of retries after a 429 response (rate limit), and the pause between them.
 const THROTTLED_RETRIES_MAX: u32 = 60;
 const THROTTLED_PAUSE: Duration = Duration::from_secs(1);
 pub const IN_FLIGHT_MAX: usize = 8;
@@ -75,7 +75,7 @@ pub(crate) fn read_limited(path: &Path, bytes_max: usize) -> io::Result<Vec<u8>>
     Ok(bytes)
 }
 
-/// The file of a URL path.
+/// The file below `root` that corresponds to a URL path.
 fn file_of(root: &Path, path: &str) -> PathBuf {
     let file = root.join(path.trim_start_matches('/'));
     if path.starts_with("/api/") {
@@ -101,7 +101,7 @@ fn read_file(file: &Path, bytes_max: usize) -> Result<Option<Bytes>, Failure> {
 }
 
 impl Site {
-    /// A site that any of `urls` serves.
+    /// A web site that can be reached at any of `urls`.
     pub fn web(transport: &HttpTransport, urls: &[String], patience: Duration) -> Self {
         let limited = |bytes_max| transport.clone().with_body_max(bytes_max);
         let [files, list] = [BODY_BYTES_MAX, LIST_BYTES_MAX].map(|max| client(limited(max), urls, patience));
@@ -122,8 +122,8 @@ impl Site {
         Ok(Self::web(&transport(url, ca)?, &[url.to_owned()], patience))
     }
 
-    /// Opens a directory of `rakit publish`, one version in it, or a copy. Resolves `current` once, so that all reads
-    /// see one version even while the publisher runs.
+    /// Opens an output directory of `rakit publish`, one version inside that directory, or a copy. Resolves the
+    /// `current` link once, so that all reads see the same version even while the publisher runs.
     pub fn directory(path: &Path) -> Result<Self, Failure> {
         let name = path.display().to_string();
         // If `path` is itself a version, ignore any `current` folder inside it, because readers are not served from
@@ -157,7 +157,7 @@ impl Site {
         LogTime(now_ms.saturating_sub(units::millis(clients.patience)))
     }
 
-    /// The contest and region of each page that a directory holds. A web server lists none.
+    /// The contest and region of each page in the site's directory. Empty if the site is a web server.
     pub(crate) fn stored_pages(&self) -> Vec<(ContestId, RegionCode)> {
         let Backend::Directory(root) = &self.backend else { return Vec::new() };
         let mut pages = Vec::new();

@@ -16,11 +16,12 @@ use transparency::forms;
 use super::finding::{AuditError, Finding, FindingKind};
 use super::site::Site;
 
-/// Attempts to fetch a missing tile, and the pause between them. A lagging node behind a balancer may not have it yet.
+/// Maximum number of attempts to fetch a missing tile, and the pause between them. A lagging node behind a load
+/// balancer may not have the tile yet.
 const MISSING_ATTEMPTS_MAX: u32 = 8;
 const MISSING_PAUSE: Duration = Duration::from_millis(250);
 const HASH_BYTES: usize = size_of::<Hash>();
-/// Tile levels of the largest tree.
+/// Number of tile levels in the largest possible tree.
 const LEVELS: u32 = 8;
 
 /// A file of the log that is addressed like a tile.
@@ -122,7 +123,8 @@ impl TileFile {
 pub struct Tiles<'s> {
     pub(crate) site: &'s Site,
     pub(crate) head: TreeHead,
-    /// The partial tiles at the tree's right edge. They are fetched first, as a static site's next version drops them.
+    /// The partial tiles at the tree's right edge. They are fetched first, because a static site drops them when its
+    /// next version is published.
     edge: BTreeMap<TileFile, Bytes>,
 }
 
@@ -151,7 +153,7 @@ impl<'s> Tiles<'s> {
         }
         let mut ranges = proof::consistency_ranges(old.size, size).unwrap_or_default();
         ranges.push(0..old.size);
-        // A dry run over blank tiles lists the tiles that the hashes need.
+        // First do a dry run with blank tiles, to find out which tiles are needed to compute the hashes.
         let mut needed = BTreeSet::new();
         for range in &ranges {
             tile::subtree_hash(size, range.clone(), &mut |tile| {

@@ -35,8 +35,8 @@ pub(crate) type Place = (ContestId, RegionCode);
 pub enum Selection<'s> {
     /// All pages down to this level.
     DownTo(Level),
-    /// The top page of each election and single contest, and a random sample of the others. The same `RandomState`
-    /// draws the same sample.
+    /// The top page of each election and of each standalone contest, plus a random sample of the other pages. The same
+    /// `RandomState` draws the same sample.
     Sample(&'s RandomState),
 }
 
@@ -53,7 +53,7 @@ impl Selection<'_> {
     }
 }
 
-/// Why a region is visited, the weakest reason first.
+/// Why a region is visited. The variants are ordered from the weakest reason to the strongest.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(crate) enum Reason {
     /// The site does not refer to the region's page, but a visitor may guess its URL.
@@ -62,7 +62,7 @@ pub(crate) enum Reason {
     Row,
     /// The region appears in the list of contests.
     List,
-    /// The region has the top page of an election or single contest.
+    /// The region's page is the top page of an election or of a standalone contest.
     Top,
 }
 
@@ -97,7 +97,7 @@ pub struct Collection {
     options: BTreeMap<ContestId, Arc<[String]>>,
 }
 
-/// The distinct bodies of each file of a region.
+/// The files fetched for one region. Each field holds the distinct bodies of one file across its encodings.
 struct RegionFiles {
     sirekap: Vec<Bytes>,
     json: Vec<Bytes>,
@@ -128,8 +128,8 @@ async fn fetch(
     let is_first = region.level() <= Level::Province
         || region.level() < Level::Village
             && ballots.contest(contest).is_some_and(|of| of.region() == region);
-    // Fetch Sirekap's file first, so that it is not newer than the page. Skip it if the region shows a constituency
-    // instead: only the constituency's page has the candidates.
+    // Fetch the Sirekap file first, so that it is not newer than the page. Skip the file if the region's HTML page
+    // shows a constituency instead of the election: only the constituency's page has the candidates.
     let sirekap = if is_first && ballots.shown_at(contest, region) == contest {
         bodies(site, &sirekap::path(contest, region), is_top, Presence::Optional).await?
     } else {
@@ -157,7 +157,8 @@ impl Walk<'_> {
         let last = levels.clone().count();
         for level in levels {
             let wave: Vec<_> = visits.0.extract_if(.., |(_, region), _| region.level() == level).collect();
-            // The rows of one level name the pages of the next, so only the current level's total is known.
+            // The pages of the next level are known only from this level's rows, so the progress bar covers one level
+            // at a time.
             progress.reset();
             progress.set_length(tally::units::to_u64(wave.len()));
             let step = level.number() + 1;
@@ -186,7 +187,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Fetches the home page. A static copy lacks it if the copy is not deep enough for the region that the page shows.
+    /// Fetches the home page. A static copy has no home page if it stops above the level of the region that the home
+    /// page shows.
     pub(crate) async fn home(&mut self) -> Result<(), AuditError> {
         if let Some(place) = self.ballots.home().filter(|(_, region)| region.level() < Level::Village) {
             for body in bodies(self.site, "/", true, Presence::Optional).await? {
@@ -196,7 +198,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Keeps the pages of a region, and returns the regions of its rows.
+    /// Stores a region's pages, and returns the child regions listed in their rows.
     fn add_region(&mut self, place: Place, reason: Reason, files: RegionFiles) -> Vec<RegionCode> {
         let (contest, region) = place;
         let (is_top, html_path) = (reason == Reason::Top, format!("/{contest}/{region}"));

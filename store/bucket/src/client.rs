@@ -49,7 +49,7 @@ pub struct Connection {
     pub credentials: Credentials,
     /// The HTTP client, which has the TLS and proxy settings.
     pub http: reqwest::Client,
-    /// Runs the requests and the hashing.
+    /// The runtime on which requests and hashing run.
     pub runtime: Handle,
 }
 
@@ -185,7 +185,7 @@ impl Bucket {
         error
     }
 
-    /// The whole key of an object.
+    /// The full key of an object, including the prefix.
     pub(crate) fn key(&self, below_prefix: &str) -> String {
         format!("{}{below_prefix}", self.0.url.prefix)
     }
@@ -241,7 +241,8 @@ impl Bucket {
             .await
     }
 
-    /// `None` if there is no such object. With `head`, the result has no bytes. An oversized object is cut short.
+    /// Reads an object; `None` if it does not exist. With `head`, reads only its headers. An oversized object is
+    /// truncated.
     pub(crate) async fn read(&self, key: &str, head: bool) -> Result<Option<Object>, BucketError> {
         let (s3, path) = self.target(key);
         self.request(Access::Read, async move {

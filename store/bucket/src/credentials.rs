@@ -23,7 +23,7 @@ impl Credentials {
         Some(Self::Key { id, secret, token: value("AWS_SESSION_TOKEN") })
     }
 
-    /// Reads a credentials file of AWS, or an environment file. `None` unless it has exactly one key.
+    /// Parses an AWS credentials file or an environment file. `None` unless the file has exactly one access key.
     pub fn from_file(text: &str) -> Option<Self> {
         let lines = text.trim_start_matches('\u{feff}').lines();
         let pairs: Vec<_> =
@@ -35,7 +35,7 @@ impl Credentials {
         })
     }
 
-    /// The texts that no error may contain.
+    /// The strings that must never appear in an error message.
     pub(crate) fn secrets(&self) -> Vec<String> {
         let Self::Key { id, secret, token } = self else { return Vec::new() };
         token.iter().chain([secret, id]).cloned().collect()

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-/// Longest cause, in characters.
+/// Maximum length of an error's cause, in characters.
 const CAUSE_CHARS_MAX: usize = 400;
 
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]

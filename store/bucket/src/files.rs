@@ -17,7 +17,7 @@ use crate::error::BucketError;
 pub const PART_BYTES: u64 = 8 * 1024 * 1024;
 /// Deadline of a request. Long enough for a full part at 70 kB/s.
 const PART_MAX: Duration = Duration::from_mins(2);
-/// Most list requests for one folder.
+/// Maximum number of list requests for one folder.
 const PAGES_MAX: usize = 100;
 
 /// The direct children of a folder.
@@ -50,7 +50,7 @@ pub struct Headers {
 }
 
 impl Headers {
-    /// For a file that is not for browsers.
+    /// The headers of a file that is not meant for browsers.
     pub const PRIVATE: Self =
         Self { media_type: "application/octet-stream", cache: "no-store", is_download: true };
 

@@ -16,7 +16,8 @@ pub trait Note: Serialize + DeserializeOwned + Sync {
     const KEY: &'static str;
 }
 
-/// The cluster and epoch that may remove objects. Only the owner knows which objects its forms reference.
+/// The owner of the objects: the only cluster and epoch that may remove them. No other cluster or epoch knows which
+/// objects the owner's forms reference.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Owner {
     /// The cluster's identifier, hexadecimal.
@@ -61,7 +62,7 @@ impl Note for ScrubProgress {
 }
 
 impl Bucket {
-    /// A note, and when it was written, in seconds on the store's clock.
+    /// Reads a note. Also returns the time it was written, in seconds on the store's clock.
     pub async fn read_note<N: Note>(&self) -> Result<Option<(N, i64)>, BucketError> {
         let Some(object) = self.read(N::KEY, false).await? else { return Ok(None) };
         let note = serde_json::from_slice(&object.bytes).map_err(|_| self.damaged(N::KEY))?;

@@ -1,6 +1,8 @@
-//! Attachments as objects: `FOLDER/HH/SHA256`, with the media type and the scan in their headers.
+//! Stores attachments as objects named `FOLDER/HH/SHA256`. An object's headers hold its media type and its malware scan
+//! result.
 //!
-//! Invariant: each list request covers one flat directory, because object stores paginate nested ones differently.
+//! Invariant: each list request covers one flat directory, because object stores differ in how they paginate nested
+//! directories.
 
 use bytes::Bytes;
 use object_store::{Attribute, Attributes};
@@ -17,7 +19,8 @@ use crate::error::BucketError;
 /// The header `x-amz-meta-rakit-scan`. It holds the format number (1), the verdict, the time and the escaped name of
 /// the scan engine.
 const SCAN: Attribute = Attribute::Metadata(std::borrow::Cow::Borrowed("rakit-scan"));
-/// Most list requests for one page. Bounds the loop if a store keeps returning results without an attachment.
+/// Maximum number of list requests for one page. Bounds the loop if a store keeps returning results that contain no
+/// attachment.
 const LISTS_MAX: usize = 100;
 
 /// A folder below the prefix.
@@ -36,7 +39,7 @@ pub struct Attachment {
     /// The SHA-256 of the bytes.
     pub id: AttachmentId,
     pub bytes: Bytes,
-    /// Media type and scan.
+    /// The media type and the malware scan result.
     pub about: AttachmentMetadata,
 }
 
@@ -47,7 +50,7 @@ pub struct ListedObject {
     pub written_s: i64,
 }
 
-/// All attachments of a folder in a range of ids.
+/// One page of a folder's listing: all attachments within a range of ids.
 #[derive(Debug)]
 pub struct Page {
     /// In order.
@@ -119,7 +122,7 @@ impl Bucket {
         self.spawn(async move { AttachmentId(Sha256::digest(&bytes).into()) }).await
     }
 
-    /// Returns once the store has confirmed the object. It replaces an earlier copy.
+    /// Stores an attachment, replacing any earlier copy. Returns once the store has confirmed the write.
     pub async fn put(&self, folder: Folder, attachment: &Attachment) -> Result<(), BucketError> {
         self.write(&folder.key(attachment.id), attachment.bytes.clone(), attributes(&attachment.about)).await
     }

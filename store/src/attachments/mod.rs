@@ -43,7 +43,7 @@ const SHARD_DIGITS: usize = 3;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Condition {
     Absent,
-    /// The bytes match the name.
+    /// The content matches the SHA-256 in the file name.
     Whole,
     Damaged,
 }
@@ -145,7 +145,7 @@ impl<F: Disk> AttachmentFiles<F> {
         }
     }
 
-    /// Reads all of an attachment and compares it with its name.
+    /// Reads a whole attachment and checks it against the SHA-256 in its file name.
     pub fn check(&self, id: AttachmentId) -> Result<Condition, StoreError> {
         match self.open_checked(id) {
             Ok(Some(_)) => Ok(Condition::Whole),
@@ -170,12 +170,14 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(Some((record, bytes.map_err(failed("reading", &path))?)))
     }
 
-    /// Records that the attachment is still needed at a log time. Returns whether it exists with a readable record.
+    /// Records that the attachment is still needed at log time `at`. Returns whether the attachment exists and has a
+    /// readable record.
     pub fn renew(&self, id: AttachmentId, at: LogTime) -> Result<bool, StoreError> {
         self.rewrite(id, |record| AttachmentRecord { stored_at: record.stored_at.max(at), ..record })
     }
 
-    /// Replaces the metadata, for example after a later scan. Returns whether the attachment exists.
+    /// Replaces the metadata, for example after a later malware scan. Returns whether the attachment exists and has a
+    /// readable record.
     pub fn set_metadata(&self, id: AttachmentId, about: &AttachmentMetadata) -> Result<bool, StoreError> {
         check_metadata(about)?;
         self.rewrite(id, |record| AttachmentRecord { about: about.clone(), ..record })
@@ -208,8 +210,8 @@ impl<F: Disk> AttachmentFiles<F> {
         self.remove_checked(id, None)
     }
 
-    /// Removes an attachment unless it was stored or renewed since a log time. Check and removal are atomic, so a
-    /// renewal is never lost.
+    /// Removes an attachment unless it was stored or renewed at or after log time `since`. The check and the removal
+    /// are one atomic step, so a renewal is never lost.
     pub fn remove_unwanted(&self, id: AttachmentId, since: LogTime) -> Result<bool, StoreError> {
         self.remove_checked(id, Some(since))
     }
@@ -236,8 +238,8 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(true)
     }
 
-    /// Quarantines a damaged attachment, so that it counts as missing until an intact copy arrives. Returns whether
-    /// there was one.
+    /// Quarantines a damaged attachment, so that it counts as missing until an intact copy arrives. Returns whether a
+    /// file was quarantined.
     pub fn quarantine(&self, id: AttachmentId) -> Result<bool, StoreError> {
         let shard = shard_of(id);
         let path = path_of(id);
@@ -320,8 +322,8 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(())
     }
 
-    /// Creates and flushes an attachment's directory, once per process. A killed process may have left names there
-    /// that are not durable, so call it before confirming a stored attachment.
+    /// Creates and flushes an attachment's directory, once per process. Call this before confirming that an attachment
+    /// is stored: a killed process may have left directory entries that are not durable.
     pub fn flush_directory(&self, id: AttachmentId) -> Result<(), StoreError> {
         let shard = shard_of(id);
         let Some(made) = self.shared.made.get(shard) else { return Ok(()) };

@@ -57,7 +57,8 @@ impl<F: Disk> AttachmentFileReader<F> {
         &self.record
     }
 
-    /// Up to `length` bytes from an offset, at most [`PART_BYTES_MAX`]; none at the end.
+    /// Reads up to `length` bytes from `offset`, but never more than [`PART_BYTES_MAX`]. The result is empty at the end
+    /// of the attachment.
     pub fn read(&self, offset: u64, length: usize) -> Result<Bytes, StoreError> {
         let block = units::to_u64(BLOCK_BYTES);
         let size = self.record.size;

@@ -1,7 +1,7 @@
-//! The trailer of an attachment's file: its identity and metadata.
+//! The trailer of an attachment's file: the attachment's identity and metadata.
 //!
-//! Invariant: a file is the content followed by two slots of [`SLOT_BYTES`]. The newer intact slot counts. An update
-//! writes the other slot, so a crash leaves the old record or the new one.
+//! Invariant: a file is the content followed by two slots of [`SLOT_BYTES`]. The newest intact slot holds the current
+//! record. An update writes the other slot, so a crash leaves either the old record or the new one.
 
 use tally::ids::AttachmentId;
 
@@ -9,7 +9,7 @@ use crate::codec;
 use crate::engine::Disk;
 use crate::records::AttachmentRecord;
 
-/// Bytes of a slot: a length (2 bytes), a frame, zeros.
+/// Size of a slot, in bytes. A slot holds a frame's length (2 bytes), the frame, then zero padding.
 const SLOT_BYTES: usize = 256;
 /// Size of the trailer that follows the content.
 pub const TRAILER_BYTES: u64 = 512;
@@ -39,7 +39,7 @@ fn parse(slot: &[u8]) -> Option<AttachmentRecord> {
     codec::decode_attachment_record(rest.get(..usize::from(u16::from_be_bytes(*length)))?).ok()
 }
 
-/// Reads the record of a file, if it matches the attachment and the file's length.
+/// Reads a file's record and its slot number. `None` unless the record matches `id` and the file's length.
 pub(super) fn read<F: Disk>(
     files: &F,
     path: &str,
@@ -53,7 +53,7 @@ pub(super) fn read<F: Disk>(
     Ok(newest.filter(|(record, _)| record.id == id && record.size == size))
 }
 
-/// Writes a newer record into the slot that the current one does not use.
+/// Writes a newer record into the slot that does not hold the current record.
 pub(super) fn write<F: Disk>(
     files: &F,
     path: &str,

@@ -37,9 +37,9 @@ pub(super) enum Change {
 
 struct State {
     current: Totals,
-    /// Whether the file says that the numbers are exact.
+    /// Whether the `TOTALS` file is marked exact.
     saved_exact: bool,
-    /// Operations in progress, whose effect on the disk is not known yet.
+    /// Number of operations in progress. Their effect on the disk is not known yet.
     in_progress: u32,
     /// During a recount: the next directory, and the totals of the directories before it.
     recount: Option<(usize, Totals)>,
@@ -52,7 +52,7 @@ impl TotalsTracker {
     pub(super) fn open<F: Disk>(files: &F) -> Result<Self, StoreError> {
         let failed = || StoreError::file(format!("reading {TOTALS_FILE}"));
         let saved = files.read(TOTALS_FILE).map_err(failed())?;
-        // Nothing was ever stored when there is neither file nor directory.
+        // If there is no `TOTALS` file and no attachment directory, nothing was ever stored.
         let none = saved.is_none() && files.list(super::ROOT).map_err(failed())?.is_empty();
         let saved = saved.and_then(|frame| codec::decode_attachment_totals(&frame).ok());
         let exact = none || saved.is_some_and(|totals| totals.exact);
@@ -76,7 +76,7 @@ impl TotalsTracker {
         Ok(())
     }
 
-    /// Call after a change, with its effect on that directory, or `None` if the effect is unknown.
+    /// Call after a change. `change` is its effect on the directory `shard`, or `None` if the effect is unknown.
     pub(super) fn end(&self, shard: usize, change: Option<Change>) {
         let mut state = self.0.lock();
         state.in_progress -= 1;

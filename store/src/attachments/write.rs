@@ -32,7 +32,7 @@ pub struct AttachmentWriter<F: Disk> {
     bytes_max: u64,
     /// Whether there may be a staged file.
     touched: bool,
-    /// Whether the staged file has its final name or is otherwise gone.
+    /// Whether the staged file is gone, for example because it was renamed to its final name.
     settled: bool,
 }
 
@@ -80,7 +80,7 @@ impl<F: Disk> AttachmentWriter<F> {
         self.finish_as(None, about, at)
     }
 
-    /// Like [`Self::finish`], but fails if an expected name is given and the content does not match it.
+    /// Like [`Self::finish`], but fails if `expected` is given and differs from the content's SHA-256.
     pub fn finish_as(
         mut self,
         expected: Option<AttachmentId>,

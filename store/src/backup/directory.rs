@@ -143,7 +143,7 @@ impl<D: Disk> BackupDirectory<D> {
         written.map_err(StoreError::file(format!("writing {}", begun_path())))
     }
 
-    /// The backup that was begun and not completed.
+    /// The manifest of the unfinished backup, if there is one.
     pub fn begun(&self) -> Result<Option<BackupManifest>, StoreError> {
         let frame = self
             .disk

@@ -7,11 +7,11 @@ use crate::codec::{self, CodecError};
 use crate::records::{BackupManifest, BackupObject};
 use crate::snapshot::name_allowed;
 
-/// Most objects that a manifest may list. Each object is a file of the state database.
+/// Maximum number of objects that a manifest may list. Each object is a file of the state database.
 const OBJECTS_MAX: usize = 1_100_000;
 
 impl BackupManifest {
-    /// The frame for the wire and the disk.
+    /// Encodes the manifest as a frame, for sending or storing.
     pub fn encode(&self) -> Bytes {
         codec::encode_backup(self).into()
     }

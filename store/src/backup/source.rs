@@ -8,7 +8,7 @@ use crate::error::StoreError;
 use crate::machine::Machine;
 use crate::snapshot::SnapshotHandle;
 
-/// A backup that a node offers. Its snapshot stays on disk while this lives.
+/// A backup that a node offers. Its snapshot stays on disk until this value is dropped.
 pub struct BackupSource<E: Engine> {
     snapshot: SnapshotHandle<E>,
     manifest: BackupManifest,
@@ -45,7 +45,7 @@ impl<E: Engine> BackupSource<E> {
         &self.manifest
     }
 
-    /// Bytes of an object from an offset: `length` at most, and fewer at its end.
+    /// Reads up to `length` bytes of an object from `offset`; fewer at the end of the object.
     pub fn read(&self, sha256: &[u8; 32], offset: u64, length: usize) -> Result<Bytes, StoreError> {
         match self.manifest.object(sha256) {
             Some(BackupObject { kind: ObjectKind::State, name, .. }) => {

@@ -15,7 +15,7 @@ use crate::{codec, keys};
 pub struct Fault {
     /// The file, relative to the directory of backups.
     pub file: String,
-    /// The fault, with the file's name in the database.
+    /// A description of the fault. It uses the name that the file has inside the database.
     pub detail: String,
 }
 
@@ -23,7 +23,7 @@ pub struct Fault {
 #[derive(Clone, Debug)]
 pub struct VerifiedBackup {
     pub manifest: BackupManifest,
-    /// Hashes and counts from its rows.
+    /// Hashes and counts computed from the backup's rows.
     pub sums: Sums,
     pub ledger: Ledger,
 }

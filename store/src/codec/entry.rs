@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::frame::{CodecError, Format};
 use crate::entry::{LogEntry, LogId, Payload};
 
-/// Format, checksum, kind, term.
+/// Size of the header: format byte, checksum, kind and term.
 const HEADER_BYTES: usize = 1 + 4 + 1 + 8;
 /// Where the checksummed part begins.
 const COVERED_FROM: usize = 5;
@@ -21,7 +21,7 @@ fn checksum(index: u64, covered: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&index.to_be_bytes()), covered)
 }
 
-/// Encodes an entry as the value under its index.
+/// Encodes an entry as the value that is stored under its index.
 pub(crate) fn encode_entry(entry: &LogEntry) -> Vec<u8> {
     let mut value = Vec::with_capacity(entry_bytes(entry));
     append_entry(entry, &mut value);

@@ -1,8 +1,10 @@
-//! Rows that have an extra field from feature level 4 on (ledger, region, station, contest) or 9 on (account).
+//! Rows with an extra field. Feature level 4 adds one to the ledger, regions, stations and contests; level 9 adds one
+//! to accounts.
 //!
-//! Invariant: if the extra field has its default value, the row is written in format 1, so earlier releases can read
-//! it and get the same hash. Otherwise it is written in format 2: the fields of format 1, then the extra field. Level 9
-//! adds a second extra field to the ledger and to contests; a row that uses it is written in format 3.
+//! Invariant: if the extra field has its default value, the row is written in format 1, so earlier releases can read it
+//! and get the same hash. Otherwise it is written in format 2: the fields of format 1, then the extra field. Level 9
+//! also adds a second extra field to the ledger and to contests; a row that uses this second field is written in format
+//! 3.
 
 use tally::contest::Contest;
 use tally::ids::LogTime;
@@ -69,7 +71,8 @@ pub(super) fn unseal_contest(frame: &[u8]) -> Result<Contest, CodecError> {
     Ok(row)
 }
 
-/// The format of a row, from its first byte. An unknown byte gives format 1, whose check then rejects the frame.
+/// The format of a row, from its first byte. An unknown byte is treated as format 1, and the format check later rejects
+/// the frame.
 pub(super) fn row_format(frame: &[u8]) -> Format {
     let named =
         [Format::RowV2, Format::RowV3].into_iter().find(|format| frame.first() == Some(&format.byte()));

@@ -70,7 +70,7 @@ impl Format {
     }
 }
 
-/// The stored shape of a value. Encoding cannot fail. Decoding fails for values that the type does not allow.
+/// The stored type that represents a `T`. Encoding cannot fail. Decoding fails for values that `T` does not allow.
 pub(super) trait Stored<T>: Sized {
     fn of(value: &T) -> Self;
     fn restore(self) -> Result<T, CodecError>;
@@ -99,7 +99,8 @@ fn checksum(format: u8, body: &[u8]) -> u32 {
 pub(super) fn seal<S: Encode>(format: Format, body: &S) -> Vec<u8> {
     let mut frame = Vec::with_capacity(256);
     frame.extend_from_slice(&[format.byte(), 0, 0, 0, 0]);
-    // Encoding our shapes to memory cannot fail. If it did, every reader would refuse the empty frame.
+    // Encoding a stored type into memory cannot fail. If it did, this would return an empty frame, which every reader
+    // refuses.
     if bincode::encode_into_writer(body, Body(&mut frame), encoding()).is_err() {
         return Vec::new();
     }
@@ -110,7 +111,8 @@ pub(super) fn seal<S: Encode>(format: Format, body: &S) -> Vec<u8> {
     frame
 }
 
-/// Wraps any body in a frame with a valid checksum, which random damage would not produce.
+/// Wraps any body in a frame with a valid checksum. Tests need this because randomly damaged bytes would fail the
+/// checksum.
 #[cfg(any(test, fuzzing))]
 pub(crate) fn framed(format: u8, body: &[u8]) -> Vec<u8> {
     [&[format][..], &checksum(format, body).to_be_bytes(), body].concat()

@@ -145,7 +145,7 @@ fn salt(segment: u64) -> Salt {
     Salt::of(&identity().incarnation, segment)
 }
 
-/// A group of segment 4.
+/// A sample group, encoded for segment 4.
 fn group() -> Vec<u8> {
     let mut group = OpenGroup::new();
     for entry in entries() {

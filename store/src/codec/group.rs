@@ -1,7 +1,7 @@
-//! A group: what one flush adds to a log segment. `docs/developing/data-format.md` has the layout.
+//! A group is the data that one flush adds to a log segment. `docs/developing/data-format.md` has the layout.
 //!
 //! Invariant: the checksums of header and body are salted with the node's incarnation and the segment's number. So
-//! neither the old content of a recycled segment nor text inside an entry can pass for a group.
+//! neither the old content of a recycled segment nor text inside an entry can be mistaken for a group.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::ops::Range;
@@ -13,16 +13,17 @@ use super::frame::{CodecError, Format};
 use super::meta::{LogPositions, decode_positions, encode_positions};
 use crate::entry::LogEntry;
 
-/// Format, checksum of the header, sequence, length of the entries, length of the body, checksum of the body.
+/// Size of the header: format byte, header checksum, sequence number, length of the entries, length of the body, body
+/// checksum.
 const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
-/// The offset from which the header's checksum covers the header.
+/// Offset of the first header byte that the header's checksum covers.
 const COVERED_FROM: usize = 5;
-/// Index and length, before each entry.
+/// Size of the prefix before each entry: its index and length.
 const ENTRY_PREFIX_BYTES: usize = 8 + 4;
-/// Groups are numbered upwards from just after this value. The sequence numbers of the log's `RocksDB` database never
-/// get this high, so a `SYNCED` mark with a higher number proves that the log must have segments.
+/// The sequence numbers of groups start just above this value. The sequence numbers of the log's `RocksDB` database
+/// never get this high, so a `SYNCED` mark above this value proves that the log must have segments.
 pub(crate) const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
-/// More groups than a node writes in thirty years.
+/// Upper bound on the number of groups. A node does not reach it in thirty years.
 const GROUPS_MAX: u64 = 1 << 44;
 
 /// The start value of the checksums in one segment.
@@ -52,7 +53,7 @@ impl OpenGroup {
     /// Adds an entry. Returns where its value lies in the group.
     pub(crate) fn push(&mut self, entry: &LogEntry) -> Range<usize> {
         self.0.put_u64(entry.id.index);
-        // Frames between nodes limit an entry to 4 MiB.
+        // The length fits in a `u32`: frames between nodes limit an entry to 4 MiB.
         self.0.put_u32(u32::try_from(entry_bytes(entry)).unwrap_or(u32::MAX));
         let begin = self.0.len();
         append_entry(entry, &mut self.0);
@@ -93,7 +94,7 @@ pub(crate) struct Group {
     pub(crate) bytes: usize,
 }
 
-/// The checked fields of the header at the start of `bytes`, if there is one.
+/// Verifies the header at the start of `bytes` and returns its checksummed fields. `None` if there is no valid header.
 fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
     let (mut front, covered) = bytes.first_chunk::<HEADER_BYTES>()?.split_at(COVERED_FROM);
     (front.get_u8() == Format::GroupV1.byte() && front.get_u32() == salt.checksum(covered)).then_some(covered)

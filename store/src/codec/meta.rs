@@ -27,9 +27,10 @@ pub(crate) struct AppliedRecord {
 /// The durable position of the log, recorded in the `SYNCED` file to detect lost flushes.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Mark {
-    /// Grows with each write, and so identifies the newer slot.
+    /// Grows with each write, and so identifies the newer slot of the `SYNCED` file.
     pub(crate) generation: u64,
-    /// The sequence number that a flush has made durable: the log database's or, with segments, the last group's.
+    /// The sequence number that a flush has made durable. It comes from the log database or, if the log uses segments,
+    /// from the last group.
     pub(crate) sequence: u64,
     /// The vote at that flush.
     pub(crate) vote: Option<Vote>,
@@ -37,7 +38,7 @@ pub(crate) struct Mark {
     pub(crate) last: Option<LogId>,
 }
 
-/// The state of the log after one flush. It ends each group of a segment.
+/// The state of the log after one flush. Stored at the end of each group in a segment.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(crate) struct LogPositions {
     pub(crate) vote: Option<Vote>,

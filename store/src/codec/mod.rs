@@ -1,9 +1,9 @@
-//! Encoding: frames `{format byte, CRC-32C, body}`, and the stored shape of every value.
+//! Encoding: frames `{format byte, CRC-32C, body}`, and the stored type of every value.
 //!
-//! Invariant: a format byte permanently identifies one shape. Stored shapes (`v1`) are separate from the types that the
-//! rules use. Fields are never added in place: a new shape gets a new format byte. No decoder panics or allocates more
-//! than [`DECODED_BYTES_MAX`], whatever the input, and trailing bytes are refused. Only `frame` uses the encoding
-//! library.
+//! Invariant: a format byte permanently identifies one layout. Stored types (`v1`) are separate from the types that the
+//! rules use. Fields are never added in place: a new layout gets a new format byte. No decoder panics or allocates more
+//! than [`DECODED_BYTES_MAX`], whatever the input, and trailing bytes are refused. Only the `frame` module uses the
+//! encoding library.
 
 mod entry;
 mod extended;
@@ -47,7 +47,7 @@ pub fn decode_proposal(bytes: &[u8]) -> Result<Proposal, CodecError> {
     unseal::<v1::ProposalV1>(Format::ProposalV1, bytes)?.restore()
 }
 
-/// The frame of answers, as one node sends them to another.
+/// Encodes answers as the frame that one node sends to another.
 pub fn encode_answers(answers: &[Answer]) -> Bytes {
     let stored = v1::AnswersV1 { answers: answers.iter().map(Stored::of).collect() };
     seal(Format::AnswersV1, &stored).into()
@@ -57,7 +57,7 @@ pub fn decode_answers(bytes: &[u8]) -> Result<Vec<Answer>, CodecError> {
     unseal::<v1::AnswersV1>(Format::AnswersV1, bytes)?.answers.into_iter().map(Stored::restore).collect()
 }
 
-/// Encodes a row as the value under its key.
+/// Encodes a row as the value that is stored under its key.
 pub fn encode_row(row: &Row) -> Vec<u8> {
     match row {
         Row::Ledger(row) => seal_ledger(row),
@@ -149,7 +149,7 @@ pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
     })
 }
 
-/// Decodes a row that has only format 1, through its stored shape `S`.
+/// Decodes a row that exists only in format 1. `S` is the row's stored type.
 fn row_v1<S: Decode<()> + Stored<T>, T>(bytes: &[u8]) -> Result<T, CodecError> {
     unseal::<S>(Format::RowV1, bytes)?.restore()
 }

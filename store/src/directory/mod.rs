@@ -20,7 +20,7 @@ pub(crate) use marker::check as check_format;
 pub(crate) const LOG: &str = "log";
 pub(crate) const SEGMENTS: &str = "segments";
 pub(crate) const SNAPSHOTS: &str = "snapshots";
-/// The file that names the state database.
+/// The file that holds the name of the state database's directory.
 const CURRENT: &str = "CURRENT";
 /// The identity file. Checked before any database is opened, because opening one replays its log and rewrites its
 /// files.
@@ -42,7 +42,7 @@ pub(crate) fn next_state_directory(current: &str) -> String {
     state_directory(number.saturating_add(1))
 }
 
-/// The root of a disk, for messages.
+/// The path of a disk's root directory, for use in messages.
 pub(crate) fn place<D: Disk>(disk: &D) -> String {
     disk.root().display().to_string()
 }
@@ -52,12 +52,12 @@ pub(crate) fn lock<D: Disk>(disk: &D) -> Result<Arc<D::Lock>, StoreError> {
     lock.map(Arc::new).ok_or_else(|| StoreError::Locked { dir: place(disk) })
 }
 
-/// Makes later reads show the disk instead of the page cache; see [`Disk::evict`]. Call it while holding the lock,
+/// Makes later reads come from the disk instead of the page cache; see [`Disk::evict`]. Call it while holding the lock,
 /// before any file is treated as durable.
 ///
-/// Attachments and finished snapshots need no eviction, because they get their names only after their flush. The
-/// databases need none either: opening one turns its write-ahead log into tables and writes a new manifest, and flushes
-/// both.
+/// Attachments and finished snapshots need no eviction, because they get their final names only after they are flushed.
+/// The databases need none either: opening a database turns its write-ahead log into tables, writes a new manifest, and
+/// flushes the tables and the manifest.
 pub(crate) fn evict<D: Disk>(disk: &D) -> Result<(), StoreError> {
     ["", SEGMENTS, SNAPSHOTS].into_iter().try_for_each(|name| {
         disk.evict(name).map_err(StoreError::file(format!("flushing {}", disk.root().join(name).display())))
@@ -71,7 +71,7 @@ pub(crate) fn contents<D: Disk>(disk: &D) -> Result<Vec<String>, StoreError> {
     Ok(names)
 }
 
-/// Refuses a directory that holds anything, and names its first entries.
+/// Fails if the directory is not empty. The error lists the first few entries.
 pub(crate) fn refuse_occupied<D: Disk>(disk: &D) -> Result<(), StoreError> {
     const NAMED_MAX: usize = 5;
     let mut names = contents(disk)?;
@@ -143,8 +143,8 @@ pub(crate) fn identity_in_file<D: Disk>(disk: &D) -> Result<Identity, StoreError
     codec::decode_identity(&frame).map_err(|source| damaged_file(disk, IDENTITY, source))
 }
 
-/// Builds the error for a database that does not open. `RocksDB` usually names the damaged file. For `CURRENT` and
-/// write-ahead logs it gives no path, so this adds it.
+/// Builds the error for a database that does not open. `RocksDB` usually names the damaged file. It gives no path for
+/// `CURRENT` and write-ahead logs, so this function adds the path.
 pub(crate) fn unopenable<D: Disk>(
     disk: &D,
     which: &'static str,

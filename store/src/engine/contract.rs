@@ -114,7 +114,8 @@ fn ingested_rows_are_durable<D: Disk>(disk: &D) {
     assert_eq!(all(&engine), [(b"b".to_vec(), b"3".to_vec()), (b"c".to_vec(), b"4".to_vec())]);
 }
 
-/// `scan_ranges` equals single scans, with runs of deleted rows of any length before, inside and after the ranges.
+/// `scan_ranges` returns the same rows as one scan per range. Covers runs of deleted rows of any length before, inside
+/// and after the ranges.
 fn ranges_equal_single_scans<D: Disk>(disk: &D) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     let keys: Vec<[u8; 2]> = (0..2_000_u16).map(u16::to_be_bytes).collect();
@@ -171,7 +172,7 @@ fn file_operations_follow_disk_contract<D: Disk>(disk: &D) {
     assert!(disk.lock().unwrap().is_some());
 }
 
-/// One change of a random history.
+/// One step in a random sequence of operations.
 #[derive(Clone, Debug)]
 enum Step {
     Put(u8, u8),

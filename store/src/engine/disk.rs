@@ -68,7 +68,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn size(&self, path: &str) -> io::Result<u64>;
     /// Up to `length` bytes of a file from an offset; fewer only at its end.
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes>;
-    /// Creates a directory and its parents. Also makes the names that the directory already holds durable.
+    /// Creates a directory and its parents. Also makes the directory's existing entries durable.
     fn make_directory(&self, path: &str) -> io::Result<()>;
     /// Replaces a whole file atomically.
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()>;
@@ -86,7 +86,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn reserve(&self, path: &str, bytes: u64) -> io::Result<()>;
     /// Links a file of another disk under `path`, for reading only. Creates the parent directories.
     fn refer(&self, path: &str, other: &Self, other_path: &str) -> io::Result<()>;
-    /// Removes a file or directory and all in it; nothing happens when it is not there.
+    /// Removes a file, or a directory with all its contents. Does nothing if the path does not exist.
     fn remove_tree(&self, path: &str) -> io::Result<()>;
 
     /// Opens a file that exists.

@@ -40,7 +40,8 @@ pub(super) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// Left out of listings. The root of every ext4 disk has this directory, and any directory here may be a mount point.
+/// A name that listings omit. The root of every ext4 disk has this directory, and any of the store's directories may be
+/// a mount point.
 const LOST_AND_FOUND: &str = "lost+found";
 
 impl DataFile for File {

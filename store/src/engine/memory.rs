@@ -21,7 +21,7 @@ type Version = (u64, Option<Bytes>);
 pub(super) struct Rows {
     versions: BTreeMap<Vec<u8>, Vec<Version>>,
     pub(super) sequence: u64,
-    /// Keys with obsolete versions, by the sequence from which those can be removed.
+    /// Keys with obsolete versions, each with the sequence number from which those versions can be removed.
     stale: VecDeque<(u64, Vec<u8>)>,
     /// Sequences that snapshots pin, with their reference counts.
     pub(super) pins: BTreeMap<u64, usize>,
@@ -176,7 +176,7 @@ pub struct MemoryEngine {
 }
 
 impl MemoryEngine {
-    /// Loses all unsynced writes. Earlier snapshots must be dropped.
+    /// Simulates a crash, which loses all unsynced writes. Snapshots taken before the crash must be dropped.
     pub fn crash(&self) {
         let mut database = self.database.lock();
         database.pending.clear();
@@ -188,7 +188,7 @@ impl MemoryEngine {
         Self { database: Arc::new(Mutex::new(self.database.lock().after_crash(batches))) }
     }
 
-    /// Writes that are not durable yet.
+    /// Number of writes that are not durable yet.
     pub(super) fn pending(&self) -> usize {
         self.database.lock().pending.len()
     }

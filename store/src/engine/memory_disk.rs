@@ -1,6 +1,6 @@
-//! A disk in memory: files and databases that go back to their durable state in a crash.
+//! An in-memory disk. In a simulated crash, its files and databases revert to their durable state.
 //!
-//! Invariant: what [`Disk`] calls durable survives [`MemoryDisk::crash`]; all else is gone after it.
+//! Invariant: data that is durable by the contract of [`Disk`] survives [`MemoryDisk::crash`]. All other data is lost.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -97,7 +97,7 @@ impl MemoryDisk {
         Self::default()
     }
 
-    /// A power loss: files and databases go back to what was durable. Stores on it must be dropped before.
+    /// Simulates a power loss: files and databases revert to their durable state. Drop all stores on this disk first.
     pub fn crash(&self) {
         let mut contents = self.contents.lock();
         contents.files.retain(|_, file| file.durable.is_some());
@@ -107,7 +107,7 @@ impl MemoryDisk {
         contents.databases.values().for_each(MemoryEngine::crash);
     }
 
-    /// The same contents for a new owner, after the previous one died holding the lock.
+    /// An unlocked disk with the same contents. For a new owner, after the previous owner died holding the lock.
     #[must_use]
     pub fn after_power_loss(&self) -> Self {
         Self { contents: Arc::clone(&self.contents), space: Arc::clone(&self.space), owned: Arc::default() }

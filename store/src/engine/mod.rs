@@ -102,7 +102,7 @@ pub type SortedRow<'a> = (&'a [u8], Option<&'a [u8]>);
 /// The callback of a scan. It gets each key and value, and may end the scan.
 pub type Visit<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>;
 
-/// The first key of a range, and the key after its last.
+/// A range of keys: its start (included) and its end (excluded).
 pub type KeyRange = (Vec<u8>, Vec<u8>);
 
 /// The callback of a scan that always runs to its end.
@@ -167,14 +167,14 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
     /// A reader of the state as it is now.
     fn snapshot(&self) -> Self::Snapshot;
 
-    /// A number that grows with each change. After a crash it is that of the last surviving change.
+    /// A number that grows with each change. After a crash it is the number of the last surviving change.
     fn sequence(&self) -> u64;
 
     /// A weak reference that expires when the database closes, after its last clone and snapshot are dropped.
     fn life(&self) -> Weak<dyn Any + Send + Sync>;
 }
 
-/// Rows that [`walk`] copies before it visits them.
+/// Number of rows that [`walk`] copies at a time before visiting them.
 const PAGE_ROWS: usize = 1_000;
 
 /// Like a forward scan from `lower` (included) to `upper` (excluded), but copies each page before visiting it. The

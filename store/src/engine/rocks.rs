@@ -24,12 +24,13 @@ use crate::engine::{
     Batch, Change, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
 };
 
-/// The table that is being written for [`Engine::ingest`], in the database's directory. RocksDB ignores the name.
+/// Name of the table file being written for [`Engine::ingest`], in the database's directory. RocksDB ignores a file
+/// with this name.
 pub(super) const INCOMING: &str = "incoming";
 
-/// Interval at which a flush that waits for compaction rechecks the number of sorted runs, in microseconds.
+/// While a flush waits for compaction, it rechecks the number of sorted runs at this interval, in microseconds.
 const COMPACTION_ROUND_US: u64 = 100_000;
-/// Most checks of one wait for compaction: ten minutes in total.
+/// Maximum number of checks while waiting for compaction: ten minutes in total.
 const COMPACTION_ROUNDS_MAX: u32 = 6_000;
 
 /// An [`Engine`] on `RocksDB`. Clones share the database.
@@ -135,7 +136,8 @@ impl Engine for RocksEngine {
                 .map_err(failed("flush"))?;
         }
         table.finish().map_err(failed("flush"))?;
-        // Read the file back into the page cache. The writer has evicted it, but its rows are the next to be read.
+        // Read the file back into the page cache. The table writer has evicted the file, but its rows are the next to
+        // be read.
         io::copy(&mut File::open(&path).map_err(refused)?, &mut io::sink()).map_err(refused)?;
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
@@ -168,7 +170,7 @@ pub struct RocksDisk {
 }
 
 impl RocksDisk {
-    /// The disk under a directory; nothing is touched yet.
+    /// Creates a disk rooted at `root`. Does not access the file system yet.
     pub fn new(root: &Path) -> Self {
         Self { files: Files::new(root), shared: Arc::new(Shared::new()), damage: Damage::default() }
     }

@@ -7,9 +7,9 @@ use rocksdb::{
 
 /// Block cache of both databases, in bytes. The state machine has its own row caches in addition.
 const CACHE_BYTES: usize = 72 * 1024 * 1024;
-/// One write buffer of the log, in bytes.
+/// Size of one write buffer of the log, in bytes.
 const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
-/// Maximum of log write buffers: enough for 30 s of writes without a stall while the disk hangs.
+/// Maximum number of write buffers of the log: enough for 30 s of writes without a stall while the disk hangs.
 const LOG_BUFFERS: i32 = 8;
 /// While a table file is written, it is synced in steps of this many bytes.
 const UNSYNCED_TABLE_BYTES: u64 = 1024 * 1024;
@@ -33,14 +33,15 @@ impl Shared {
 fn table(shared: &Shared) -> BlockBasedOptions {
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(&shared.cache);
-    // Frozen by feature level 1: any release of that level reads format 5 and these filters.
+    // Feature level 1 fixes the table format: every release of that level can read format 5 and the filters below.
     table.set_format_version(5);
-    // Most reads while applying are for rows that do not exist yet (a station's first form, a new request key). A Bloom
-    // filter with ten bits per key answers 99 % of those reads from memory.
+    // When entries are applied, most reads are for rows that do not exist yet (a station's first form, a new
+    // idempotency key). A Bloom filter with ten bits per key answers 99 % of those reads from memory.
     table.set_bloom_filter(10.0, false);
     table.set_block_size(8 * 1024);
-    // The filter of a large file takes megabytes, and applying reads random keys. Once the filters exceed the cache,
-    // each read would load a whole filter. With partitions of 4 KiB, a read loads only the part it needs.
+    // Partition the filters. The filter of a large file takes megabytes, and applying entries reads random keys. Once
+    // unpartitioned filters exceed the cache, each read would load a whole filter. With partitions of 4 KiB, a read
+    // loads only the part it needs.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_partition_filters(true);
     table.set_metadata_block_size(4 * 1024);
@@ -61,9 +62,9 @@ fn common(create: bool) -> Options {
     options.set_log_level(LogLevel::Warn);
     options.set_max_log_file_size(INFO_LOG_BYTES);
     options.set_keep_log_file_num(2);
-    // Statistics of the library are not read by anyone; dumping them costs a wake-up each ten minutes.
+    // Disable the library's statistics dumps: they are never read, and they cost a wake-up every ten minutes.
     options.set_stats_dump_period_sec(0);
-    // One flush and one compaction thread: two cores are shared with everything else.
+    // Use one flush thread and one compaction thread, because RocksDB shares two cores with everything else.
     options.set_max_background_jobs(2);
     // Sync tables incrementally. On a slow disk, syncing a whole table at once can delay the log's flush until the
     // watchdog ends the node. The same would then happen after every restart.
@@ -83,17 +84,17 @@ pub(super) fn table_file() -> EnvOptions {
 pub(super) fn log(shared: &Shared, create: bool) -> Options {
     let mut options = common(create);
     options.set_block_based_table_factory(&table(shared));
-    // `write` fills a buffer without a system call; the sync thread calls `flush_wal(true)`: group commit.
+    // Group commit: `write` only fills a buffer, without a system call, and the sync thread calls `flush_wal(true)`.
     options.set_manual_wal_flush(true);
-    // The default mode, `PointInTime`, silently drops acknowledged entries after a damaged one. This mode refuses to
-    // open instead. It accepts a torn tail, which is then checked against the SYNCED mark.
+    // The default mode, `PointInTime`, silently drops acknowledged entries after a damaged one. The mode set here
+    // refuses to open the database instead. It accepts a torn tail, which is then checked against the `SYNCED` mark.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     // Opening rewrites the recovered entries into tables, so no entry depends on a write-ahead log whose flush failed.
     options.set_avoid_flush_during_recovery(false);
     // Required by the recovery mode.
     options.set_recycle_log_file_num(0);
     options.set_wal_bytes_per_sync(0);
-    // The log never stalls: no stop at any number of files or bytes.
+    // Writes to the log must never stall, however many files or bytes await compaction.
     options.set_write_buffer_size(LOG_BUFFER_BYTES);
     options.set_max_write_buffer_number(LOG_BUFFERS);
     options.set_level_zero_slowdown_writes_trigger(i32::MAX);
@@ -113,8 +114,8 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     // A restore that is interrupted must leave none of its writes.
     options.set_avoid_flush_during_shutdown(true);
     // Idempotency keys are random, so each flushed file overlaps all others. Leveled compaction would rewrite its base
-    // level for every few small files; universal compaction takes three fifths as long. Older releases can still open
-    // the database.
+    // level after every few small files. Universal compaction needs only three fifths of the time of leveled
+    // compaction. Older releases can still open the database.
     options.set_compaction_style(DBCompactionStyle::Universal);
     // A scan seeks in every sorted run, so keep them few. A trigger of 20 would save only a tenth of the compaction
     // time.

@@ -14,8 +14,8 @@ pub(super) fn failed(operation: &'static str) -> impl Fn(rocksdb::Error) -> Engi
     move |error| EngineError { operation, message: error.into_string() }
 }
 
-/// The first permanent read error of any database on a disk. The caller, perhaps a public request, only gets an error.
-/// This shared record lets the node notice the damage and stop.
+/// The first permanent read error of any database on a disk. The failed read only returns an error to its caller, which
+/// may be a public request. This shared record lets the node notice the damage and stop.
 #[derive(Clone, Default)]
 pub(super) struct Damage(Arc<OnceLock<String>>);
 
@@ -35,11 +35,12 @@ impl Damage {
     }
 }
 
-/// Bytes read ahead by a survey.
+/// Read-ahead size of `survey`, in bytes.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
-/// Most deleted or overwritten rows that the shared iterator of `scan_ranges` skips in one move. Beyond that, the range
-/// gets its own scan. Without a limit, the iterator could read all deleted forms of a rehearsal between two ranges.
+/// Maximum number of deleted or overwritten rows that the shared iterator of `scan_ranges` skips in one move. Above
+/// this limit, the current range gets its own scan. Without a limit, the iterator could read all deleted forms of a
+/// rehearsal between two ranges.
 const SKIPPED_ROWS_MAX: u64 = 64;
 
 pub(super) fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {
@@ -113,8 +114,8 @@ impl Reader for RocksSnapshot {
         })
     }
 
-    /// One iterator serves all ranges. It keeps its current block of each sorted run, and most ranges need no other
-    /// block.
+    /// One iterator serves all ranges. It keeps the current block of each sorted run loaded, and most ranges need no
+    /// other block.
     fn scan_ranges(&self, ranges: &[KeyRange], visit: VisitAll<'_>) -> Result<(), EngineError> {
         let whole = ranges.first().zip(ranges.last()).map(|((lower, _), (_, upper))| (lower, upper));
         let Some((lower, upper)) = whole.filter(|(lower, upper)| lower < upper) else { return Ok(()) };

@@ -1,6 +1,6 @@
 //! The report of `fsck`.
 
-/// Maximum of listed findings per check. The rest are only counted.
+/// Maximum number of findings listed per check. The rest are only counted.
 pub const FINDINGS_MAX: usize = 20;
 
 #[derive(Clone, Debug, Eq, PartialEq)]

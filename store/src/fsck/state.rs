@@ -158,7 +158,7 @@ fn walk<E: Engine>(rows: &Rows<'_, E>, kinds: &mut FindingsByKind) -> Option<Sta
     Some(builder.finish())
 }
 
-/// Checks the state hash, the hash points, and that log and state fit together.
+/// Checks the state hash and the hash points. Also checks that the state's applied index is within the log's bounds.
 fn position<R: Reader>(reader: &R, found: Option<&StateSums>, log: Option<Ends>, report: &mut Report) {
     let mut hash = Findings::default();
     let mut points = Findings::default();

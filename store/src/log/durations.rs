@@ -4,8 +4,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Upper bounds of all buckets but the last, in microseconds. The lowest suits a disk with a protected write cache, and
-/// the highest means a failed disk.
+/// Upper bounds of all buckets but the last, in microseconds. The lowest bound suits a disk with a protected write
+/// cache. A flush as slow as the highest bound indicates a failed disk.
 pub const FSYNC_BOUNDS_US: [u64; 14] = [
     250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000,
     10_000_000,

@@ -1,7 +1,8 @@
-//! The `SYNCED` file: the log's durable position, stored outside the log so that lost flushes are detected.
+//! The `SYNCED` file holds the mark: the log's durable position. It is stored outside the log so that lost flushes are
+//! detected.
 //!
-//! Invariant: the mark never claims more than was flushed. It has two slots. Writes go to one until it is flushed, then
-//! to the other, so one slot is always intact.
+//! Invariant: the mark never claims more than was flushed. The file has two slots. Writes go to one slot until it is
+//! flushed, then to the other, so one slot is always intact.
 
 use std::io;
 
@@ -13,9 +14,9 @@ use crate::engine::Disk;
 pub(crate) const MARK_FILE: &str = "SYNCED";
 /// Bytes of a slot. Slots share no disk sector, so a torn write of one cannot damage the other.
 const SLOT_BYTES: u64 = 4096;
-/// Offset of the mark within a slot once the log uses segments. Offset 0 then holds an empty mark for release 0.1.0.
-/// That release cannot read segments, and compares the mark at offset 0 with the log before it checks the feature
-/// level. With the real mark there, it would report lost data instead of a feature level that is too new.
+/// Offset of the mark within a slot once the log uses segments. Offset 0 then holds an empty mark for release 0.1.0,
+/// which cannot read segments. That release compares the mark at offset 0 with the log before it checks the feature
+/// level. If it found the real mark there, it would report lost data instead of an unsupported feature level.
 const SEGMENTS_MARK_OFFSET: usize = 256;
 /// Shortest time between two flushes of the file, in microseconds.
 const FLUSH_INTERVAL_US: u64 = 1_000_000;

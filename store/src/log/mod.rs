@@ -44,7 +44,7 @@ pub const SEGMENTS_LEVEL: u32 = 6;
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogState {
     pub purged: Option<LogId>,
-    /// Last entry; the purged one when the log is empty.
+    /// The last entry, or the last purged entry if the log is empty.
     pub last: Option<LogId>,
 }
 
@@ -52,7 +52,8 @@ pub struct LogState {
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogStatistics {
     pub fsyncs: u64,
-    /// Flushes by duration: one bucket per bound of [`FSYNC_BOUNDS_US`] (not cumulative), and one above the last.
+    /// Number of flushes by duration: one bucket per bound of [`FSYNC_BOUNDS_US`] (not cumulative), and one for flushes
+    /// above the last bound.
     pub fsync_counts: [u64; FSYNC_BUCKETS],
     /// Total duration of all flushes, in microseconds.
     pub fsync_total_us: u64,
@@ -88,14 +89,14 @@ struct Shared<E: Engine> {
     spares: Spares,
     upkeep: Mutex<Upkeep>,
     worker: Worker,
-    /// Held until the last clone is gone.
+    /// The lock on the data directory, held until the last clone of the log is dropped.
     _lock: Arc<<E::Disk as Disk>::Lock>,
 }
 
-/// The log. Clones are the same log; it is flushed and closed with its last clone.
+/// A handle to the log. Clones share one log, which is flushed and closed when the last clone is dropped.
 pub struct Log<E: Engine> {
     shared: Arc<Shared<E>>,
-    /// Stops the threads when the last clone goes.
+    /// Stops the threads when the last clone is dropped.
     threads: Arc<sync::Threads<E>>,
 }
 
@@ -130,8 +131,8 @@ impl<E: Engine> Log<E> {
         self.shared.segment_bytes.is_some() && self.shared.ends.lock().segments.is_none()
     }
 
-    /// Sends all further writes to segments, for good. Call it once the state is durable at [`SEGMENTS_LEVEL`], so that
-    /// earlier releases refuse the directory. Blocks while the first segment is prefilled.
+    /// Switches all further writes to segments, permanently. Call it once the state is durable at [`SEGMENTS_LEVEL`],
+    /// so that earlier releases refuse the directory. Blocks while the first segment is prefilled.
     pub fn use_segments(&self) -> Result<(), StoreError> {
         let Shared { disk, identity, spares, segment_bytes, .. } = &*self.shared;
         let Some(segment_bytes) = segment_bytes.filter(|_| self.can_begin_segments()) else { return Ok(()) };
@@ -144,8 +145,8 @@ impl<E: Engine> Log<E> {
         })
     }
 
-    /// Appends entries after the last one. They can be read on return; `flushed` is called when they are on
-    /// disk. An entry that does not follow the last one breaks the log and is refused.
+    /// Appends entries after the last one. They are readable when this returns; `flushed` is called when they are on
+    /// disk. Fails with `LogBroken` if an entry does not directly follow the previous one.
     pub fn append(&self, entries: Vec<LogEntry>, flushed: FlushCallback) -> Result<(), StoreError> {
         self.change(flushed, |ends| {
             let mut last = ends.state.last;
@@ -180,7 +181,8 @@ impl<E: Engine> Log<E> {
         })
     }
 
-    /// Remembers the commit position. The next flush saves it, so it is never durable before the committed entries.
+    /// Sets the commit position in memory. The next flush saves it, so it never becomes durable before the committed
+    /// entries do.
     pub fn save_committed(&self, committed: Option<LogId>) -> Result<(), StoreError> {
         let mut ends = self.shared.ends.lock();
         ends.committed = committed;
@@ -188,7 +190,8 @@ impl<E: Engine> Log<E> {
         Ok(())
     }
 
-    /// Removes all entries after `last_kept`, all of them for `None`; `flushed` is called when that is on disk.
+    /// Removes all entries after `last_kept`, or every entry if it is `None`. `flushed` is called when the truncation
+    /// is on disk.
     pub fn truncate_after(&self, last_kept: Option<LogId>, flushed: FlushCallback) -> Result<(), StoreError> {
         let first_removed = last_kept.map_or(0, LogId::next_index);
         self.change(flushed, |ends| {
@@ -206,8 +209,8 @@ impl<E: Engine> Log<E> {
         })
     }
 
-    /// Purges all entries up to and including `through`, which may lie beyond the last one. They are unreadable on
-    /// return, and deleted later in large steps.
+    /// Purges all entries up to and including `through`, which may lie beyond the last entry. They cannot be read after
+    /// this returns, and are deleted later in large batches.
     pub fn purge(&self, through: LogId) -> Result<(), StoreError> {
         // A segment may be removed only after the purge is durable, so this starts a flush.
         self.change(Box::new(drop), |ends| {
@@ -244,7 +247,7 @@ impl<E: Engine> Log<E> {
         self.shared.worker.fail(what);
     }
 
-    /// With [`Flusher::Driven`]: one flush, its callbacks, and the upkeep that is due.
+    /// For [`Flusher::Driven`]: runs one flush, its callbacks, and any upkeep that is due.
     pub fn drive(&self) {
         sync::flush_once(&self.shared);
         upkeep::run_once(&self.shared, false);
@@ -259,14 +262,15 @@ impl<E: Engine> Log<E> {
         {
             let mut ends = self.shared.ends.lock();
             change(&mut ends)?;
-            // Under the lock: callbacks queue up in the order of the writes.
+            // Enqueue under the lock, so that callbacks are in the order of the writes.
             self.shared.worker.enqueue(flushed);
         }
         self.shared.worker.wake();
         Ok(())
     }
 
-    /// Writes a batch to the database. Does nothing if the log uses segments: their next group records the same change.
+    /// Writes a batch to the database. Does nothing if the log uses segments, because the next group written to a
+    /// segment records the same change.
     fn write_to_database(&self, ends: &Ends, fill: impl FnOnce(&mut Batch)) -> Result<(), StoreError> {
         if ends.segments.is_some() {
             return Ok(());

@@ -128,8 +128,8 @@ pub(crate) fn open<E: Engine>(
     Log::run(shared, options.flusher)
 }
 
-/// The result of reading all entries at startup. This finds a missing file or a damaged entry early, instead of when a
-/// lagging follower needs it.
+/// The result of reading all entries at startup. That scan finds a missing file or a damaged entry early, before a
+/// lagging follower needs the entry.
 #[derive(Default)]
 struct Entries {
     last: Option<LogId>,
@@ -139,7 +139,7 @@ struct Entries {
 impl Entries {
     /// Reads all entries and records the first that does not follow its predecessor.
     fn survey<E: Engine>(stored: &StoredLog<E>, purged: Option<LogId>) -> Result<Self, StoreError> {
-        // A database that was never purged may begin anywhere.
+        // If the log was never purged, its first entry may have any index.
         let mut entries = Self { last: purged, broken: None };
         let lower = keys::entry(purged.map_or(0, LogId::next_index));
         stored

@@ -92,7 +92,7 @@ struct ReadBatch {
     bytes_max: usize,
     next: u64,
     begins_anywhere: bool,
-    /// The log's count of truncations when the last disk read was chosen.
+    /// The number of log truncations at the time when the last disk read was planned.
     truncations: u64,
     error: Option<StoreError>,
 }

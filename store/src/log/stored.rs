@@ -54,7 +54,8 @@ impl<E: Engine> StoredLog<E> {
         self.position(&keys::PURGED, "purged mark", codec::decode_log_id, |positions| positions.purged)
     }
 
-    /// The key after the database's last valid entry. The segments have replaced or truncated any later entries.
+    /// Exclusive upper bound of the valid entries in the database. Any later entries there were replaced or truncated
+    /// by writes to the segments.
     pub(super) fn database_end(&self) -> Vec<u8> {
         let Some(segments) = &self.segments else { return keys::ENTRIES_END.to_vec() };
         let end = segments.positions.last.map_or(0, LogId::next_index);
@@ -100,8 +101,8 @@ impl<E: Engine> StoredLog<E> {
     }
 }
 
-/// Whether `vote` must have been saved before `than`. Within a term a node may vote for itself and then follow the
-/// elected leader, so the node voted for says nothing about the order.
+/// Whether `vote` was certainly saved before the vote `than`. The node ID in a vote is ignored, because within one term
+/// a node may vote for itself and then follow the elected leader.
 fn is_older(vote: Option<Vote>, than: Option<Vote>) -> bool {
     let order = |vote: Option<Vote>| vote.map(|vote| (vote.term, vote.committed));
     order(vote) < order(than)

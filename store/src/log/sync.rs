@@ -148,7 +148,7 @@ impl<E: Engine> Drop for Threads<E> {
         worker.stop();
         let own = std::thread::current().id();
         for handle in self.handles.drain(..) {
-            // A callback may hold the last clone; its thread cannot wait for itself.
+            // A callback may drop the last clone of the log on one of these threads, and a thread cannot join itself.
             if handle.thread().id() != own && handle.join().is_err() {
                 worker.fail("a thread of the log panicked");
             }

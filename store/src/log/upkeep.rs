@@ -1,7 +1,7 @@
 //! The log's background work: writing `SYNCED`, deleting purged entries, and preparing spare segments.
 //!
-//! Invariant: nothing reads below the purged mark, so deletion can be late or skipped. Each step writes one range
-//! tombstone, never one per entry.
+//! Invariant: purged entries are never read, so their deletion can be late or skipped. Each deletion writes one range
+//! tombstone, never one tombstone per entry.
 
 use std::ops::ControlFlow;
 

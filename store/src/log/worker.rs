@@ -47,7 +47,8 @@ pub(super) struct Worker {
     fsyncs: Durations,
     fsync_total_us: AtomicU64,
     fsync_last_us: AtomicU64,
-    /// Time of the oldest write that waits for a flush, or 0. `oldest_flushing_us` is the same for the running flush.
+    /// Timestamp of the oldest write that waits for a flush, or 0 if none waits. `oldest_flushing_us` is the timestamp
+    /// of the oldest write in the running flush.
     oldest_waiting_us: AtomicU64,
     oldest_flushing_us: AtomicU64,
 }

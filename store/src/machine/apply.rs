@@ -1,6 +1,6 @@
-//! One apply round: decide each item, add the changed rows to the write buffer, then publish a view.
+//! One apply round: run the rules on each item, add the changed rows to the write buffer, then publish a view.
 //!
-//! Invariant: a view has the rows, the applied position, the sums and the hash points of one log index.
+//! Invariant: a view's rows, applied position, hash sums and hash points all belong to the same log index.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -5,7 +5,8 @@
 use tally::ids::AttachmentId;
 use tally::row::RowKey;
 
-/// Maximum of listed references: a few seconds of writes. Beyond it the caller must scan all attachments.
+/// Maximum number of listed references, enough for a few seconds of writes. Beyond it the caller must scan all
+/// attachments.
 const NAMES_MAX: usize = 20_000;
 
 /// The attachments that forms referenced since the last poll.

@@ -1,9 +1,10 @@
 //! A cache of the decoded rows that most requests read, shared by the apply thread and all views.
 //!
-//! Each key maps to one cell, and keys may share a cell. A cell records the last log index that changed any of them.
+//! Each key maps to one cell, and keys may share a cell. A cell records the last log index that changed any of its
+//! keys.
 //!
-//! Invariant: a lookup hits only if the cell's last change is no later than the reader's log index and the index at
-//! which the row was read. No method waits: a locked cell counts as a miss.
+//! Invariant: a lookup hits only if the cell has changed neither after the reader's log index nor after the index at
+//! which the cached row was read. No method waits: a locked cell counts as a miss.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -37,7 +38,8 @@ fn place_of(key: &RowKey) -> Option<u64> {
     match key {
         RowKey::Ledger => Some(0),
         RowKey::Log => Some(1),
-        // Only the oldest few queue rows are read. They share four cells, so that new ones do not evict other rows.
+        // Only the oldest few rows of the request queue are read. All queue rows share four cells, so that new queue
+        // rows do not evict other rows.
         RowKey::RequestQueue(sequence) => Some(2 + sequence % 4),
         RowKey::Storage => Some(6),
         RowKey::Account(id) => Some(xxh3_64(&id.0.to_be_bytes()) >> 32),

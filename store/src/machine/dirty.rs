@@ -46,8 +46,8 @@ impl DirtyRegions {
         }
         match key {
             RowKey::Aggregate(contest, region) => regions.push((*contest, *region)),
-            // Mark the village, because the publisher checks a station's page when its village is dirty. The
-            // village's version shows the publisher whether the village's own page changed too.
+            // Mark the village as dirty, because the publisher then checks the pages of its stations. The publisher
+            // uses the village's version to decide whether the village's own page changed too.
             RowKey::Complaints(station, contest) => regions.push((*contest, station.village())),
             RowKey::Region(_)
             | RowKey::Station(_)
@@ -55,7 +55,8 @@ impl DirtyRegions {
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
             | RowKey::Amendment(..) => *self = Self::ALL,
-            // A changed form or event needs no entry here: the same round changes the sums, or at least their version.
+            // A changed form or event marks no region here: the same round also changes the region's sums, or at least
+            // their version.
             RowKey::Ledger
             | RowKey::Account(_)
             | RowKey::Username(_)

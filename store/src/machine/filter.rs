@@ -1,7 +1,7 @@
-//! A Bloom filter of the keys that are usually absent when a form is applied. It is never stored.
+//! A Bloom filter over the key families in which applying a form usually looks up absent keys. It is never stored.
 //!
-//! Invariant: a key is added before the database gets it. The filter excludes no key until preloading has finished.
-//! It describes the newest state, so views do not use it.
+//! Invariant: a key is added to the filter before it is written to the database. The filter reports no key as absent
+//! until preloading has finished. It describes the newest state, so views do not use it.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -20,8 +20,8 @@ impl KeyFilter {
         Self { words, is_complete: AtomicBool::new(false) }
     }
 
-    /// The word of the filter for a key, and the key's four bits in it. One word per key limits a lookup to one cache
-    /// miss.
+    /// Returns the filter's 64-bit word for a key, and a mask of the key's four bits in that word. Using one word per
+    /// key limits a lookup to one cache miss.
     fn place(&self, key: &[u8]) -> Option<(&AtomicU64, u64)> {
         key.first().filter(|family| keys::FILTERED.contains(family))?;
         let hash = xxh3_64(key);

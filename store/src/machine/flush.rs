@@ -16,7 +16,8 @@ use crate::error::StoreError;
 use crate::keys;
 
 impl<E: Engine> StateSnapshot<E> {
-    /// A copy of the state for flushing: adds the applied position and the sums to its buffer, and closes the buffer.
+    /// Returns a copy of the state for flushing. The copy's buffer also holds the applied position and the hash sums,
+    /// and is closed.
     fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
         let AppliedPosition { id, membership_id, membership } = self.applied.clone();
         let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };

@@ -1,8 +1,8 @@
-//! The state hash: the sum, modulo 2^128, of XXH3-128 over the key and value of each row. The low halves are also
-//! summed by bucket, so that a divergence can be traced to a part of the country.
+//! The state hash: the sum, modulo 2^128, of the XXH3-128 hashes of all rows (key and value). The low 64 bits of the
+//! row hashes are also summed by bucket, so that a divergence can be traced to a part of the country.
 //!
-//! Invariant: sums depend only on the rows, not on the order or the rounds of their changes. An update subtracts the
-//! old row's hash and adds the new one. The buckets add up to the low half of the hash.
+//! Invariant: the sums depend only on the rows, not on the order of the changes or their grouping into rounds. An
+//! update subtracts the old row's hash and adds the new one. The buckets add up to the low 64 bits of the state hash.
 
 use std::ops::ControlFlow;
 
@@ -16,7 +16,8 @@ use crate::records::{BUCKETS, INDEX_LEAP, StateSums};
 use crate::{codec, keys};
 
 pub(super) const POINTS_MAX: usize = 64;
-/// Buckets for rows outside any regency, one each: small tables; change feed; requests; nation and provinces.
+/// Number of buckets for rows outside any regency. There is one each for the small tables, the change feed, the
+/// idempotency records, and the nation with its provinces.
 const BUCKETS_BEFORE_REGENCIES: u64 = 4;
 /// Number of buckets for the regencies. A regency's code modulo this number selects its bucket.
 const REGENCY_BUCKETS: u64 = 60;
@@ -40,13 +41,13 @@ pub struct SumsPoint {
 }
 
 impl SumsPoint {
-    /// Index and hash alone.
+    /// The index and the hash, without the bucket sums.
     pub const fn hash_point(&self) -> HashPoint {
         HashPoint { index: self.index, hash: self.sums.hash }
     }
 }
 
-/// The bucket that counts a row: `docs/developing/data-format.md` has the table.
+/// The bucket that a row belongs to. The mapping is listed in `docs/developing/data-format.md`.
 pub(crate) fn bucket_of(key: &RowKey) -> usize {
     let bucket = match key {
         RowKey::Ledger
@@ -116,7 +117,7 @@ pub(crate) struct SumsBuilder {
 }
 
 impl SumsBuilder {
-    /// Counts a row. One whose key cannot be read is counted with the small tables.
+    /// Adds a row to the sums. A row whose key cannot be parsed goes into bucket 0, with the small tables.
     pub(crate) fn add(&mut self, key: &[u8], value: &[u8]) {
         let counted = contribution(&mut self.scratch, key, value);
         let bucket = keys::parse_row(key).map_or(0, |key| bucket_of(&key));
@@ -128,7 +129,7 @@ impl SumsBuilder {
     }
 }
 
-/// The sums over all rows, by reading them.
+/// Computes the hash sums by reading all rows.
 pub(crate) fn recompute<R: Reader>(rows: &R) -> Result<StateSums, StoreError> {
     let mut builder = SumsBuilder::default();
     rows.scan(&keys::ROWS_FIRST, &keys::ROWS_END, Direction::Forward, &mut |key, value| {
@@ -181,23 +182,23 @@ mod tests {
 pub struct Sums {
     /// The state hash.
     pub state: u128,
-    /// The hash without the ledger, sessions, epoch records and the release records of new nodes. A restore leaves it
-    /// unchanged.
+    /// The content hash, which a restore leaves unchanged. It omits the ledger, sessions, epoch records, the
+    /// transparency log, the records of each node's release, and node starts after the first epoch.
     pub content: u128,
     /// Number of current forms.
     pub forms: u64,
 }
 
-/// Whether a row is the audit record of a node's start after a restore or recovery. The content hash omits these,
-/// because a restore renumbers all nodes and so adds such records. The hash does include the first epoch's records, so
-/// that a backup keeps the hash that earlier releases printed.
+/// Whether a row is the audit record of a node's start after a restore or recovery. The content hash omits these
+/// records, because a restore renumbers all nodes, which adds more of them. Start records of the first epoch are
+/// included, so that a backup's content hash stays the same as the one that earlier releases printed.
 fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
     let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
     let row = codec::decode_row(&key, value);
     matches!(row, Ok(Row::Audit(AuditRecord { event: AuditEvent::NodeStarted { .. }, .. })))
 }
 
-/// Both hashes and the number of forms, from the rows.
+/// Computes the state hash, the content hash and the number of forms from the rows.
 pub(crate) fn sums<R: Reader>(rows: &R) -> Result<Sums, StoreError> {
     let mut sums = Sums::default();
     let mut scratch = Vec::new();

@@ -66,7 +66,7 @@ type Points = Arc<Vec<SumsPoint>>;
 pub struct AppliedPosition {
     /// Last entry applied.
     pub id: Option<LogId>,
-    /// Entry of the last membership applied.
+    /// The log entry that holds the last applied membership.
     pub membership_id: Option<LogId>,
     /// That membership, as the cluster layer encoded it.
     pub membership: Option<Bytes>,
@@ -97,7 +97,7 @@ struct Shared<E: Engine> {
     state: ArcSwap<StateSnapshot<E>>,
     dirty: Mutex<DirtyRegions>,
     attachments: Mutex<NewAttachments>,
-    /// Held by a flush. Keeps the error of a failed one.
+    /// Locked during a flush. After a failed flush, it contains the error.
     flushing: Mutex<Option<EngineError>>,
     /// Directories of states replaced by snapshots, each with a handle that shows whether it is still open.
     retired: Mutex<Vec<(String, Weak<dyn Any + Send + Sync>)>>,
@@ -106,7 +106,7 @@ struct Shared<E: Engine> {
     quarantine: ArcSwapOption<String>,
     snapshots: SnapshotDirectory<E>,
     attachment_files: AttachmentFiles<E::Disk>,
-    /// Held until the last clone is gone.
+    /// The lock on the data directory, held until the last clone of the machine is dropped.
     _lock: Arc<<E::Disk as Disk>::Lock>,
 }
 

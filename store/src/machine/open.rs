@@ -31,8 +31,8 @@ use crate::options::{Options, StateMemory};
 use crate::records::StateSums;
 use crate::snapshot::SnapshotDirectory;
 
-/// The write buffer's size limit divided by this is the capacity of one of its tables, in keys. That is enough for the
-/// keys written between two regular flushes.
+/// Assumed buffer bytes per key. Each table of the write buffer has a capacity of `buffer_bytes_max /
+/// BUFFER_BYTES_PER_KEY` keys, which is enough for the keys written between two regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
 
 /// Makes the state of a new node: no rows.

@@ -1,6 +1,6 @@
-//! Fills the table of stations and the filter of keys from a database that was just opened, step by step.
+//! Fills the in-memory station table and the Bloom filter, step by step, from a database that was just opened.
 //!
-//! Invariant: preloading changes no result of applying or reading. It only saves database reads.
+//! Invariant: preloading never changes the result of applying or reading. It only avoids database reads.
 
 use std::ops::ControlFlow;
 

@@ -1,4 +1,5 @@
-//! A cache of the encoded aggregates and village summaries that changed last. Only the apply thread uses it.
+//! A cache of the most recently changed aggregates and village summaries, in encoded form. Only the apply thread uses
+//! it.
 //!
 //! Invariant: every write of such a row updates the cache, so a cached row is never stale.
 

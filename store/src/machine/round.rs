@@ -72,11 +72,12 @@ enum Status {
 pub(super) struct Round<'a, E> {
     base: Base<'a, E>,
     rows: RowMap<(Slot, Status)>,
-    /// The old values of those changed rows that the contests or the catalog may depend on.
+    /// The old values of changed rows. Only rows that the contests or the catalog may depend on are listed.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
-    /// Whether the current item is a step on a form. Such an item never overwrites an event, change feed row or request
-    /// queue row without reading it first. So writing an unread row of these kinds needs no lookup of an old value.
+    /// Whether the current item is a `Command::OnForm`. Such an item always reads an existing event, change feed row or
+    /// request queue row before overwriting it. So if it writes one without reading it, the row is new and no old value
+    /// is looked up.
     pub(super) is_form_step: bool,
     /// Why a row could not be read.
     pub(super) failure: Option<StoreError>,
@@ -156,7 +157,7 @@ impl<E: Engine> State for Round<'_, E> {
         if std::mem::replace(&mut held.get_mut().1, Status::Changed) == Status::Read {
             let key = held.key();
             self.has_contests |= matches!(key, RowKey::Contest(_));
-            // A new contest may depend on any region, and on its own sums.
+            // A new contest may depend on any region and on its own sums, so keep the old values of those rows too.
             if self.has_contests || matches!(key, RowKey::Region(_)) || self.base.catalog.depends_on(key) {
                 self.watched.push((key.clone(), held.get().0.row.clone()));
             }

@@ -118,7 +118,7 @@ pub(super) fn between<R: Reader>(
     result
 }
 
-/// Like [`between`], for many ranges in order.
+/// Like [`between`], but for several ranges, which must be in key order.
 pub(super) fn within<R: Reader>(
     reader: &R,
     ranges: &[(RowKey, RowKey)],

@@ -17,8 +17,8 @@ pub fn differing_parts(one: &StateSums, other: &StateSums) -> String {
 }
 
 impl<E: Engine> Machine<E> {
-    /// Reads every row of the last flush. Each checksum must hold, and the rows must add up to the running sums of that
-    /// index.
+    /// Reads every row of the flushed state. Each checksum must match, and the row hashes must add up to the running
+    /// sums at the flushed log index.
     pub fn scrub(&self, pause: Rest<'_>) -> ScrubResult {
         // Read only the flushed state. A view would keep its write buffer in memory for the whole pass.
         let stored = Arc::clone(&self.shared.state.load().stored);

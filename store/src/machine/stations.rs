@@ -19,7 +19,7 @@ struct PlainStation {
 
 #[derive(Default)]
 struct Village {
-    /// The last log index that changed one of its stations, since the database was opened.
+    /// The last log index at which a station of this village changed. Only changes since the database was opened count.
     changed: u64,
     /// Sorted by station number.
     stations: Vec<PlainStation>,

@@ -15,8 +15,8 @@ const STRIDE_BYTES: usize = 1024 * 1024;
 const STRIDE_PAUSE: Duration = Duration::from_millis(10);
 
 impl<E: Engine> Machine<E> {
-    /// The first read error in this node's data, from any reader. No damaged data was returned. The caller must stop
-    /// the node.
+    /// The first error that any reader got when reading this node's data. That reader received no damaged data. The
+    /// caller must stop the node.
     pub fn damage(&self) -> Option<String> {
         self.disk().damage()
     }
@@ -59,7 +59,8 @@ impl<E: Engine> Machine<E> {
         })?;
         let damaged = self.snapshots().verify(should_continue)?;
         if !damaged.is_empty() {
-            // Build a new snapshot for lagging followers. The log may be purged beyond the snapshots that remain.
+            // Build a new snapshot for lagging followers, because the remaining snapshots may end before the log
+            // begins.
             self.build_snapshot()?;
         }
         Ok(damaged)

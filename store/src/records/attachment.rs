@@ -16,7 +16,7 @@ pub enum MediaType {
 impl MediaType {
     const ALL: [Self; 4] = [Self::Jpeg, Self::Png, Self::Webp, Self::Pdf];
 
-    /// Its number on disk and on the wire. Frozen.
+    /// The media type's number on disk and on the wire. The numbers must never change.
     pub const fn number(self) -> u8 {
         match self {
             Self::Jpeg => 1,
@@ -52,7 +52,7 @@ pub enum ScanResult {
 }
 
 impl ScanResult {
-    /// Its number on disk and on the wire. Frozen.
+    /// The scan result's number on disk and on the wire. The numbers must never change.
     pub const fn number(self) -> u8 {
         match self {
             Self::Clean => 1,
@@ -72,7 +72,7 @@ impl ScanResult {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Scan {
     pub at: LogTime,
-    /// The virus scan engine and its signatures; at most [`ENGINE_BYTES_MAX`] bytes.
+    /// The version of the virus scan engine and of its signatures; at most [`ENGINE_BYTES_MAX`] bytes.
     pub engine: String,
     pub verdict: ScanResult,
 }
@@ -93,7 +93,7 @@ pub struct AttachmentRecord {
     pub id: AttachmentId,
     /// Size of the content in bytes.
     pub size: u64,
-    /// Log time at which it was stored here, or last renewed.
+    /// Log time at which the attachment was stored on this node, or last marked as still needed.
     pub stored_at: LogTime,
     pub about: AttachmentMetadata,
 }

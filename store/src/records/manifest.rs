@@ -36,12 +36,12 @@ pub struct Manifest {
     pub id: String,
     /// Identity and position of the state.
     pub meta: SnapshotMeta,
-    /// Its files, by name.
+    /// The snapshot's files, sorted by name.
     pub files: Vec<ManifestFile>,
 }
 
-/// The kind of an object. A new kind needs a variant here, a number in the codec, a source like
-/// [`crate::backup::BackupSource`] and handling in `restore`. All other code moves bytes by hash.
+/// The kind of a backup object. A new kind needs a variant here, a number in the codec, a source like
+/// [`crate::backup::BackupSource`] and handling in `restore`. All other code treats objects as bytes addressed by hash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ObjectKind {
     /// A file of the state database.
@@ -69,7 +69,7 @@ pub struct BackupManifest {
     pub node: u64,
     /// Log time of the last entry.
     pub log_time: LogTime,
-    /// Accepted revisions of forms so far.
+    /// Number of form revisions accepted so far.
     pub revisions: u64,
     /// Identity and position of the state.
     pub meta: SnapshotMeta,

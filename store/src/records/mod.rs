@@ -12,5 +12,5 @@ pub use attachment::{
 pub use manifest::{BackupManifest, BackupObject, Manifest, ManifestFile, ObjectKind, SnapshotMeta};
 pub use sums::{BUCKETS, StateSums};
 
-/// Added to the last index at the start of a new epoch.
+/// The amount by which the log index jumps ahead at the start of a new epoch.
 pub const INDEX_LEAP: u64 = 1_000_000_000;

@@ -10,8 +10,9 @@ use crate::engine::{Direction, Disk, OpenMode, Purpose, Reader as _};
 use crate::error::StoreError;
 use crate::{attachments, codec, directory, keys};
 
-/// Counts the attachments that the state on `disk` references but none of `holders` has. No node may run on `disk`.
-/// `None` if attachments are in a bucket, which only a running node checks.
+/// Counts the attachments that the state on `disk` references but none of `holders` has. No node may be running on
+/// `disk`. Returns `None` if attachments are in an object storage bucket, because only a running node checks the
+/// bucket.
 pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>, StoreError> {
     let rows = disk.open(&directory::current(disk)?, Purpose::State, OpenMode::ReadOnly)?;
     let storage =

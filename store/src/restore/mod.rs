@@ -1,9 +1,9 @@
-//! Creates the data of a new epoch, from a backup or from a node that survived the loss of its majority.
+//! Creates the data of a new epoch, from a backup or from a surviving node of a cluster that lost its majority.
 //!
-//! Invariant: the source is only read. The rows of the count are copied unchanged. The ledger's names and counters are
-//! replaced, and an epoch record names the origin. Sessions stay, unless the plan ends them.
-//! The log index, the term and the node numbers jump ahead, so that the new epoch reuses none of the old values.
-//! The format marker is written last, so no node serves a directory left by a crash.
+//! Invariant: the source is only read. The election data is copied unchanged. The ledger gets the new cluster ID, name,
+//! epoch and next node number, and an epoch record identifies the source. Sessions are kept, unless the `EpochPlan`
+//! ends them. The log index, the term and the node numbers jump ahead, so that the new epoch reuses none of the old
+//! values. The format marker is written last, so no node serves a directory that a crash left incomplete.
 
 mod attachments;
 mod survivor;
@@ -41,7 +41,7 @@ pub struct EpochPlan {
     pub next_node: NodeId,
     /// The members, as the cluster layer encoded them.
     pub membership: Bytes,
-    /// Where the history comes from.
+    /// Describes the source of the new epoch's data.
     pub record: EpochRecord,
     /// Whether to end every session, and with them the SMS secrets of the entry app.
     pub end_sessions: bool,

@@ -24,7 +24,7 @@ use crate::options::Options;
 use crate::snapshot::is_info_log_or_lock;
 use crate::{codec, directory, keys, log};
 
-/// Entries read or applied at once.
+/// Maximum number of entries read or applied in one round.
 const ROUND_ENTRIES_MAX: usize = 1_024;
 /// Byte limit of a round.
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -36,7 +36,7 @@ pub struct SurvivorReport {
     pub name: String,
     /// Log time of the last entry.
     pub log_time: LogTime,
-    /// Next node number after the last entry.
+    /// The next unused node number, as of the last entry.
     pub next_node: NodeId,
     pub vote: Option<Vote>,
     /// Last entry of the log.
@@ -51,7 +51,8 @@ pub struct SurvivorReport {
     pub membership: Bytes,
     /// The faults found. A survivor with faults cannot be used for recovery, unless `state_only` is set.
     pub faults: Vec<String>,
-    /// Whether only the log has faults. The other fields then describe the state alone, whose data is all committed.
+    /// Whether the log has faults but the state has none. The other fields then describe only the state, which holds
+    /// only committed data.
     pub state_only: bool,
 }
 
@@ -113,8 +114,9 @@ impl<D: Disk> Survivor<D> {
         &self.report
     }
 
-    /// Counts the attachments that the survivor's state or log references and that none of `holders` has. The log may
-    /// also reference attachments of refused forms. `None` if attachments may be in a bucket.
+    /// Counts the attachments that the survivor's state or log references and that none of `holders` has. The count may
+    /// include attachments of refused forms, because the log references those too. `None` if attachments may be in an
+    /// object storage bucket.
     pub fn lost_attachments(&self, holders: &[D]) -> Result<Option<u64>, StoreError> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
         let (mut only_in_log, mut has_moved) = (BTreeSet::new(), false);
@@ -170,8 +172,8 @@ impl<D: Disk> Survivor<D> {
 /// Why a log cannot be used.
 struct LogFault {
     text: String,
-    /// False if the log may be readable with another release, as another user, or on a retry. Recovery must not discard
-    /// such a log.
+    /// Whether the log is damaged. False if another release, another OS user or a retry may be able to read it.
+    /// Recovery must not discard the log in that case.
     is_damage: bool,
 }
 
@@ -210,7 +212,7 @@ fn continue_with_log<D: Disk>(
         });
     }
     let (last, mut membership) = (found.last.unwrap_or_default().max(applied), report.membership.clone());
-    // A log begins at 0 or 1, depending on how it was founded.
+    // A log begins at index 0 or 1, depending on how the cluster was founded.
     let first = if has_state { applied.next_index() } else { first_index(&stored)? };
     walk(&stored, first, last.index, |round| {
         for entry in round {

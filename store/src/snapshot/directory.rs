@@ -121,7 +121,7 @@ impl<E: Engine> SnapshotDirectory<E> {
     }
 
     /// Removes copies of received snapshots that were never installed. The caller must hold the staging claim and the
-    /// build lock, which rules out other unpublished copies.
+    /// build lock, so that no copy in progress is removed.
     pub(crate) fn sweep(&self) -> Result<(), StoreError> {
         let failed = || StoreError::file("sweeping the snapshots");
         for name in self.disk.list(SNAPSHOTS).map_err(failed())? {

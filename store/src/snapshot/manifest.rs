@@ -15,7 +15,7 @@ pub(super) const FILES_MAX: usize = 10_000;
 const NAME_BYTES_MAX: usize = 128;
 
 impl Manifest {
-    /// The frame for the wire and the disk.
+    /// Encodes the manifest as a frame, for sending or storing.
     pub fn encode(&self) -> Bytes {
         codec::encode_manifest(self).into()
     }
@@ -30,7 +30,7 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// Bytes of all files.
+    /// Total size of all files, in bytes.
     pub fn size(&self) -> u64 {
         self.files.iter().fold(0, |sum, file| sum.saturating_add(file.size))
     }

@@ -103,8 +103,9 @@ struct Pairs {
     held: u64,
     noted: u64,
     passed: u64,
-    /// Indexed by whether the printed sum is right. The six counts are: all rows; rows with one proposal; those where
-    /// it is correct; rows with several proposals; those where one is correct; rows whose first proposal is correct.
+    /// Counts of proposed repairs, indexed by whether the printed sum is right. The six counts are: all rows; rows with
+    /// one proposal; rows whose only proposal is correct; rows with several proposals; rows with several proposals that
+    /// include the correct one; rows whose first proposal is correct.
     proposals: [[u64; 6]; 2],
 }
 

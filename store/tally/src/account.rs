@@ -188,7 +188,7 @@ pub struct ActivationCode {
 pub struct SecondFactor {
     /// The secret that is shared with the holder's device.
     pub secret: Vec<u8>,
-    /// Time step of the last code used. Older codes are refused.
+    /// Time step of the last code used. Codes of this step or an earlier one are refused.
     pub last_step: u64,
 }
 
@@ -200,7 +200,7 @@ pub struct Account {
     pub role: Role,
     /// Where it may act.
     pub scope: Scope,
-    /// The argon2id hash in PHC form, once a password was chosen. Opaque here.
+    /// The argon2id hash in PHC form, if a password is set. This crate does not parse it.
     pub password_hash: Option<String>,
     /// The one-time code, if one was given out.
     pub code: Option<ActivationCode>,
@@ -210,7 +210,7 @@ pub struct Account {
     pub active: bool,
     /// Sessions opened at or before this log time are invalid (password changed or account disabled).
     pub sessions_after: LogTime,
-    /// Read it with [`Self::current_sms_key`]. From [`SMS_KEY_LEVEL`] on.
+    /// The stored SMS key, from [`SMS_KEY_LEVEL`] on. It may be outdated, so read it with [`Self::current_sms_key`].
     pub sms_key: Option<SmsKey>,
 }
 
@@ -234,7 +234,7 @@ impl Account {
     }
 }
 
-/// Whether a user name has an allowed shape.
+/// Whether a user name has an allowed length and only allowed characters.
 pub fn username_allowed(name: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-_".contains(&byte);
     !name.is_empty() && name.len() <= USERNAME_BYTES_MAX && name.bytes().all(allowed)

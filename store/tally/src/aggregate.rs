@@ -8,7 +8,8 @@ use alloc::vec::Vec;
 use crate::form::Form;
 use crate::ids::LogTime;
 
-/// The sums of one form, or of all forms of a region. Every field is taken from the forms, never computed from `votes`.
+/// The sums of one form, or of all forms of a region. Every field adds up the numbers written on the forms; none is
+/// derived from `votes`.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Totals {
     /// Votes by option, in the order of the contest's options.
@@ -48,7 +49,7 @@ impl Totals {
 pub struct Aggregate {
     /// Sums over the counted forms.
     pub totals: Totals,
-    /// Stations with a current form in any state.
+    /// Number of stations that have a current form, in any state.
     pub reported: u64,
     /// Reported forms that are held.
     pub held: u64,

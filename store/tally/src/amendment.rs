@@ -1,6 +1,7 @@
-//! Changes of stored master data, and the rehearsal.
+//! Changes to stored master data, including the start and end of a rehearsal.
 //!
-//! Invariant: no amendment deletes a form of the real count. A form leaves the sums with an event in its history.
+//! Invariant: no amendment deletes a form of the real count. When a form is taken out of the sums, an event in its
+//! history records that.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -56,7 +57,7 @@ pub enum Amendment {
     RestoreRegion(RegionCode),
     /// Begins a rehearsal in a cluster without forms.
     BeginRehearsal,
-    /// Stops a rehearsal and removes some of its forms. Repeat it until it changes nothing.
+    /// Stops a rehearsal and removes one batch of its forms. Repeat the command until it changes nothing.
     EndRehearsal,
     /// Disqualifies an option, or reinstates it. Forms and sums stay as they are.
     SetDisqualified {
@@ -142,11 +143,13 @@ impl Withdrawal {
 /// The ledger's record of master data changes and rehearsals.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct MasterData {
-    /// Log index of the last change of regions, stations, contests or the rehearsal; 0 below [`AMENDMENTS_LEVEL`].
+    /// Log index of the last change to regions, stations, contests or the rehearsal. It is 0 while the feature level is
+    /// below [`AMENDMENTS_LEVEL`].
     pub index: u64,
     /// The rehearsal, until its last form is removed.
     pub rehearsal: Option<Rehearsal>,
-    /// Remembered requests with a lower sequence number are invalid: they refer to the removed events of a rehearsal.
+    /// Idempotency records with a sequence number below this one are invalid if they refer to an event: the events of a
+    /// rehearsal are removed.
     pub first_valid_request: u64,
     /// When the last rehearsal ended. A form with an earlier `observed_at` is a rehearsal form, even if not marked so.
     pub rehearsal_ended_at: Option<LogTime>,

@@ -94,7 +94,7 @@ impl RejectionKind {
     }
 }
 
-/// Identical rejections within a few seconds, merged so that a flood cannot fill the log.
+/// Identical rejections within a few seconds, merged into one record so that a flood of requests cannot fill the log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Observation {
     pub sighting: RejectionKind,
@@ -146,7 +146,7 @@ pub enum AuditEvent {
     },
     /// A node rejected requests.
     Observed(Observation),
-    /// A node started with a different release.
+    /// A node started with a release other than the one last recorded for it.
     NodeStarted {
         node: NodeId,
         /// The release it runs.
@@ -155,16 +155,16 @@ pub enum AuditEvent {
     /// The seat plan of an election was replaced.
     SeatsDefined {
         election: ContestId,
-        /// Seats of all its constituencies; 0 turns the estimate off.
+        /// Total number of seats in all its constituencies; 0 turns the seat estimate off.
         seats: u32,
-        /// The threshold, in hundredths of a percent.
+        /// The share of valid votes that a party needs to win seats, in hundredths of a percent.
         threshold_basis_points: u32,
     },
     /// Totals of an earlier election were stored or removed.
     EarlierDefined {
         /// The current contest or election that the totals are compared with.
         contest: ContestId,
-        /// Regions that had no earlier totals before.
+        /// Number of regions whose totals were newly added.
         created: u32,
         /// Regions whose totals changed or were removed.
         changed: u32,
@@ -202,13 +202,13 @@ pub enum AuditEvent {
         /// Its verifier key; `None` if it was removed.
         key: Option<String>,
     },
-    /// A voter's key for the transparency log was replaced.
+    /// A Raft voter's signing key for the transparency log was replaced.
     LogKeyChanged {
         node: NodeId,
         /// The new public key.
         key: [u8; 32],
     },
-    /// A move of the attachments began or finished.
+    /// A move of the attachments between the nodes and a bucket began or finished.
     StorageChanged {
         /// The new storage.
         storage: Storage,

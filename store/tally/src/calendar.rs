@@ -73,7 +73,8 @@ impl Zone {
     }
 }
 
-/// The log time of `hour`:00 local time on `day` at a station. `None` abroad, where polling is on other days.
+/// The log time at which a station's local clock shows `hour`:00 on `day`. `None` for stations abroad, which vote on
+/// other days.
 pub fn local_hour(station: StationCode, day: Day, hour: u8) -> Option<LogTime> {
     if station.abroad() {
         return None;

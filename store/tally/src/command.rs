@@ -47,7 +47,7 @@ pub struct RequestIdentity {
 /// One command of a proposal.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Item {
-    /// The request's identity; only housekeeping has none.
+    /// The request's identity. `None` only for housekeeping commands.
     pub request: Option<RequestIdentity>,
     pub command: Command,
 }
@@ -70,34 +70,34 @@ pub struct RegionDefinition {
 /// A station to define or change.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StationDefinition {
-    /// Its code; the village must be defined before.
+    /// The station's code. Its village must already be defined.
     pub code: StationCode,
     pub kind: StationKind,
     /// The station's name, if it has one.
     pub name: Option<String>,
-    /// Voters in the register, where known.
+    /// Number of registered voters, if known.
     pub registered: Option<u32>,
 }
 
 /// The credential to set for an account.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum NewCredential {
-    /// Keep the current credential. Malformed for a new account.
+    /// Keep the current credential. For a new account, this is refused as malformed.
     Kept,
     /// A password: its argon2id hash in PHC form.
     Password(String),
-    /// A one-time code: SHA-256 over the name and the code.
+    /// A one-time code: SHA-256 over the user name and the code.
     Code([u8; 32]),
 }
 
-/// The credential offered to open a session, as far as the gateway could check it.
+/// The credential offered to open a session. The gateway has verified the password or hashed the one-time code.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Proof {
-    /// The hash that the password was checked against. Refused if the current hash differs.
+    /// The hash that the password was checked against. The sign-in is refused if the account's current hash differs.
     Password(String),
     /// A one-time code.
     Code {
-        /// SHA-256 over the name and the code.
+        /// SHA-256 over the user name and the code.
         digest: [u8; 32],
         /// The idempotency key of the sign-in, or a random key if the client sent none.
         attempt: RequestKey,
@@ -120,14 +120,15 @@ pub struct AccountDefinition {
 pub enum Command {
     /// Advances log time; no other effect.
     Mark,
-    /// Names the cluster; the first entry of a new history. Refused when a name is set.
+    /// Founds the cluster and sets its name. This is the first entry of a new cluster. Refused if the cluster is
+    /// already founded.
     Found {
         /// 128-bit identifier of the cluster.
         cluster: [u8; 16],
         name: String,
         /// Epoch, from 1.
         epoch: u64,
-        /// First number that a joining node will get.
+        /// The node number that the first joining node will get.
         next_node: NodeId,
     },
     /// Raises the feature level by one.
@@ -172,11 +173,12 @@ pub enum Command {
         /// The argon2id hash of the new password, in PHC form.
         after: String,
     },
-    /// Removes the caller's second factor, or sets one after the gateway has checked a code made with it.
+    /// Sets or removes the caller's second factor. Before a factor is set, the gateway has checked a code generated
+    /// from it.
     SetSecondFactor(Option<SecondFactor>),
     /// Stores this random SMS key for the calling officer, unless the account has a key. From level 9 on.
     SetSmsKey([u8; 32]),
-    /// Begins or finishes a move of the attachments. From level 9 on.
+    /// Begins or finishes a move of the attachments between the nodes and a bucket. From level 9 on.
     SetStorage {
         /// The new storage.
         storage: Storage,
@@ -185,7 +187,7 @@ pub enum Command {
     },
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
-    /// Records in the state and the audit log which release a node started with. From level 2 on.
+    /// Records which release a node started with, both in the state and in the audit log. From level 2 on.
     NoteStart {
         node: NodeId,
         /// The release it runs, at most [`RELEASE_BYTES_MAX`].
@@ -285,7 +287,7 @@ pub enum FormStep {
 }
 
 impl FormStep {
-    /// The command that takes this step on a station's form.
+    /// Wraps this step in a command for the form of `station` in `contest`.
     pub const fn on(self, contest: ContestId, station: StationCode) -> Command {
         Command::OnForm { contest, station, step: self }
     }
@@ -302,13 +304,13 @@ impl FormStep {
 
 /// Longest reason, in bytes.
 pub const REASON_BYTES_MAX: usize = 2_000;
-/// Most attachments of one submission at any feature level. A form with 24 parties has 26 pages.
+/// Maximum number of attachments per submission, at any feature level. A form with 24 parties has 26 pages.
 pub const ATTACHMENTS_MAX: usize = 40;
-/// Most regions, stations or accounts that one command defines.
+/// Maximum number of regions, stations or accounts that one command defines.
 pub const DEFINITIONS_MAX: usize = 20_000;
-/// Most sessions that one command removes.
+/// Maximum number of sessions that one command removes.
 pub const EXPIRED_SESSIONS_MAX: usize = 1_000;
-/// Most observations of one command.
+/// Maximum number of observations in one command.
 pub const OBSERVATIONS_MAX: usize = 200;
 /// Longest name of a release, in bytes.
 pub const RELEASE_BYTES_MAX: usize = 64;
@@ -319,7 +321,7 @@ pub const NAME_BYTES_MAX: usize = 200;
 /// Maximum advance of log time between two entries, in milliseconds.
 pub const LOG_TIME_STEP_MS_MAX: u64 = 60_000;
 
-/// Most attachments of one submission at a feature level.
+/// Maximum number of attachments per submission at the given feature level.
 pub const fn attachments_max(level: u32) -> usize {
     if level >= 3 { ATTACHMENTS_MAX } else { 16 }
 }

@@ -1,7 +1,7 @@
 //! Public complaints about a station's form, and their answers.
 //!
-//! Invariant: a complaint holds nothing about its author and changes only once, when it is answered. The number per
-//! form is limited, so complaints cannot fill the state.
+//! Invariant: a complaint stores nothing about its author and changes only once, when it is answered. The number of
+//! complaints per form is limited, so they cannot fill the state.
 
 use alloc::string::String;
 
@@ -15,9 +15,9 @@ use crate::region::StationCode;
 pub const COMPLAINT_BYTES_MAX: usize = 500;
 /// Longest text of an answer, in bytes.
 pub const COMPLAINT_ANSWER_BYTES_MAX: usize = 1_000;
-/// Maximum of open complaints per form.
+/// Maximum number of open complaints per form.
 pub const COMPLAINTS_OPEN_MAX: u32 = 10;
-/// Maximum of complaints per form, including answered ones.
+/// Maximum number of complaints per form, including answered ones.
 pub const COMPLAINTS_MAX: u32 = 100;
 
 /// The kind of a complaint. The stored numbers are frozen.
@@ -118,7 +118,7 @@ pub struct NewComplaint {
     pub text: String,
 }
 
-/// A complaint about a station's form; its number is in its key.
+/// A complaint about a station's form. The complaint's number is stored in the row key.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Complaint {
     /// Revision of the form that it is about.
@@ -184,7 +184,7 @@ pub struct ComplaintReceipt {
     pub verdict: Option<ComplaintVerdict>,
     /// Log index.
     pub index: u64,
-    /// Term of that index.
+    /// Raft term of the entry at `index`.
     pub term: u64,
     pub at: LogTime,
     /// The leader that proposed it.

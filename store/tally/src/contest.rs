@@ -13,12 +13,12 @@ pub use crate::options::ContestOption;
 use crate::options::Options;
 use crate::region::{RegionCode, StationCode};
 
-/// Most options a contest can have.
+/// Maximum number of options in a contest.
 pub const OPTIONS_MAX: usize = 2_000;
-/// Most regions a contest can be held in.
+/// Maximum number of regions that a contest can be held in.
 pub const CONTEST_REGIONS_MAX: usize = 1_000;
 
-/// Whether two names differ only in case, spacing and punctuation.
+/// Whether two names are equal, ignoring case, spacing and punctuation.
 pub fn same_name(one: &str, other: &str) -> bool {
     fn letters(name: &str) -> impl Iterator<Item = char> {
         name.chars().filter(|letter| letter.is_alphanumeric()).flat_map(char::to_lowercase)
@@ -47,7 +47,7 @@ pub struct Disqualification {
 /// The status of a contest after amendments.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ContestStatus {
-    /// Log index of the last amendment; 0 without one.
+    /// Log index of the last amendment; 0 if the contest was never amended.
     pub index: u64,
     /// Whether it is retired.
     pub retired: bool,
@@ -67,7 +67,7 @@ pub struct Contest {
     pub kind: String,
     /// The regions where the contest is held. Every station in them takes part.
     pub regions: Vec<RegionCode>,
-    /// Whether officers may leave parts of the form out (imports of older feeds).
+    /// Whether officers may omit parts of the form. Used for imports of older feeds.
     pub partial_forms: bool,
     /// Whether a confirmation requires a photo.
     pub photo_required: bool,

@@ -1,8 +1,8 @@
 //! The digest of a form, which an officer, the public and a node can each compute and compare.
 //!
-//! Promise: SHA-256 over the form as JSON with all keys present, nulls written, keys sorted by byte, no white
-//! space and plain integers (`docs/reference/log.md` has test vectors). Two forms have one digest only if they are
-//! equal box by box, whatever the order of the contest's options.
+//! Promise: SHA-256 over the form as JSON with all keys present, nulls written, keys sorted by byte, no white space and
+//! plain integers (`docs/reference/log.md` has test vectors). Two forms have the same digest only if they are equal box
+//! by box. The order of the contest's options does not affect the digest.
 
 use alloc::string::String;
 

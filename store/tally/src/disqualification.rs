@@ -1,13 +1,14 @@
-//! What becomes of the votes of a disqualified option. `docs/running/amendments.md` names the law.
+//! Determines how the votes of a disqualified option are counted. `docs/running/amendments.md` cites the law.
 //!
-//! Invariant: forms and stored sums stay as on paper. The votes that count are derived from them when they are read.
+//! Invariant: forms and stored sums keep the numbers on the paper. The votes that count are derived from these numbers
+//! at read time.
 
 use alloc::vec::Vec;
 
 pub use crate::contest::Disqualification;
 use crate::contest::{Contest, ContestOption};
 
-/// Most disqualified options of one contest. Each keeps its reason in the contest's row.
+/// Maximum number of disqualified options in one contest. The reason for each is stored in the contest's row.
 pub const DISQUALIFIED_MAX: usize = 100;
 
 /// The recipient of an option's votes.

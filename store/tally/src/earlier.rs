@@ -1,4 +1,4 @@
-//! Totals of an earlier election, kept for comparison. They enter no sum.
+//! Totals of an earlier election, kept for comparison. They are not added to any sum.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -7,9 +7,9 @@ use crate::region::RegionCode;
 
 /// The feature level from which an [`EarlierResult`] can be stored.
 pub const EARLIER_LEVEL: u32 = 5;
-/// Most regions in one command, so that it fits a log entry.
+/// Maximum number of regions in one command, so that the command fits in a log entry.
 pub const REGIONS_MAX: usize = 32;
-/// Most contestants in one region.
+/// Maximum number of contestants in one region.
 pub const CONTESTANTS_MAX: usize = 64;
 /// Longest name of an election or a contestant, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;

@@ -12,14 +12,14 @@ use crate::ids::{LogTime, NodeId};
 pub enum EpochCause {
     /// A new cluster was made from a backup.
     Restored,
-    /// The voters' majority was lost, and one node's data became a cluster of its own.
+    /// A majority of the voters was lost, and a new cluster was made from one node's data.
     Recovered,
 }
 
 impl EpochCause {
     pub const ALL: [Self; 2] = [Self::Restored, Self::Recovered];
 
-    /// The stored number. Frozen.
+    /// The number that represents this cause on disk. It must never change.
     pub const fn number(self) -> u8 {
         match self {
             Self::Restored => 1,
@@ -59,6 +59,6 @@ pub struct EpochRecord {
     pub committed: u64,
     /// State hash at `index`, before anything was changed.
     pub hash: u128,
-    /// The Raft voters that the recovery gave up; empty for a restored backup.
+    /// The missing Raft voters that the recovery abandoned; empty for a restored backup.
     pub given_up: Vec<NodeId>,
 }

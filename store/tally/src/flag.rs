@@ -1,11 +1,11 @@
-//! Rule numbers, severities and flags: the part of the rules that rows store.
+//! Rule numbers, severities and flags. These are the only rule types that are stored in rows.
 
 use alloc::vec::Vec;
 use core::fmt;
 
 use crate::form::Field;
 
-/// Number of a rule: `R07` is 7. Stored and frozen. 1 to 63.
+/// Number of a rule, from 1 to 63: `R07` is 7. The numbers are stored, so they must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct RuleId(u8);
 
@@ -47,7 +47,7 @@ pub const SAME_ELSEWHERE: RuleId = RuleId(26);
 /// R27: the correction needs a second person's approval.
 pub const LARGE_CHANGE: RuleId = RuleId(27);
 
-/// R31: the form was sent ahead of its photos. An officer announces the photos by confirming this rule.
+/// R31: the form was sent before its photos. By confirming this rule, an officer declares that the photos will follow.
 pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 
 /// A set of rules, as bits.
@@ -76,11 +76,11 @@ impl FromIterator<RuleId> for RuleSet {
 /// The consequence of a broken rule, from mild to severe. The stored numbers are frozen.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Severity {
-    /// Counted and flagged (TANDAI).
+    /// The form is counted and flagged (TANDAI).
     Note,
-    /// Refused until fixed or confirmed (KONFIRMASI).
+    /// The form is refused until it is fixed or confirmed (KONFIRMASI).
     Confirm,
-    /// Stored, left out of the sums until released (TAHAN).
+    /// The form is stored, but left out of the sums until it is released (TAHAN).
     Hold,
 }
 

@@ -94,8 +94,8 @@ impl Form {
         .filter_map(|(missing, field)| missing.then_some(field))
     }
 
-    /// The form's known lines that count people. Each comes with the `Field` of its male box. The female box and the
-    /// total box have the next two field numbers.
+    /// The known lines of the form that count people. Each line is paired with the `Field` of its box for men. The
+    /// boxes for women and for the total have the next two field numbers.
     pub fn people_rows(&self) -> impl Iterator<Item = (Field, People)> + use<> {
         [
             (Field(0), self.registered),
@@ -190,7 +190,7 @@ impl Field {
     /// `/total`.
     pub const TOTAL: Self = Self(24);
 
-    /// The votes of the option at a position of the contest.
+    /// The box for the votes of the option at `position` in the contest's list.
     pub fn votes(position: usize) -> Option<Self> {
         Some(Self(Self::VOTES.checked_add(u16::try_from(position).ok()?)?))
     }
@@ -200,7 +200,7 @@ impl Field {
         self.0.checked_sub(Self::VOTES).map(usize::from)
     }
 
-    /// The JSON pointer of a fixed box; `None` for votes, whose name is the option's.
+    /// The JSON pointer of a fixed box; `None` for a vote box, which is named after its option.
     pub fn fixed_pointer(self) -> Option<&'static str> {
         Self::FIXED.get(usize::from(self.0)).copied()
     }

@@ -45,7 +45,7 @@ pub struct AttachmentId(pub [u8; 32]);
 pub struct LogTime(pub u64);
 
 impl LogTime {
-    /// The time `ms` later. Saturates, because times and durations come from log entries.
+    /// The time `ms` later. Saturates, because times and durations come from log entries and can have any value.
     pub(crate) const fn plus_ms(self, ms: u64) -> Self {
         Self(self.0.saturating_add(ms))
     }
@@ -62,11 +62,13 @@ pub type Address = [u8; 16];
 /// Longest contest identifier, in bytes.
 pub const CONTEST_ID_BYTES_MAX: usize = 24;
 
-/// Identifier of a contest such as `ppwp` or `pdpr-3101`: 1 to 24 of `a-z`, `0-9` and `-`, padded with zero bytes.
+/// Identifier of a contest such as `ppwp` or `pdpr-3101`: 1 to 24 characters from `a-z`, `0-9` and `-`, padded with
+/// zero bytes.
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct ContestId([u8; CONTEST_ID_BYTES_MAX]);
 
-/// Byte order. Tests equality first, which needs no `memcmp` call and is the usual result when row keys are compared.
+/// Orders by bytes. Equality is tested first: that test needs no `memcmp` call, and the identifiers in two compared row
+/// keys are usually equal.
 impl Ord for ContestId {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
@@ -90,7 +92,7 @@ impl ContestId {
     /// The largest identifier, for range scans.
     pub const LAST: Self = Self([b'z'; CONTEST_ID_BYTES_MAX]);
 
-    /// Reads an identifier; `None` when it is empty, too long, or holds another character.
+    /// Parses an identifier; `None` if it is empty, too long, or has a character other than `a-z`, `0-9` and `-`.
     pub fn parse(text: &str) -> Option<Self> {
         let allowed = |byte: &u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || *byte == b'-';
         if text.is_empty() || !text.as_bytes().iter().all(allowed) {

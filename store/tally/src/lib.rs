@@ -66,7 +66,7 @@ pub const LEVEL_NEWEST: u32 = 9;
 /// The range of feature levels that a release supports, for its data and for the clusters it joins.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Levels {
-    /// The oldest level. Data at a lower level must first be raised by an earlier release.
+    /// The oldest supported level. Data at a lower level must first be upgraded with an earlier release.
     pub oldest: u32,
     /// The newest level. Data above it needs a later release.
     pub newest: u32,

@@ -1,4 +1,4 @@
-//! Relates the transparency log to the history that it records: the ledger, and the events of the change feed.
+//! Relates the transparency log to the ledger and to the events of the change feed.
 
 use crate::log::{Entry, LogState};
 use crate::row::{Change, Ledger};
@@ -11,12 +11,13 @@ impl LogState {
             && !ledger.master_data.clearing()
     }
 
-    /// Whether this log records the ledger's history. Only then may it be extended or signed.
+    /// Whether this log is for the ledger's cluster, epoch and rehearsal (if any). Only then may it be extended or
+    /// signed.
     pub fn belongs_to(&self, ledger: &Ledger) -> bool {
         self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
     }
 
-    /// Whether this log holds every event of the ledger's history.
+    /// Whether this log belongs to the ledger and holds every event of the change feed.
     pub fn is_current(&self, ledger: &Ledger) -> bool {
         self.complete && self.belongs_to(ledger)
     }

@@ -9,8 +9,8 @@ use crate::form::Form;
 use crate::ids::FormDigest;
 use crate::region::StationCode;
 
-/// A summary omits the votes of a form with more options than this. The village's row must stay small, because every
-/// form rewrites it.
+/// If a form has more options than this, its summary omits the votes. The village's row must stay small, because it is
+/// rewritten for every form.
 pub const COMPARED_OPTIONS_MAX: usize = 16;
 
 /// R26 compares only forms with at least this many known boxes, including those for votes.
@@ -21,11 +21,11 @@ const COMPARED_TOTAL_MIN: u32 = 50;
 /// The summary of one form.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NeighbourForm {
-    /// The station's own three digits.
+    /// The station's number within its village: the last three digits of its code.
     pub station: u16,
     /// First 8 bytes of the form's digest. `None` if the form has too few boxes or votes for R26 to compare it.
     pub likeness: Option<u64>,
-    /// Votes by option; none where the contest has too many options.
+    /// Votes by option. Empty if the contest has too many options.
     pub votes: Vec<u32>,
 }
 

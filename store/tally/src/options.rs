@@ -1,4 +1,5 @@
-//! The options of a contest, with their order by identifier. Each form's digest needs that order.
+//! The options of a contest, with a cache of their order when sorted by identifier. Computing a form's digest needs
+//! that order.
 //!
 //! Invariant: the cached order either matches the current list or is empty.
 
@@ -24,7 +25,8 @@ pub struct ContestOption {
 }
 
 impl ContestOption {
-    /// Whether this is a party's own line on the ballot. It gets the votes for the party that name no candidate.
+    /// Whether this is a party's own line on the ballot. That line gets the votes cast for the party rather than for a
+    /// candidate.
     pub fn is_party(&self) -> bool {
         self.party.as_ref() == Some(&self.name)
     }

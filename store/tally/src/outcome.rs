@@ -15,7 +15,7 @@ use crate::station::{Receipt, TallyState};
 pub struct Answer {
     /// The outcome, decided now or when the key was first used.
     pub outcome: Outcome,
-    /// Whether the key was known and this is the stored outcome.
+    /// Whether the idempotency key was used before, so that `outcome` is the stored one.
     pub replay: bool,
 }
 
@@ -43,7 +43,7 @@ pub enum Outcome {
     },
     SessionOpened {
         account: AccountId,
-        /// When it ends, in log time.
+        /// When the session expires, in log time.
         expires_at: LogTime,
     },
     /// Success without details, for commands such as `Mark`, `CloseSession` and `Found`.
@@ -54,7 +54,7 @@ pub enum Outcome {
     LevelRaised(u32),
     /// A complaint was filed or answered.
     Complained(ComplaintReceipt),
-    /// Refused. Only the request record changed.
+    /// The command was refused. Only its idempotency record was written.
     Refused(Refusal),
 }
 
@@ -65,7 +65,7 @@ pub enum Refusal {
     Unauthenticated,
     /// The role or the scope does not allow it.
     Forbidden,
-    /// The step needs a second person, but the caller has already read or written the form.
+    /// The step needs a second person, but the caller is the form's author or has already reviewed it.
     SamePerson,
     /// No such station (R01).
     StationUnknown,
@@ -86,11 +86,11 @@ pub enum Refusal {
     InvalidState { state: TallyState, current_revision: u32 },
     /// The form is impossible: a missing part, a number out of bounds, or a wrong number of options.
     InvalidForm(Vec<FormProblem>),
-    /// A rule with severity `confirm` is broken and not confirmed, or confirmed without reason or photo.
+    /// A rule with severity `confirm` is broken and not confirmed, or a required reason or photo is missing.
     ConfirmationRequired {
         /// All flags of the form.
         flags: Vec<Flag>,
-        /// Whether the rules are confirmed but the reason is missing.
+        /// Whether a required reason is missing. False while a broken rule is unconfirmed.
         reason_missing: bool,
         /// Whether the rules are confirmed but the photo is missing.
         photo_missing: bool,
@@ -141,9 +141,10 @@ pub enum FormProblem {
         /// The largest count allowed.
         count_max: u32,
     },
-    /// A part is missing and this contest takes only whole forms from officers. Named by its first box.
+    /// A part is missing, but this contest requires whole forms from officers and reviewers. The field is the part's
+    /// first box.
     PartMissing(Field),
-    /// The number of votes is not the number of options.
+    /// The form does not have exactly one vote count per option of the contest.
     OptionsDiffer,
     ReasonTooLong,
     TooManyAttachments,
@@ -156,7 +157,7 @@ pub enum DefinitionProblem {
     ParentUnknown { position: u32 },
     /// Item `position` is malformed: name too long or empty, wrong kind for its code, bad user name.
     Malformed { position: u32 },
-    /// A contest with this id and another definition exists.
+    /// A contest with this id already exists and has a different definition.
     ContestDiffers,
     /// A region of the contest is not defined.
     RegionUnknown,

@@ -194,7 +194,7 @@ impl StationCode {
         self.0
     }
 
-    /// The station's own three digits.
+    /// The station's number within its village: the last three digits of its code.
     pub const fn station_number(self) -> u16 {
         #[expect(clippy::as_conversions, reason = "below 1000")]
         let number = (self.0 % 1000) as u16;
@@ -218,7 +218,7 @@ impl fmt::Display for StationCode {
     }
 }
 
-/// A region as the register has it.
+/// A region as stored in the register.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Region {
     pub code: RegionCode,
@@ -230,7 +230,7 @@ pub struct Region {
     pub registered: u64,
     /// The number of those stations whose count of registered voters is known.
     pub stations_registered: u64,
-    /// Log index that changed this row last.
+    /// The log index of the last change to this row.
     pub index: u64,
     /// The region that replaced it, if it is dissolved.
     pub successor: Option<RegionCode>,

@@ -29,7 +29,7 @@ pub enum RowKey {
     Station(StationCode),
     Contest(ContestId),
     Account(AccountId),
-    /// An account's number by name.
+    /// Maps a user name to its account number.
     Username(String),
     Session(SessionId),
     /// The current form of a station in a contest.
@@ -38,13 +38,13 @@ pub enum RowKey {
     Event(ContestId, StationCode, u32),
     /// The sums of a region in a contest.
     Aggregate(ContestId, RegionCode),
-    /// An event by log index and item: the change feed.
+    /// An entry of the change feed, keyed by log index and item. It points to an event.
     Change(u64, u16),
     /// The stored answer to a request.
     Request(AccountId, RequestKey),
-    /// Requests in the order they came, by sequence, for expiry.
+    /// An entry in the expiry queue of idempotency records, keyed by sequence number in order of arrival.
     RequestQueue(u64),
-    /// An attachment that an accepted form names.
+    /// An attachment that an accepted form references.
     Attachment(AttachmentId),
     /// The summary of a village's forms.
     Neighbourhood(ContestId, RegionCode),
@@ -136,23 +136,23 @@ pub struct Ledger {
     pub cluster: [u8; 16],
     /// Name of the cluster.
     pub name: String,
-    /// Epoch of this history, from 1; zero until founded.
+    /// The current epoch, from 1; zero until the cluster is founded.
     pub epoch: u64,
     /// Active feature level, from 1.
     pub level: u32,
     /// Log time of the last entry.
     pub log_time: LogTime,
-    /// Accepted revisions so far: the next `leaf_index`.
+    /// Number of revisions accepted so far, which is also the next `leaf_index`.
     pub leaves: u64,
-    /// Accounts given out so far; the next gets this number plus one.
+    /// Number of accounts created so far. The next account gets this number plus one.
     pub accounts: u64,
-    /// Active accounts with role super admin.
+    /// Number of active accounts with the role super admin.
     pub super_admins: u64,
     /// Next node number.
     pub next_node: NodeId,
-    /// Sequence of the oldest remembered request.
+    /// Sequence number of the oldest idempotency record.
     pub requests_first: u64,
-    /// Sequence the next request will get.
+    /// Sequence number that the next idempotency record will get.
     pub requests_next: u64,
     pub master_data: MasterData,
 }
@@ -187,7 +187,7 @@ pub struct RequestRecord {
     pub answer: RememberedAnswer,
 }
 
-/// A stored answer. Receipts are rebuilt from history; all other outcomes are short.
+/// A stored answer. A receipt is rebuilt from the form's history. Other outcomes are short, so they are stored whole.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RememberedAnswer {
     /// An event; the receipt is rebuilt from it.
@@ -196,12 +196,12 @@ pub enum RememberedAnswer {
     Outcome(Outcome),
 }
 
-/// An entry in the expiry queue of remembered requests.
+/// An entry in the expiry queue of idempotency records.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct QueuedRequest {
     /// The account that owns the key.
     pub account: AccountId,
     pub key: RequestKey,
-    /// Log time it was decided at.
+    /// Log time at which the request was decided.
     pub at: LogTime,
 }

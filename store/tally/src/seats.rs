@@ -10,7 +10,7 @@ use crate::ids::ContestId;
 
 /// The feature level from which a [`SeatPlan`] can be stored.
 pub const SEATS_LEVEL: u32 = 3;
-/// Most seats of one constituency. The law allows 12.
+/// Maximum number of seats in one constituency. The law allows 12.
 pub const SEATS_MAX: u32 = 100;
 /// 100 %, in hundredths of a percent.
 pub const WHOLE_BASIS_POINTS: u32 = 10_000;
@@ -33,7 +33,7 @@ pub struct ConstituencySeats {
 }
 
 impl SeatPlan {
-    /// The seats of a contest, if the plan has it.
+    /// The number of seats of a contest; `None` if the plan does not list the contest.
     pub fn seats_of(&self, contest: ContestId) -> Option<u32> {
         let position = self.constituencies.binary_search_by_key(&contest, |entry| entry.contest).ok()?;
         self.constituencies.get(position).map(|entry| entry.seats)
@@ -50,7 +50,7 @@ impl SeatPlan {
 /// A party's votes divided by 1, 3, 5 and so on.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Quotient {
-    /// Position of the party.
+    /// The party's index in the list of vote counts.
     pub party: usize,
     /// Its votes in the constituency.
     pub votes: u64,

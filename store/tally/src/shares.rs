@@ -30,9 +30,9 @@ impl Ratio {
 /// The shares of one form, or of the counted forms of a region.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Shares {
-    /// Voters who voted, of those on the voter list.
+    /// The number of people who voted, divided by the number on the voter list.
     pub turnout: Ratio,
-    /// Invalid votes, of all votes.
+    /// Invalid votes, divided by all votes.
     pub invalid: Ratio,
 }
 

@@ -1,4 +1,4 @@
-//! The state as a decision sees it: rows that it reads and changes in place.
+//! The interface through which a decision reads the state's rows and changes them in place.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -21,11 +21,11 @@ pub struct RowError(pub RowKey);
 pub trait State {
     fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, RowError>;
 
-    /// One row, to change it. Setting it to `None` deletes it.
+    /// Mutable access to one row. Setting the value to `None` deletes the row.
     fn row_mut(&mut self, key: RowKey) -> Result<&mut Option<Arc<Row>>, RowError>;
 
     fn contests(&self) -> Contests;
 
-    /// The first `limit` entries of the change feed from a position on.
+    /// Up to `limit` entries of the change feed, starting at position `first`.
     fn feed(&mut self, first: FeedPosition, limit: usize) -> Result<Vec<(FeedPosition, Change)>, RowError>;
 }

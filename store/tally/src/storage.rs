@@ -7,7 +7,7 @@ pub const BUCKET_LEVEL: u32 = 9;
 /// Longest address of a bucket, in bytes.
 pub const BUCKET_URL_BYTES_MAX: usize = 256;
 
-/// A kind of storage, or the move from one to the other.
+/// Where attachments are stored, including the states of a move between nodes and bucket.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Storage {
     /// Every Raft voter stores every attachment.
@@ -39,8 +39,8 @@ pub struct StorageChoice {
 }
 
 impl StorageChoice {
-    /// Whether the storage may change to `next`. A move can be reversed at any time, but only the running move can be
-    /// finished.
+    /// Whether the storage may change to `next`. A move can be reversed at any time, but it can be finished only in its
+    /// current direction.
     pub fn allows(&self, next: Storage, url: &str) -> bool {
         let follows = match next {
             Storage::MovingToBucket => return !url.is_empty() && url.len() <= BUCKET_URL_BYTES_MAX,

@@ -1,5 +1,5 @@
-//! Any mix of amendments keeps every invariant, however it is split into rounds. Their encoding matches the golden
-//! bytes.
+//! Any mix of amendments preserves every invariant, regardless of how it is split into apply rounds. The encoding of
+//! amendments matches the golden bytes.
 
 use std::collections::BTreeMap;
 

@@ -54,7 +54,8 @@ fn all<F: Disk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
     }
 }
 
-/// Recounts until the totals are exact, and compares them with the stored attachments.
+/// Recounts the attachments until their total number and size are exact, then compares these totals with the stored
+/// records.
 fn check_totals<F: Disk>(files: &AttachmentFiles<F>) -> Totals {
     while files.recount_next_shard().unwrap() {}
     let totals = files.totals();
@@ -103,7 +104,7 @@ fn check_lifecycle<D: Disk>(disk: &D) {
     assert_eq!((files.totals(), kept.exact), (kept, true));
     assert!(!files.recount_next_shard().unwrap());
     assert_eq!(files.record(ids[2]).unwrap().unwrap().about, scanned);
-    // After any other stop it recounts.
+    // After an unclean stop, the next start must recount.
     put(&files, &content(9, 10), 5).unwrap();
     let files = AttachmentFiles::open(disk.clone()).unwrap();
     assert!(!files.totals().exact);
@@ -161,7 +162,7 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
         flip(&disk, &path(id), place);
     }
     assert_eq!(reader.read(0, 10).unwrap(), bytes[..10]);
-    // Damage in the record is detected too, and so is a truncated file.
+    // Damage to the record at the end of the file is detected too, and so is truncation.
     flip(&disk, &path(id), 200_010);
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
     assert!(files.quarantine(id).unwrap());
@@ -197,7 +198,7 @@ fn stop_at_every_step(
         failing.steps.arm(stops);
         let done = action(&files).is_ok();
         let stopped = failing.steps.over();
-        // Nothing may reach the disk while the store is dropped.
+        // Block all disk writes, so that dropping `files` cannot save anything.
         failing.steps.arm(0);
         drop(files);
         disk.crash();
@@ -227,7 +228,7 @@ fn attachment_operations_are_atomic_across_crashes() {
         assert!(condition == Condition::Whole || (condition == Condition::Absent && !done), "{condition:?}");
         assert_eq!(files.check(other_id).unwrap(), Condition::Whole);
     });
-    // Four directories, three writes, a sync, the totals and the rename.
+    // The steps are: creating four directories, three writes, a sync, updating the totals, and the rename.
     assert!(stops >= 10, "{stops} stops");
     let remove = |files: &AttachmentFiles<FailingDisk>| files.remove(other_id).map(drop);
     stop_at_every_step(old, remove, |files, done| {

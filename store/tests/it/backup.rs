@@ -41,7 +41,7 @@ fn epoch_plan(cause: EpochCause, last: LogId) -> EpochPlan {
     }
 }
 
-/// Fetches the missing bytes in small chunks and returns their number.
+/// Fetches the missing bytes in small chunks. Returns the number of bytes fetched.
 fn fetch<E: Engine, D: Disk>(from: &BackupSource<E>, to: &mut BackupDirectory<D>) -> u64 {
     let mut fetched_bytes = 0;
     for object in &from.manifest().objects {
@@ -242,9 +242,9 @@ fn recovery_replays_the_whole_log_of_a_surviving_node() {
     let place = tempfile::tempdir().unwrap();
     let disk = |name: &str| RocksDisk::new(&place.path().join(name));
     check_recovery(&disk("old"), &disk("new"), &IDENTITY, 4);
-    // A survivor that died before the first flush of its state.
+    // Recover from a node that stopped before the first flush of its state.
     check_recovery(&disk("young"), &disk("of young"), &IDENTITY, 0);
-    // An edge is a survivor like any other.
+    // Recovery from an edge works as it does from any other node.
     check_recovery(&disk("edge"), &disk("of edge"), &Identity { edge: true, ..IDENTITY }, 4);
 }
 

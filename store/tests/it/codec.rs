@@ -24,7 +24,7 @@ use tally::station::TallyState;
 use crate::fixture::{form, founding, ppwp, proposal, proposals, reports, station, submission};
 use crate::golden::{golden, golden_values};
 
-/// The founding, one report, and a proposal with the commands that those two lack.
+/// The proposals that found the sample country, one report, and one proposal with the remaining commands.
 fn every_command() -> Vec<Proposal> {
     let account = AccountDefinition {
         username: "petugas".to_owned(),
@@ -299,7 +299,7 @@ fn decode_as_every_kind(bytes: &[u8]) {
     }
 }
 
-/// A frame whose checksum is right, around any body.
+/// Wraps any body in a frame with a valid checksum.
 fn framed(format: u8, body: &[u8]) -> Vec<u8> {
     let checksum = crc32c::crc32c_append(crc32c::crc32c(&[format]), body);
     [&[format][..], &checksum.to_be_bytes(), body].concat()

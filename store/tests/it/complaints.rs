@@ -52,7 +52,7 @@ fn complaint(answer: Option<ComplaintAnswer>) -> Row {
     })
 }
 
-/// A row of each kind that complaints have.
+/// One row of each kind used for complaints.
 fn rows() -> Vec<(RowKey, Row)> {
     let (contest, station) = (ppwp(), station(0));
     let answer = ComplaintAnswer {
@@ -107,7 +107,8 @@ fn complaints_match_golden_bytes() {
     golden_values("complaints-v1", &proposals, &answers(), &rows());
 }
 
-/// Stations 0, 1 and 2 lie in three villages; the first two have an open complaint, the third an answered one.
+/// Stations 0, 1 and 2 are in three different villages. Stations 0 and 1 each have an open complaint; station 2 has an
+/// answered one.
 fn check_open_complaints<E: Engine>(machine: &Machine<E>) {
     let at = |number: u64| 1_707_890_500_000 + number;
     let reported: Vec<Proposal> = founding().into_iter().chain(reports(3)).collect();

@@ -1,5 +1,5 @@
-//! Crashes before every durable step of each multi-step operation. Afterwards the directory must open, hold all
-//! acknowledged writes, and reach the same result when the operation is repeated.
+//! Simulates a crash before every durable step of each multi-step operation. Afterwards the directory must open and
+//! hold all acknowledged writes, and repeating the operation must give the same result.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
@@ -29,7 +29,8 @@ fn driven() -> Options {
     Options { flusher: Flusher::Driven, fatal, segment_bytes, levels: LEVELS_NEXT, ..Options::default() }
 }
 
-/// Runs `work` with a power loss before each of its steps in turn, then runs `check`. Returns the number of steps.
+/// Runs `work` once for each of its steps, with a power loss before that step. Runs `check` after each run. Returns the
+/// number of steps.
 fn at_every_step(
     prepare: impl Fn() -> MemoryDisk,
     work: impl Fn(&StepDisk<MemoryDisk>) -> Result<(), StoreError>,
@@ -73,7 +74,7 @@ fn half_created_data_directory_is_never_opened() {
     assert!(steps >= 8, "only {steps} steps were found");
 }
 
-/// Opens, receives a snapshot and installs it.
+/// Opens the store, receives a snapshot and installs the snapshot.
 fn install<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>) -> Result<(), StoreError> {
     let (_log, machine) = open_on(disk, None, driven())?;
     let mut receiving = machine.receive_snapshot(source.manifest().clone())?;
@@ -81,7 +82,8 @@ fn install<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>) -> Result<(
     machine.install_snapshot(receiving.finish()?).map(drop)
 }
 
-/// Checks that the disk holds the whole old state or the whole new one, and the new one after a repeated installation.
+/// Checks that the disk holds either the whole old state or the whole new state. Then installs the snapshot again and
+/// checks for the new state.
 fn check_old_or_new_state<D: Disk, E: Engine>(disk: &D, source: &SnapshotHandle<E>, step: u64) {
     let meta = &source.manifest().meta;
     {
@@ -119,8 +121,9 @@ fn snapshot_install_is_atomic_across_crashes() {
     assert!(steps >= 12, "only {steps} steps were found");
 }
 
-/// A short workload: entries, votes, state, snapshots, a purge and a level raise. `acknowledged` receives the last
-/// entry whose callback ran. The log switches to segments before the entry at position `segments_from`.
+/// A short workload: appends and applies entries, saves votes, builds snapshots, purges the log and raises the feature
+/// level. `acknowledged` receives the index of the last entry whose flush was confirmed. The log switches to segments
+/// before the entry at position `segments_from`.
 fn run_workload<D: Disk>(
     disk: &D,
     all: &[LogEntry],

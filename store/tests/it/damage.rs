@@ -124,7 +124,7 @@ fn damage_file(path: &Path, damage: Damage) {
     fs::write(path, bytes).unwrap();
 }
 
-/// Opens a directory, brings the state up to the log as a start does, and compares everything.
+/// Opens a data directory, replays the log into the state as at startup, and compares all data with the fixture.
 fn open_and_check(directory: &Path, fixture: &Fixture) -> OpenOutcome {
     let disk = RocksDisk::new(directory);
     let (log, machine) = match open_on(&disk, None, Options::default()) {
@@ -185,15 +185,16 @@ fn kind(path: &Path) -> String {
     format!("{place}{what}")
 }
 
-/// Whether this damage may go unnoticed because it hits nothing needed. All data must then be intact.
+/// Whether this damage may go undetected because it affects no bytes that the node needs. All data must then be intact.
 fn may_be_harmless(kind: &str, damage: Damage) -> bool {
     match kind {
-        // The file has two marks. A power loss can tear the write of one, so one damaged mark must be tolerated.
+        // `SYNCED` has two slots. A power loss can tear the write to one of them, so one damaged slot must be
+        // tolerated.
         "SYNCED" => !matches!(damage, Damage::Cut(0) | Damage::Remove),
         // A crash can tear the last record of a manifest. The previous state, or the log, is then used.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
-        // Options and identity files are never read. The state's write-ahead log is empty. A snapshot with a damaged
-        // manifest is removed at opening.
+        // RocksDB never reads its `OPTIONS` and `IDENTITY` files. The state's write-ahead log is empty. A snapshot with
+        // a damaged manifest is removed when the store opens.
         "log/OPTIONS" | "state/OPTIONS" | "log/IDENTITY" | "state/IDENTITY" | "state/wal"
         | "snapshot/wal" | "snapshot/MANIFEST" => true,
         _ => false,

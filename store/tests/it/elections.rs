@@ -16,7 +16,8 @@ use tally::station::StationKind;
 
 use crate::fixture::{STATIONS, apply, form, founded, founding, memory, proposal, station, submission};
 
-/// Identifier, region, and the party of each option. The last contest overlaps the first two.
+/// For each contest: its identifier, its region, and the party of each option. The last contest's region overlaps the
+/// regions of the first two.
 const CONTESTS: [(&str, &str, [u32; 3]); 4] = [
     ("pdpr-1", "1101012001", [1, 1, 2]),
     ("pdpr-2", "1101012002", [2, 2, 3]),
@@ -175,7 +176,8 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     machine.flush().unwrap();
     drop((log, machine));
 
-    // Restart, so that no cache has the row of sums. Then make the stored row claim five forms; the catalog has two.
+    // Restart, so that the contest's row of sums is not cached. Then overwrite that row to claim five forms, while the
+    // catalog counts two for the whole election.
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let (contest, nation) = (id("pdpr-1"), RegionCode::NATION);
     let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();

@@ -34,7 +34,7 @@ pub(crate) fn memory() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     (disk, opened)
 }
 
-/// An in-memory store that has applied the [`founding`].
+/// An in-memory store that has applied the proposals of [`founding`].
 pub(crate) fn founded() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     let (disk, (log, machine)) = memory();
     apply(&machine, 1, &founding());
@@ -121,7 +121,8 @@ pub(crate) fn proposal(number: u64, items: Vec<Item>) -> Proposal {
     sample::proposal(ADMIN, number, items)
 }
 
-/// Four entries that create the country: founding with regions, stations, the contest, and the admin's session.
+/// Four proposals that create the sample country. The first founds the cluster and defines the regions. The others add
+/// the stations, the contest and the admin's session.
 pub(crate) fn founding() -> Vec<Proposal> {
     let country = Country::with_stations((0..STATIONS).map(station));
     let [found, regions, stations, contest] = country.master_data().try_into().unwrap();
@@ -213,7 +214,7 @@ pub(crate) fn raise_level(number: u64) -> Proposal {
     )
 }
 
-/// Entries of the proposals, from an index on.
+/// Wraps the proposals in log entries, starting at index `first`.
 pub(crate) fn entries(first: u64, proposals: &[Proposal]) -> Vec<LogEntry> {
     let entry = |(index, proposal): (u64, &Proposal)| LogEntry {
         id: LogId { term: 3, index },
@@ -222,7 +223,7 @@ pub(crate) fn entries(first: u64, proposals: &[Proposal]) -> Vec<LogEntry> {
     (first..).zip(proposals).map(entry).collect()
 }
 
-/// A report for each of the first stations.
+/// One report for each of the first `count` stations.
 pub(crate) fn reports(count: u64) -> Vec<Proposal> {
     let report = |number: u64| {
         let votes = [u32::try_from(number).unwrap() + 10, 40, 7];

@@ -54,7 +54,7 @@ fn findings(report: &Report, name: &str) -> String {
     report.checks.iter().find(|check| check.name == name).unwrap().findings.join("\n")
 }
 
-/// The first key of a family and its value.
+/// The first key-value pair whose key starts with the byte `family`.
 fn first<E: Engine>(engine: &E, family: u8) -> (Vec<u8>, Vec<u8>) {
     let mut found = None;
     let (lower, upper) = ([family], [family + 1]);
@@ -97,7 +97,7 @@ fn fsck_accepts_intact_directory_on_both_engines() {
         assert_eq!((report.applied, report.last, report.node), (Some(14), Some(14), Some(2)));
     }
     assert_eq!(reports[0].hash, reports[1].hash);
-    // Nothing was changed: it opens as before.
+    // `fsck` changed nothing, so the directory still opens.
     assert!(open_on(&place.disk, None, Options::default()).is_ok());
 }
 

@@ -15,7 +15,7 @@ use crate::golden::golden;
 const SEEDS: u32 = 48;
 /// Length of a random script in 32-byte blocks. It gives about 150 log entries.
 const SCRIPT_BLOCKS: u32 = 48;
-/// The number of kinds of commands, counting each form step, amendment and transparency log command separately.
+/// The number of command kinds. Each form step, amendment and transparency log command counts as a separate kind.
 const COMMAND_KINDS: usize = 47;
 
 fn generate(level: u32, seed: u32) -> Vec<Proposal> {
@@ -36,7 +36,8 @@ fn kind_of(command: &Command) -> String {
     text.chars().take_while(char::is_ascii_alphabetic).collect()
 }
 
-/// The digest of all answers and hashes at a level, and the kinds of commands that were accepted.
+/// Replays the generated histories at a feature level. Returns a digest of all answers and state hashes, and the
+/// command kinds that were accepted.
 fn replay(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<String>) {
     let (mut digest, mut accepted) = (Sha256::new(), BTreeSet::new());
     for seed in 0..SEEDS {

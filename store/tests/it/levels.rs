@@ -102,8 +102,8 @@ fn snapshot_is_refused_if_the_feature_level_is_too_new() {
     refused(machine.receive_snapshot(manifest));
 }
 
-/// Level 2 adds a command, an audit record and a row. They have their own golden file, so that those of level 1 stay as
-/// released.
+/// Level 2 adds a command, an audit record and a row. They have their own golden file, so that the golden files of
+/// level 1 stay unchanged.
 #[test]
 fn level_2_frames_match_golden_bytes() {
     let (node, release) = (NodeId(3), "0.2.0".to_owned());

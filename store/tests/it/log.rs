@@ -24,7 +24,7 @@ pub(crate) fn entry(index: u64, term: u64, size: usize) -> LogEntry {
     LogEntry { id: LogId { term, index }, payload }
 }
 
-/// One call of a random history.
+/// One operation in a random sequence of log operations.
 #[derive(Clone, Debug)]
 enum Step {
     Append(Vec<usize>),
@@ -142,7 +142,8 @@ impl Model {
 }
 
 fn history<D: Disk>(disk: &D, tail: usize, steps: &[Step]) {
-    // The in-memory tail holds almost nothing, a few entries, or all entries. A segment holds a few groups.
+    // The in-memory tail holds almost nothing, a few entries, or all entries. A segment holds the data of a few
+    // flushes.
     let tail_bytes_max = [1, 300, 1_000_000][tail];
     let options = Options { tail_bytes_max, segment_bytes: Some(500), ..Options::default() };
     let mut log = create_on(disk, &IDENTITY, options.clone()).unwrap().0;
@@ -227,7 +228,8 @@ fn power_loss_drops_only_unacknowledged_writes() {
 fn log_reopens_after_two_raft_votes_in_one_term() {
     let disk = MemoryDisk::new();
     let (log, machine) = create_on(&disk, &IDENTITY, driven()).unwrap();
-    // Two Raft votes for different nodes in one term. `SYNCED` records the first durably at once, but not the second.
+    // Two Raft votes for different nodes in one term. The `SYNCED` file is flushed at once for the first vote, but not
+    // for the second.
     let votes = [Vote { term: 5, node: 2, committed: false }, Vote { term: 5, node: 1, committed: true }];
     for vote in votes {
         log.save_vote(vote, Box::new(drop)).unwrap();

@@ -30,7 +30,7 @@ fn model_of(proposals: &[Proposal]) -> (Model, Vec<Vec<Answer>>) {
     (model, answers)
 }
 
-/// Every row of the model is what the machine's view shows.
+/// Checks that the machine's view returns every row of the model unchanged.
 fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
     let view = machine.view();
     for (key, expected) in model.rows() {

@@ -16,7 +16,7 @@ use crate::fixture::{
 };
 use crate::steps::StepDisk;
 
-/// A report without a photo for each station, each under a key of its own.
+/// One report for each station. Each report has no photo and has its own idempotency key.
 fn keyed_reports() -> Vec<Proposal> {
     let mut all = reports(STATIONS);
     for (proposal, key) in all.iter_mut().zip(0..) {

@@ -1,4 +1,4 @@
-//! The log's segments: a torn tail is cut off, a loss is refused, and the files do not grow without end.
+//! The log's segments: a torn tail is discarded, lost data causes an error, and disk usage stays bounded.
 
 use store::engine::Disk as _;
 use store::engine::disk::Space;
@@ -12,7 +12,7 @@ use crate::log::entry;
 use crate::steps::StepDisk;
 
 const SEGMENT_BYTES: u32 = 4_096;
-/// Fills three segments and a part of the fourth.
+/// Enough entries to fill three segments and part of a fourth.
 const ENTRIES: u64 = 40;
 
 fn options() -> Options {
@@ -32,7 +32,7 @@ fn append(log: &Log<MemoryEngine>, indexes: std::ops::Range<u64>) {
     }
 }
 
-/// A log whose first `in_database` entries precede its segments.
+/// A log with its first `in_database` entries in the database and the rest in segments.
 fn filled(in_database: u64) -> (MemoryDisk, Log<MemoryEngine>) {
     let disk = MemoryDisk::new();
     let (log, _machine) = create_on(&disk, &IDENTITY, options()).unwrap();
@@ -59,7 +59,7 @@ fn torn_final_write_is_always_discarded() {
     let (old, new) = (before.read(&last).unwrap().unwrap(), disk.read(&last).unwrap().unwrap());
     let changed: Vec<usize> = (0..old.len()).filter(|place| old[*place] != new[*place]).collect();
     assert!(changed.len() > 280);
-    // A disk may write the end of a group before its start.
+    // A group (the data of one flush) may reach the disk end first, so tear it both ways.
     for (place, front_first) in changed[1..].iter().flat_map(|place| [(*place, true), (*place, false)]) {
         let (front, back) = if front_first { (&new, &old) } else { (&old, &new) };
         let torn = before.copy();

@@ -13,7 +13,8 @@ fn wire(manifest: &Manifest) -> Manifest {
     Manifest::decode(&manifest.encode()).unwrap()
 }
 
-/// Set `closes` for a disk that detects when a replaced database has no readers left. Only then is it removed.
+/// Set `closes` if the disk detects when a replaced database has no readers left. Only such a disk removes the replaced
+/// database.
 fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
     apply(source, 1, &founding());
     apply(source, 5, &reports(4));

@@ -59,7 +59,7 @@ const VERBATIM: Template = Template { code: "", names: &["text"], indonesian: "{
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Message {
     template: &'static Template,
-    /// In the order of the template's names.
+    /// The values, in the same order as the template's placeholder names.
     values: Vec<String>,
 }
 

@@ -1,6 +1,6 @@
 //! The text of a checkpoint (C2SP `tlog-checkpoint`): origin, size and root, one line each.
 //!
-//! Invariant: a checkpoint has exactly one text, so two texts that differ are two checkpoints.
+//! Invariant: the text is canonical, so two different texts never parse to the same checkpoint.
 
 use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
@@ -11,7 +11,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::tree::TreeHead;
 
-/// The head of a named log.
+/// A log's name together with the size and root of its tree.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Checkpoint {
     /// The name of the log, which is the first line of the text.

@@ -1,6 +1,7 @@
-//! Ed25519 keys that sign notes: those of a log (C2SP `signed-note`) and those of witnesses (`tlog-cosignature`).
+//! Ed25519 keys that sign notes: log keys (C2SP `signed-note`) and witness keys (`tlog-cosignature`).
 //!
-//! Invariant: a log's signature never verifies as a witness's, or the reverse: key ID and signed message both differ.
+//! Invariant: a log's signature never verifies as a witness's signature, or the reverse. The two roles use different
+//! key IDs and sign different messages.
 
 use alloc::format;
 use alloc::string::{String, ToString as _};
@@ -102,7 +103,7 @@ impl VerifierKey {
         hash.first_chunk().copied().unwrap_or_default()
     }
 
-    /// Checks every line of the note that names this key. Repeated lines count once.
+    /// Checks each of the note's signature lines that has this key's name and ID. Repeated lines count once.
     pub fn verify(&self, note: &Note) -> Verification {
         let (mut result, mut latest_s) = (Verification::Absent, None);
         for line in note.signatures.iter().filter(|line| self.is_named_by(line)) {

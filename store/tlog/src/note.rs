@@ -38,13 +38,13 @@ pub enum NoteError {
 pub struct Signature {
     /// The key's name.
     pub name: String,
-    /// Distinguishes keys of one name.
+    /// Distinguishes keys that have the same name.
     pub key_id: [u8; 4],
     /// The bytes after the key ID.
     pub bytes: Vec<u8>,
 }
 
-/// Whether a text may name a key: not empty, and without spaces, control characters or plus signs.
+/// Whether `name` is a valid key name: not empty, and without spaces, control characters or plus signs.
 pub(crate) fn is_key_name(name: &str) -> bool {
     !name.is_empty() && !name.contains(|c: char| c.is_whitespace() || c.is_control() || c == '+')
 }

@@ -1,7 +1,7 @@
 //! Inclusion and consistency proofs (RFC 6962, sections 2.1.1 and 2.1.2).
 //!
-//! A proof is a list of hashes, each of one range of leaves. The prover and the verifier derive the ranges from the
-//! sizes alone, so a proof of another length never passes.
+//! A proof is a list of hashes, and each hash covers one range of leaves. The prover and the verifier derive the ranges
+//! from the sizes alone, so a proof with the wrong number of hashes never passes.
 #![warn(clippy::arithmetic_side_effects)]
 
 use alloc::vec::Vec;
@@ -9,7 +9,7 @@ use core::ops::Range;
 
 use crate::tree::{Hash, TreeHead, empty_root, node_hash};
 
-/// The first leaf of the right child of a subtree; `None` below two leaves.
+/// The index of the first leaf in a subtree's right child; `None` if the subtree has fewer than two leaves.
 fn middle(leaves: &Range<u64>) -> Option<u64> {
     let height = leaves.end.checked_sub(leaves.start)?.checked_sub(1)?.checked_ilog2()?;
     leaves.start.checked_add(1_u64.checked_shl(height)?)

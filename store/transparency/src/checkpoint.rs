@@ -1,6 +1,6 @@
 //! The text of Rakit's checkpoints: a tree head, and extension lines with the Raft index, time, keys and totals.
 //!
-//! Invariant: a statement has exactly one text, and a text with an unknown line is refused.
+//! Invariant: each statement has exactly one encoding as text. A text with an unknown line is refused.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ pub struct Previous {
     pub head: TreeHead,
 }
 
-/// What the signers of a checkpoint state.
+/// The content of a checkpoint, which its signers attest to.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Statement {
     /// The name of the log.
@@ -80,7 +80,7 @@ impl Statement {
         (statement.to_string() == text).then_some(statement)
     }
 
-    /// The statement of a note, without a check of its signatures. [`KeyList::verify`] checks them.
+    /// Parses the statement in a note without checking the note's signatures. [`KeyList::verify`] checks them.
     pub fn unverified(note: &Note) -> Result<Self, ProofError> {
         Self::parse(&note.text).ok_or(ProofError::Malformed("checkpoint"))
     }

@@ -12,7 +12,7 @@ use tlog::tile::{Tile, TileKind};
 
 use crate::encoding::{put_varint, take, take_varint};
 
-/// The path of the forms of an entry bundle, such as `forms/x001/234.p/17`.
+/// The path of the file that holds an entry bundle's forms, such as `forms/x001/234.p/17`.
 pub fn path(entries: Tile) -> String {
     Tile { kind: TileKind::Entries, ..entries }.path().replacen("tile/entries/", "forms/", 1)
 }
@@ -93,7 +93,8 @@ pub fn options_text(contest: &Contest) -> String {
 pub struct Options(Contest);
 
 impl Options {
-    /// Parses [`options_text`]. Refuses repeated IDs, and characters that could give two different forms one digest.
+    /// Parses the output of [`options_text`]. Refuses repeated IDs, and any character that could make two different
+    /// forms have the same digest.
     pub fn parse(contest: ContestId, text: &str) -> Option<Self> {
         let ids: Vec<&str> = text.strip_suffix('\n')?.splitn(OPTIONS_MAX + 1, '\n').collect();
         let plain =

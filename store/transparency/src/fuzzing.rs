@@ -33,7 +33,8 @@ fn item(bytes: &[u8]) {
     }
 }
 
-/// Gives the input to every parser. Signed and hashed formats have one encoding, and proofs survive a round trip.
+/// Feeds the input to every parser. Asserts that signed and hashed formats have only one encoding, and that proofs
+/// survive a round trip.
 pub fn formats(data: &[u8]) {
     item(data);
     drop(SavedTree::decode(data));

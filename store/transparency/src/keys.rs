@@ -55,7 +55,7 @@ impl KeyList {
             && self.keys.iter().all(|(_, key)| key.role() == KeyRole::Log && key.name() == self.origin())
     }
 
-    /// The log that the keys sign.
+    /// The name of the log that these keys sign.
     pub fn origin(&self) -> &str {
         self.keys.first().map_or("", |(_, key)| key.name())
     }
@@ -65,7 +65,7 @@ impl KeyList {
         Sha256::digest(self.to_string()).into()
     }
 
-    /// Checks that a checkpoint is of this log and has a quorum. Returns the nodes that signed it.
+    /// Checks that a checkpoint belongs to this log and is signed by a quorum. Returns the nodes that signed it.
     pub fn verify(&self, note: &Note) -> Result<Vec<u64>, ProofError> {
         let found = note.text.lines().next().unwrap_or_default();
         if found != self.origin() {

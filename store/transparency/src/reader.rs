@@ -35,7 +35,8 @@ pub enum Lookup<T> {
     Absent,
 }
 
-/// The form that was current at an event: the event's own, or else that of the latest earlier event with a form.
+/// The form that was current at an event. If the event has no form, returns the form of the latest earlier event that
+/// has one.
 pub(crate) fn form_at<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<Form, Q::Error> {
     for sequence in (1..=change.event).rev() {
         if let Some(form) =
@@ -52,7 +53,7 @@ fn bundle_node<Q: StateQueries + ?Sized>(state: &Q, index: u64) -> Result<Option
     Ok(if let Some(Row::LogNode(node)) = state.row(&RowKey::LogNode(1, index))? { Some(node) } else { None })
 }
 
-/// The first `width` events of a bundle, as far as they exist.
+/// The first `width` events of a bundle, or fewer if the bundle does not have that many.
 fn feed<Q: StateQueries + ?Sized>(
     state: &Q,
     bundle: u64,
@@ -166,7 +167,7 @@ fn entries_before<Q: StateQueries + ?Sized>(
     Ok(low * WIDTH + to_u64(within))
 }
 
-/// Whether this state's log had the same origin and tree as the statement, at the statement's index. Does not check the
+/// Whether the log in `state` had the statement's origin and tree at the statement's Raft index. Does not check the
 /// keys or the totals.
 pub fn has_history<Q: StateQueries + ?Sized>(state: &Q, statement: &Statement) -> Result<bool, Q::Error> {
     let Some(log) = state.log()?.filter(|log| log.name.origin() == statement.origin) else {
@@ -190,7 +191,7 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointChoice<'a> {
     Newest,
-    /// The checkpoint with the most cosignatures, or the last checkpoint of the named witness.
+    /// With `None`, the checkpoint with the most cosignatures. With a witness's name, that witness's last checkpoint.
     Cosigned(Option<&'a str>),
 }
 

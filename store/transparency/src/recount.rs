@@ -22,7 +22,7 @@ pub enum RecountError {
     /// The form's bytes are malformed, missing or unexpected.
     #[error("its form is malformed")]
     MalformedForm,
-    /// The form is not the one that the entry names.
+    /// The form does not match the digest in the entry.
     #[error("its form does not have the digest that the log names")]
     Digest,
     /// The entry's event number does not follow the form's previous event, or its log index goes backwards.
@@ -61,7 +61,7 @@ impl CheckedEntry {
     }
 }
 
-/// A station's form after its last entry.
+/// A station's form as of the station's latest log entry.
 #[derive(Clone, Debug)]
 struct LastForm {
     bytes: Box<[u8]>,

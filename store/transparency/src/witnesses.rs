@@ -37,7 +37,8 @@ pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Er
     })
 }
 
-/// Adds to a checkpoint the signature line of each witness that has cosigned exactly its text.
+/// Adds witness cosignatures to a checkpoint: one signature line for each witness that has cosigned exactly the same
+/// text.
 pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     for cosigned in signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()) {
         // The API stores a cosigned note with the witness's signature line last.
@@ -47,8 +48,9 @@ pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     note
 }
 
-/// Chooses a checkpoint that covers a log index, among each witness's last one. Prefers the most cosignatures, then the
-/// newest. If `name` is given, only that witness's checkpoint is considered.
+/// Chooses a checkpoint that covers a log index. The candidates are the latest cosigned checkpoint of each witness.
+/// Prefers the one with the most cosignatures, then the newest. If `name` is given, only that witness's checkpoint is
+/// considered.
 pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Option<Note> {
     let all =
         || signatures.witnesses.iter().filter_map(|witness| Some((witness, witness.cosigned.as_ref()?)));
@@ -56,7 +58,8 @@ pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Opti
         all().filter(|(witness, last)| last.index >= index && name.is_none_or(|name| witness.name == name));
     let alike = |index: u64| all().filter(|(_, other)| other.index == index).count();
     let notes = chosen.filter_map(|(_, last)| Some((last.index, Note::parse(&last.note).ok()?)));
-    // Skip notes that a witness posted without a quorum of node signatures: a receipt with one would prove nothing.
+    // Skip notes that a witness posted without a quorum of node signatures: a receipt with such a note would prove
+    // nothing.
     let signed = notes.filter(|(_, note)| note.signatures.len() > signatures.quorum());
     let (_, mut note) = signed.max_by_key(|(index, _)| (alike(*index), *index))?;
     // Remove the witness's line, because `with_cosignatures` adds it again.

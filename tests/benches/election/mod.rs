@@ -1,6 +1,6 @@
 //! Measures a whole general election: forms per second, memory, the age of the signed totals, and the restart time.
 //!
-//! Invariant: `rakit demo` loads the election into three nodes. They are killed at the end, even after a failure.
+//! Invariant: `rakit demo` loads the election into three nodes. The nodes are killed at the end, even after a failure.
 
 mod scattered;
 mod site;
@@ -64,7 +64,8 @@ impl Drop for Processes {
     }
 }
 
-/// Kills and restarts a node. Returns the time until it serves pages, trends and totals, and its peak memory.
+/// Kills and restarts a node. Returns the node's peak memory, and how long it takes to serve each of pages, trends and
+/// totals.
 async fn restart(
     node: &mut Value,
     site: &Site<'_>,

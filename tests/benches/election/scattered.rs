@@ -1,5 +1,5 @@
-//! Forms for random villages of a finished count. No two forms share both contest and village, so each one makes the
-//! signed totals recompute a village.
+//! Sends forms to random villages after the count has finished. Each form is for a different pair of contest and
+//! village, so each one forces a village of the signed totals to be recomputed.
 
 use std::cell::RefCell;
 use std::time::SystemTime;
@@ -22,7 +22,7 @@ const STATIONS_PER_CALL: usize = 1_000;
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum Kind {
-    /// Each village gets a new station, which reports copies of the first station's forms.
+    /// Each village gets a new station, which reports copies of the forms of the village's first station.
     FirstForms,
     /// Each village's first station sends its forms again as corrections.
     Corrections,
@@ -35,7 +35,7 @@ pub(super) struct Write {
     body: String,
 }
 
-/// Returns the definition of a new station for the village, and one write for each form of its first station.
+/// Returns the definition of a new station for the village, and one write for each form of the village's first station.
 async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value, Vec<Write>) {
     let first = &stations[0];
     let mut codes = (first.parse::<u64>().expect("a code")..u64::MAX).map(|code| format!("{code:013}"));
@@ -54,7 +54,7 @@ async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value,
     (json!({"code": added, "kind": station["kind"], "registered": station["registered"]}), writes)
 }
 
-/// At least `count` writes in random order. Defines the stations that they need.
+/// Returns at least `count` writes in random order. Creates any new stations that the writes need.
 pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count: usize) -> Vec<Write> {
     let mut places = vec!["0".to_owned()];
     for _ in ["provinces", "regencies", "districts", "villages"] {
@@ -110,7 +110,8 @@ pub(super) async fn send_all(
     let age_ms = RefCell::new(0);
     let sampling = async {
         loop {
-            // Totals signed before the run were current until it began, so count their age from the run's start.
+            // Totals signed before the run were up to date when the run began, so measure their age from the start of
+            // the run.
             let time = site.totals_time().await.unwrap_or(0).max(began_ms);
             age_ms.replace_with(|age_ms| now_ms().saturating_sub(time).max(*age_ms));
             tokio::time::sleep(SAMPLE_INTERVAL).await;

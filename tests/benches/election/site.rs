@@ -43,7 +43,7 @@ impl Site<'_> {
         stream::iter(regions).map(children).buffered(READERS).collect().await
     }
 
-    /// The number of entries in a signed note.
+    /// The log size stated in the signed note at the path `note`.
     pub(super) async fn size(&self, note: &str) -> Option<u64> {
         self.get(note).await?.lines().nth(1)?.parse().ok()
     }

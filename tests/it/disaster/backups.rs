@@ -1,4 +1,5 @@
-//! A backup is current or reports that it is stale. Backups tolerate `lost+found` and a damaged manifest.
+//! A backup is either up to date or reported as stale. Backups tolerate a `lost+found` directory and a damaged
+//! manifest.
 
 use std::fs;
 use std::path::Path;

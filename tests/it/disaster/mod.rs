@@ -95,7 +95,7 @@ async fn level(http: &reqwest::Client, ops: &str) -> u64 {
 }
 
 async fn drill(cluster: Cluster) {
-    // This session must outlast both disasters.
+    // This session must stay valid after the cluster is restored from a backup.
     let officer = cluster.admin(0).await;
     let (kept, verified, mut receipts) = backed_up_under_load(&cluster).await;
     damage_is_named(&cluster, &kept).await;
@@ -289,7 +289,8 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 #[tokio::test]
 async fn node_can_be_recovered_after_its_log_is_deleted() {
     let cluster = Cluster::with_register().await;
-    // Wait for the segments first. A node that is still creating its first segment would stop with a disk error.
+    // Wait until every node uses log segments. Otherwise, removing the folder could stop a node with a disk error while
+    // it creates its first segment.
     for node in 0..3 {
         cluster.uses_segments(node).await;
     }

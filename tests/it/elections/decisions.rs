@@ -39,7 +39,8 @@ async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
         format!("station,votes.1,votes.1-1,votes.2,votes.2-1,votes.3,psu\n{BANDUNG},20,30,30,80,40,ya\n");
     let rows = cluster.write("psu.csv", &rows);
     run(&cluster, &format!("import tallies {rows} --contest pdpr-3201 --corrections"), 0).await;
-    // Votes of 50, 110 and 40 split 7 seats as 2, 4 and 1. Votes of 110, 75 and 15 split 9 seats as 5, 3 and 1.
+    // One constituency splits 7 seats as 2, 4 and 1 (votes: 50, 110, 40). The other splits 9 seats as 5, 3 and 1
+    // (votes: 110, 75, 15).
     assert_eq!(seats(&cluster).await, [7, 7, 2]);
     let disqualify = "contests disqualify pdpr --number 2 --region 0 --reason LADK";
     assert!(run(&cluster, disqualify, 5).await.stderr.contains("level"));
@@ -49,7 +50,8 @@ async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
     cluster.restart(2).await;
     cluster.raise_level_fully().await;
     assert_eq!(run(&cluster, disqualify, 0).await.json()["changed"], 2);
-    // Without party 2, votes of 50 and 40 win 4 and 3 seats. Votes of 110 and 15 win 8 and 1.
+    // Without party 2, one constituency splits its seats as 4 and 3 (votes: 50, 40), and the other as 8 and 1 (votes:
+    // 110, 15).
     assert_eq!(seats(&cluster).await, [12, 0, 4]);
     assert_eq!(read(&cluster, "seats/pdpr/0").await["votes_needed"], 9);
     let totals = read(&cluster, "results/pdpr/0").await["totals"].take();

@@ -86,7 +86,8 @@ async fn seats_are_estimated_only_while_enabled() {
     cluster.raise_level(3).await;
     estimate().await.expect_status(404);
     import(&[]).await.expect_code(0);
-    // Votes of 120 and 80 split 7 seats as 4 and 3. Votes of 110 and 75 split 9 seats as 5 and 4.
+    // One constituency splits 7 seats as 4 and 3 (votes: 120, 80). The other splits 9 seats as 5 and 4 (votes: 110,
+    // 75).
     assert_eq!(seats().await, [9, 7, 0]);
     cluster.shows(0, "/pdpr/0", "/kursi/pdpr/0").await;
     cluster.shows(0, "/kursi/pdpr/0", "10,71<small>75 : 7").await;

@@ -1,11 +1,11 @@
-//! Sirekap's files of the legislative ballots, in the shapes that the scrapers of 2024 read.
+//! Sirekap's files for the legislative ballots, in the formats that scrapers expected in 2024.
 
 use serde_json::{Value, json};
 use tests::wait;
 
 use super::{BANDUNG, counted};
 
-/// Paths, JSON pointers and their values.
+/// Each entry is a URL path, a JSON pointer into the response, and the expected value.
 fn expectations() -> Vec<(String, &'static str, Value)> {
     let station =
         |election: &str| format!("/pemilu/hhcw/{election}/32/3273/327302/3273021001/{BANDUNG}.json");

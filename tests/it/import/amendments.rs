@@ -30,7 +30,7 @@ fn forms() -> String {
     format!("{HEADER}\n{}\n", rows.join("\n"))
 }
 
-/// Stations, forms, held forms and the first option's votes in a region.
+/// Four figures of a region: the numbers of stations, forms and held forms, and the first option's votes.
 async fn counted(cluster: &Cluster, region: &str) -> Value {
     let page = read(cluster, &format!("results/ppwp/{region}")).await;
     let progress = &page["progress"];
@@ -49,7 +49,7 @@ async fn correct(cluster: &Cluster, contests: &Value) -> CommandOutput {
     load(cluster, "contests", &contests.to_string(), &["--corrections", "--reason", "salah ketik"]).await
 }
 
-/// A cluster in which one node first runs the last release. That node is then upgraded, and the feature level raised.
+/// Starts a cluster in which one node runs the previous release. Then upgrades that node and raises the feature level.
 async fn upgraded_cluster() -> Cluster {
     let mut cluster = Cluster::empty_at(1).await;
     cluster.kill(2).await;

@@ -1,4 +1,5 @@
-//! Tables, files and the API normalise names alike. An earlier election's totals must name known regions and options.
+//! Names are normalised the same way in tables, in files and in the API. Imported totals of an earlier election must
+//! refer to known regions and options.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;

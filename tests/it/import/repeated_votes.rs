@@ -1,4 +1,5 @@
-//! A repeated vote at a station: it replaces all numbers, stays marked, and shows wherever the station does.
+//! A repeated vote at a station replaces all numbers of its form. The form stays labelled as a repeated vote, in all
+//! pages and exports that show the station.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;

@@ -15,7 +15,8 @@ const PARTIES: &str = "api/v1/results/pdpr/0/index.json";
 const HTML: &str = "ppwp/0/index.html";
 const SIREKAP: &str = "pemilu/hhcw/ppwp.json";
 
-/// A forgery's name, the kind of fault or notice that the verifier must report, and the function that forges it.
+/// A forgery's name, the kind of fault or notice that the verifier must report, and the function that applies the
+/// forgery.
 type Forgery = (&'static str, &'static str, fn(&SampleSite) -> Vec<Tampered>);
 
 fn rows(page: &mut Value) -> &mut Vec<Value> {

@@ -24,7 +24,7 @@ const PACKAGES: &str = "/usr/share/gocode/src/golang.org/x/mod/sumdb/tlog";
 pub(super) struct GoClient(PathBuf);
 
 impl GoClient {
-    /// Compiles it into `folder`; `None`, with a notice, on a machine without Go.
+    /// Compiles the client into `folder`. If Go is not installed, prints a notice and returns `None`.
     pub(super) async fn build(folder: &Path) -> Option<Self> {
         installed(&[GO, PACKAGES]).then_some(())?;
         let program = folder.join("go-client");

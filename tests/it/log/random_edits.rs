@@ -39,8 +39,8 @@ fn numbers(value: &Value, pointer: &str) -> Vec<String> {
     }
 }
 
-/// Changes one number and returns its JSON pointer. Skips counters that are not results. Also skips a village's
-/// registered voters: the page omits that number for each station, so the verifier cannot check the sum.
+/// Changes one number and returns its JSON pointer. Skips counters that are not results. Also skips a village's total
+/// of registered voters: the page does not list that number per station, so the verifier cannot check the total.
 fn change_number(file: &mut Value, random: &mut Random) -> String {
     let is_village = file["region"]["level"] == "village";
     let mut pointers = numbers(file, "");
@@ -110,7 +110,8 @@ fn edit_sirekap(before: &str, random: &mut Random) -> (String, Option<String>) {
     (change_number(&mut file, random), Some(file.to_string()))
 }
 
-/// The JSON pages; the HTML pages of the nation and the province; Sirekap's national sums.
+/// Lists the files in three groups: the JSON pages, the HTML pages of the nation and the province, and Sirekap's
+/// national sums.
 fn files_by_kind(version: &Path) -> [Vec<String>; 3] {
     let mut kinds: [Vec<String>; 3] = Default::default();
     for file in files_below(version) {

@@ -78,10 +78,11 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     mislabelled[INDEX].copy_from_slice(&index.to_be_bytes());
     let mut cut = first.clone();
     cut.pop();
-    // `read` and `rejected` count the matching lines in the node's log, over all starts so far.
+    // `read` and `rejected` are the expected numbers of log lines that report reading or rejecting a saved tree, summed
+    // over all starts so far.
     for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
-        // The mislabelled tree needs a clean stop. After a kill, the node replays the Raft log and may pass an older
-        // checkpoint that matches the tree, so it would not reject the tree.
+        // Stop the node cleanly before it gets the mislabelled tree. After a kill, the node replays the Raft log and
+        // may reach an older checkpoint that matches the tree. It would then not reject the tree.
         if rejected == 0 {
             cluster.kill(0).await;
         } else {

@@ -38,7 +38,7 @@ async fn verifier_accepts_a_published_site_and_detects_tampering() {
     let (officer, stations, dir) = (cluster.admin(0).await, stations(), cluster.folder().join("site"));
     write(&officer, &stations, 0).await;
     write(&officer, &stations[..30], 1).await;
-    // Wait for a checkpoint: a site that is published before the first one has no log.
+    // Wait for a checkpoint: a site that is published before the first checkpoint contains no log.
     checkpoint_of(&cluster, 0, 270).await;
     let first = publish(&cluster, &dir).await;
     assert_eq!(results(text(&dir), &[]).await.expect_code(0).json()["size"], 270);

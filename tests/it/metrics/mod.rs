@@ -18,7 +18,7 @@ use tokio::process::Command;
 
 use crate::proxies::installed;
 
-/// Debian's package `prometheus` has both programs.
+/// Debian's `prometheus` package provides both `promtool` and `prometheus`.
 const PROMTOOL: &str = "/usr/bin/promtool";
 const PROMETHEUS: &str = "/usr/bin/prometheus";
 

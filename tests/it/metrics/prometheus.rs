@@ -23,7 +23,7 @@ fn address(url: &str) -> &str {
     url.trim_start_matches("http://").trim_end_matches('/')
 }
 
-/// Replaces a text. Panics if it is missing.
+/// Replaces `shipped` with `own` in `text`. Panics if `shipped` does not occur.
 fn put(text: &mut String, shipped: &str, own: &str) {
     assert!(text.contains(shipped), "{shipped} in {text}");
     *text = text.replace(shipped, own);

@@ -103,7 +103,8 @@ async fn clients_reject_a_wrong_ca_and_foreign_host_names() {
     let wrong = place.rakit(&format!("accounts list {flags} --ca other/ca.pem")).await.expect_code(4);
     assert!(wrong.stderr.contains("current ca.pem as --ca"), "{wrong:?}");
 
-    // A phone keeps its original CA certificate. Its name constraints must reject a foreign host that is added later.
+    // A phone keeps its original CA certificate. That certificate's name constraints must reject a foreign host name
+    // that the CA certifies later.
     place.shell("cp c/ca/ca.pem phone.pem").await.expect_code(0);
     place.ok("ca issue --dir c/ca --node 2 --host bank.example --out bank").await;
     place.ok("ca issue --dir c/ca --node 3 --host 10.0.0.3 --out inner").await;

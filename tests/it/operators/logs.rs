@@ -1,4 +1,4 @@
-//! Log lines and command output about a lost peer and a cloned machine, and a log that is not read.
+//! Log lines and command output for a lost peer or a cloned machine. Also tests a node whose log pipe is full.
 
 use std::fs;
 use std::path::PathBuf;
@@ -28,8 +28,8 @@ fn memory_folder() -> PathBuf {
 
 #[tokio::test]
 async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
-    // The lost peer must be the only fault. A shared disk can stall for 400 ms within a minute. The leader then logs
-    // warnings, refuses writes and transfers leadership.
+    // Keep the data in memory, so that the lost peer is the only fault. During this minute a shared disk could stall
+    // for 400 ms. The leader would then log warnings, refuse writes and transfer leadership.
     let mut cluster = Cluster::with_settings(&memory_folder(), 3, Vec::new()).await;
     cluster.load(&VILLAGES).await;
     let leader = cluster.leader().await;
@@ -100,7 +100,7 @@ async fn full_log_pipe_blocks_neither_writes_nor_shutdown() {
     let get = async |path: &str| send(http.get(format!("{ops}{path}"))).await.ok();
     until("the node", async || get("/readyz").await.filter(|answer| answer.status == 200)).await;
 
-    // Each change of the filter logs a line of a kilobyte.
+    // Each change of the log filter writes a log line of about a kilobyte.
     let fill = async || {
         let dropped = async || {
             let metrics = get("/metrics").await.unwrap().text;

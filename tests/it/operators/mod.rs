@@ -65,7 +65,7 @@ impl Workplace {
         run(shell.args(["-ec", script]).current_dir(self.folder.path())).await
     }
 
-    /// The command that serves node 1 with extra flags and waits for missing resources at startup.
+    /// The `rakit serve` command for node 1, with extra flags. The node waits for missing resources at startup.
     fn serving(&self, flags: &str) -> Command {
         let log = File::create(self.path("log")).unwrap();
         let mut serve =

@@ -1,4 +1,4 @@
-//! A join that is killed resumes, and leaves no member behind that never starts.
+//! A join can resume after it is killed. The killed attempt leaves no unused member in the cluster.
 
 use std::fs;
 use std::path::Path;

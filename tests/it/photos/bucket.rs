@@ -1,4 +1,4 @@
-//! Photos in a bucket: settings, the scrub, a CDN, members and restores.
+//! Photos in a bucket: settings, the scrub, a CDN, newly joined nodes, and restores.
 
 use kit::country::{CONTEST, stations};
 use kit::node::{self, Node};

@@ -49,8 +49,8 @@ async fn assert_restores(world: &World, store: &Seaweed, photos: &[Value]) {
     }
 }
 
-/// The key of a large object of a bucket backup. Takes a second backup into a directory, and picks the largest file
-/// that both backups have.
+/// Returns the key of a large object in a bucket backup. To find one, takes a second backup into a directory and picks
+/// the largest file that both backups share.
 async fn largest_object(world: &World, store: &Seaweed, backup: &Value) -> String {
     let address =
         store.address_of(&format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap()));

@@ -41,7 +41,8 @@ async fn forms_are_accepted_during_an_object_store_outage() {
     let mut photos = vec![named_photo(&officer, 0).await, upload_photo(&officer, 1).await];
 
     store.signal(Signal::STOP).unwrap();
-    // While the store hangs, only the node that uploaded the photo accepts its form. The others cannot check the photo.
+    // While the store hangs, a form with a photo is accepted only by the node that stored the photo. The other nodes
+    // cannot check the photo.
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([name(&photos[1])]);
     let other = officer.at(&world.cluster.nodes()[1].officer);

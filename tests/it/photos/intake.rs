@@ -58,7 +58,7 @@ async fn hundreds_of_unfinished_uploads_block_no_other_upload() {
         let tail = head.split_off(100);
         let tail = stream::once(async move { finishing.wait_for(|go| *go).await.map(|_| tail) });
         let body = Body::wrap_stream(stream::iter([Ok(head)]).chain(tail));
-        // A client for each phone, because an HTTP/2 connection carries few streams.
+        // Use a separate client for each phone, because one HTTP/2 connection allows only a few concurrent streams.
         let http = tests::client::trusting(&std::fs::read(cluster.authority_path()).unwrap());
         let request = phone.over(http).request(Method::POST, "/api/v1/attachments");
         let request = request.header("Content-Type", "image/jpeg").timeout(kit::wait::PATIENCE).body(body);

@@ -47,7 +47,7 @@ impl World {
         Self { cluster, clamd }
     }
 
-    /// Nodes that keep their photos in the bucket of `store`.
+    /// Starts nodes that keep their photos in the bucket of `store`.
     async fn in_bucket(nodes: u16, store: &Seaweed, settings: &[(&str, &str)]) -> Self {
         let more = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let world = Self::with(nodes, store.settings().into_iter().chain(more).collect()).await;
@@ -114,7 +114,7 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Reports a form with an attachment and returns its log index.
+/// Reports a form with an attachment and returns the log index of the write.
 async fn report(officer: &Officer, station: &str, uploaded: &Value) -> u64 {
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([uploaded["sha256"]]);
@@ -138,7 +138,7 @@ fn key(folder: &str, name: &str) -> String {
     format!("2029/{folder}/{}/{name}", &name[..2])
 }
 
-/// Uploads a photo that differs for each number. Retries like a phone.
+/// Uploads a photo that is unique for each `number`. Retries on 503, as a phone does.
 async fn upload_photo(officer: &Officer, number: u32) -> Value {
     let answer = wait::until("an upload", async || {
         Some(officer.upload("image/jpeg", photo(number, (64 + number, 48))).await)
@@ -147,7 +147,7 @@ async fn upload_photo(officer: &Officer, number: u32) -> Value {
     answer.await.expect_status(201).json()
 }
 
-/// Uploads a photo, and reports a form that refers to it for the station at position `number`.
+/// Uploads a photo, and attaches it to a new form for the station at position `number`.
 async fn named_photo(officer: &Officer, number: u32) -> Value {
     let uploaded = upload_photo(officer, number).await;
     report(officer, &country::stations()[usize::try_from(number).unwrap()], &uploaded).await;

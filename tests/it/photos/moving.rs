@@ -12,7 +12,7 @@ use tests::{client, releases, wait};
 use super::{World, files_below, key, named_photo, object_store, report, upload_photo};
 use crate::stored_data::{node_on, unpack};
 
-/// Begins a move, and kills the command and a follower while photos are on their way. Returns that follower.
+/// Starts moving the photos, then kills the command and one follower before the move ends. Returns that follower.
 async fn interrupt_move(world: &World, to: &str) -> usize {
     let victim = if world.cluster.leader().await == 2 { 1 } else { 2 };
     let moved = async || world.storage(victim).await?["moved"].as_u64();

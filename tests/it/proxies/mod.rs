@@ -24,7 +24,7 @@ use tests::files::project;
 use tests::program::write_file;
 use tests::{process, wait};
 
-/// Nodes of every cluster here.
+/// Number of nodes in each test cluster.
 const NODES: usize = 3;
 const NODES_WANTED: u16 = 3;
 
@@ -38,7 +38,7 @@ pub(crate) fn installed(files: &[&str]) -> bool {
     missing.is_none()
 }
 
-/// The page of the nation.
+/// The path of the national results page.
 fn page() -> String {
     format!("/{CONTEST}/0")
 }
@@ -47,7 +47,7 @@ fn page() -> String {
 /// needs an address of its own.
 const OWN: &str = "127.0.0.9";
 
-/// Three nodes that trust the proxy's addresses and serve the nation's page.
+/// Starts three nodes that trust the proxy's addresses and serve the national results page.
 pub(crate) async fn nodes() -> Cluster {
     nodes_at(None).await
 }
@@ -89,7 +89,7 @@ fn addresses(cluster: &Cluster) -> [Vec<String>; 2] {
     ]
 }
 
-/// Pairs of a node address in the shipped files and the real one.
+/// Pairs each node address in the shipped files with that node's address in this cluster.
 pub(crate) fn addresses_in_place(cluster: &Cluster) -> Vec<(&'static str, String)> {
     const SHIPPED: [[&str; NODES]; 2] = [
         ["127.0.0.1:8080", "127.0.0.1:8090", "127.0.0.1:8100"],
@@ -184,8 +184,8 @@ impl Proxy {
         send(http.get(self.url(path))).await.expect("an answer of the proxy")
     }
 
-    /// Age of an answer in seconds, from its `Age` header. Without that header, compares its `Date` with the `Date` of
-    /// a fresh refusal by the proxy.
+    /// Age of an answer in seconds, from its `Age` header. Without that header, compares the answer's `Date` with the
+    /// proxy's current time, which is read from a fresh 405 response.
     async fn age_s(&self, http: &Client, answer: &Answer) -> u64 {
         const DAY_S: u64 = 24 * 60 * 60;
         if let Ok(age_s) = answer.header("age").parse() {
@@ -216,7 +216,7 @@ fn show_output(folder: &Path) {
     eprintln!("{}", fs::read_to_string(folder.join("output")).unwrap_or_default());
 }
 
-/// The time of day in `Date`, as in `Mon, 23 Nov 2026 03:05:31 GMT`.
+/// Seconds since midnight, parsed from a `Date` header such as `Mon, 23 Nov 2026 03:05:31 GMT`.
 fn second_of_day(answer: &Answer) -> u64 {
     let time = answer.header("date").split(' ').nth(4).unwrap_or_else(|| panic!("no time: {answer:?}"));
     time.split(':').fold(0, |sum, part| sum * 60 + part.parse::<u64>().expect("digits"))

@@ -24,7 +24,8 @@ async fn start(cluster: &Cluster) -> Proxy {
     run(cluster, place, "nginx.conf", changes).await
 }
 
-/// Starts nginx with a shipped file. Adds the public port and nginx's own files to `changes`.
+/// Starts nginx with a shipped configuration file. Applies `changes`, and also replaces the public port and the paths
+/// that nginx writes to.
 pub(crate) async fn run(
     cluster: &Cluster,
     place: ProxySetup,

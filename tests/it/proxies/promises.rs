@@ -32,7 +32,8 @@ const OUTLIVED_S: u64 = 18;
 const ENCODINGS: [&str; 4] =
     ["br", "gzip, deflate, br", "gzip, deflate, br, zstd", "br;q=1.0, gzip;q=0.8, *;q=0.1"];
 
-/// The proxy fetches a page once in two seconds, whatever the query string and the spelling of `Accept-Encoding`.
+/// The proxy fetches a page only once every two seconds, even if the query string or the spelling of `Accept-Encoding`
+/// varies.
 pub(super) async fn page_is_fetched_once(http: &Client, proxy: &Proxy) {
     let began = Instant::now();
     let mut asked = BTreeSet::new();
@@ -64,7 +65,7 @@ pub(super) async fn concurrent_requests_are_coalesced(http: &Client, proxy: &Pro
     let answers = join_all((0..CONCURRENT).map(|_| proxy.get(http, &page))).await;
     let asked = answers.into_iter().map(|answer| answer.expect_status(200).header("request-id").to_owned());
     let asked: BTreeSet<String> = asked.collect();
-    // A second fetch is allowed if the first expired meanwhile.
+    // A second fetch is allowed, because the cached page may expire during the test.
     assert!(asked.len() <= 2, "{CONCURRENT} at once were {asked:?}");
 }
 
@@ -102,7 +103,8 @@ async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
     }
 }
 
-/// The proxy passes the log's files unchanged. It caches tiles, refreshes checkpoints and refuses posted cosignatures.
+/// The proxy passes the transparency log's files unchanged. It caches tiles, refreshes checkpoints and refuses posted
+/// cosignatures.
 pub(super) async fn log_files_pass_unchanged(cluster: &Cluster, proxy: &Proxy) {
     let http = cluster.http();
     let entries = async |count: &str| {

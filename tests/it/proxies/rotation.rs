@@ -1,4 +1,5 @@
-//! Behind `haproxy`, an officer who retries once does not fail while a node is drained, cut off or removed.
+//! Behind `haproxy`, an officer's write succeeds with at most one retry while a node is drained, partitioned or
+//! removed.
 
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
@@ -87,7 +88,8 @@ async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
     }
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // The proxy may get this port range too, since the node binds late. A proxy uses the first ports, so take the last.
+    // The node binds late, so the proxy may be given the same port range. The proxy uses the first ports of a range, so
+    // give the node the last one.
     let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));

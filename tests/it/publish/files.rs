@@ -33,7 +33,7 @@ async fn report_with_photo(cluster: &Cluster, station: usize) -> (String, u64) {
     (format!("/api/v1/attachments/{}", photo.as_str().expect("a name")), index)
 }
 
-/// Addresses of files that a page offers for download.
+/// The download URLs that a page links to.
 fn offered(page: &str) -> Vec<String> {
     let parts = page.split("href=\"").skip(1).filter_map(|part| part.split('"').next());
     parts.filter(|address| address.starts_with("/api/v1/exports/")).map(str::to_owned).collect()

@@ -161,7 +161,7 @@ async fn published_files_match_the_nodes_pages() {
             "access-control-allow-origin",
         ] {
             let own = file.header(header);
-            // Nodes omit some of these headers on answers that are not HTML. nginx may add them.
+            // Nodes omit some of these headers when the answer is not HTML. In that case nginx may still send them.
             assert!(own == page.header(header) || page.header(header).is_empty(), "{path}: {header}: {own}");
         }
         let tag = file.header("etag").to_owned();
@@ -235,7 +235,7 @@ async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     whole(&dir);
 }
 
-/// `rakit publish --interval`, killed with the test.
+/// A running `rakit publish --interval`, which is killed when the test ends.
 struct Publisher(Child);
 
 impl Publisher {
@@ -274,7 +274,7 @@ impl Drop for Publisher {
 async fn killed_publisher_leaves_a_complete_version() {
     let cluster = nodes().await;
     let dir = cluster.folder().join("site");
-    // Interrupt the first version.
+    // Kill the publisher while it writes its first version.
     let mut publisher = Publisher::start(&dir, &cluster);
     publisher.until("a version half made", || dir.join(".partial").exists().then_some(())).await;
     drop(publisher);

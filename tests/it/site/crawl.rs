@@ -101,7 +101,8 @@ async fn write(officer: &Officer, has_read: &Cell<bool>, done: &Cell<bool>) {
     done.set(true);
 }
 
-/// Reads all regions at all nodes, as HTML and JSON, until the writes end. Returns the rounds and versions seen.
+/// Reads every region as HTML and JSON, in rounds that rotate through the nodes, until the writes end. Returns the
+/// number of rounds and the versions seen.
 async fn read(
     cluster: &Cluster,
     codes: &[String],

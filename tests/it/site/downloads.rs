@@ -1,7 +1,7 @@
-//! Downloads open in common desktop programs.
+//! Checks that downloaded files open in common desktop programs.
 //!
-//! Invariant: `LibreOffice` and poppler read the same numbers as the CSV file and `/results` have. A test prints a
-//! notice if its program is missing.
+//! Invariant: the numbers that `LibreOffice` and poppler read equal those in the CSV file and in `/results`. A test
+//! prints a notice if its program is missing.
 
 use std::path::Path;
 

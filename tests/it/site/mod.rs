@@ -21,11 +21,11 @@ use tests::client::{Officer, batch_item};
 use tests::cluster::Cluster;
 use tests::{pictures, wait};
 
-/// Forms that one batch takes here.
+/// Maximum number of forms that these tests send in one batch.
 const BATCH: usize = 250;
 /// How many stations of each village report a form in [`counted`].
 const REPORTED: u32 = 10;
-/// Pages of the small register that nodes render in advance.
+/// The pages that nodes render in advance for the sample country.
 const KEPT_READY: [&str; 7] = [
     "/",
     "/ppwp/0",
@@ -42,12 +42,12 @@ fn form_of(place: u32) -> Value {
     form::of_votes(votes, place % 6)
 }
 
-/// A form that is put on hold, because the sum of its options' votes exceeds its valid votes by 50.
+/// A form that is put on hold, because the votes for its options add up to 50 more than its number of valid votes.
 fn held_form() -> Value {
     form::with(&form::of_votes([41, 99, 60], 5), "/votes/100025", 91)
 }
 
-/// Sends first reports and returns the last log index.
+/// Submits each form as its station's first report, and returns the last log index.
 async fn report(officer: &Officer, forms: &[(String, Value)]) -> u64 {
     let mut index = 0;
     for part in forms.chunks(BATCH) {
@@ -66,14 +66,15 @@ async fn photo(officer: &Officer, sides: (u32, u32)) -> Value {
     officer.upload("image/jpeg", pictures::photo(1, sides)).await.expect_status(201).json()["sha256"].take()
 }
 
-/// Three nodes with the small register, some of whose stations reported.
+/// Starts three nodes with the sample country, and reports forms for some of its stations.
 async fn counted() -> (Cluster, Officer) {
     let cluster = Cluster::with_register().await;
     let officer = count(&cluster).await;
     (cluster, officer)
 }
 
-/// Reports a quarter of the small register's stations, one with a held form, and waits until every node shows them.
+/// Reports forms for a quarter of the sample country's stations, and waits until every node shows them. One of the
+/// forms is put on hold.
 async fn count(cluster: &Cluster) -> Officer {
     let officer = cluster.admin(0).await;
     let stations =
@@ -90,8 +91,8 @@ async fn count(cluster: &Cluster) -> Officer {
     officer
 }
 
-/// Waits until every node shows `index` in the national results and in the pre-rendered national and provincial pages,
-/// which refresh independently.
+/// Waits until every node has caught up to `index`, both in the national results and in the pre-rendered national and
+/// provincial pages. These refresh independently of each other.
 async fn shown(cluster: &Cluster, index: u64) {
     let results = cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
     for (node, result) in results.iter().enumerate() {

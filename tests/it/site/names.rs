@@ -107,7 +107,7 @@ async fn found(cluster: &Cluster, questions: &[SearchCase]) -> (usize, u128) {
     (a + b + c + d, started.elapsed().as_micros() / count)
 }
 
-/// The searches by name alone, and those with district and regency.
+/// Builds two lists of searches: by village name alone, and by name with district and regency.
 fn questions(regions: &[ShippedRegion]) -> [Vec<SearchCase>; 2] {
     let names: BTreeMap<&str, &str> =
         regions.iter().map(|region| (region.code.as_str(), region.name.as_str())).collect();

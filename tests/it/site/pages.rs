@@ -20,7 +20,7 @@ use super::downloads::installed;
 use super::webkit::WebKit;
 use super::{form_of, held_form, photo, report, shown};
 
-/// The province that the cases inspect in detail, and its stations per village.
+/// The province that the browser tests inspect in detail, and the number of stations in each of its villages.
 const CLOSE: (&str, u32) = ("31", 12);
 /// A province without any reports.
 const WAITING: &str = "51";
@@ -57,7 +57,7 @@ impl Nation {
         self.village(CLOSE.0)
     }
 
-    /// Forms spread unevenly over the provinces, with none for one of them.
+    /// Builds forms that are spread unevenly over the provinces. One province gets no forms.
     fn forms(&self) -> Vec<(String, Value)> {
         let village = self.close();
         let mut forms = vec![

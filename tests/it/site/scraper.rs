@@ -93,7 +93,8 @@ fn check_region(file: &Value, below: &[String], codes: &str) {
     assert!(progress["progres"].as_u64() <= progress["total"].as_u64(), "{codes}: {file}");
 }
 
-/// Checks that a station's file is complete if reported and null otherwise. Returns its votes if they are counted.
+/// Checks a station's file: its numbers are complete if the station has reported, and null otherwise. Returns the votes
+/// if they are counted.
 fn check_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> {
     assert_eq!(file["images"].as_array().map(Vec::len), Some(3), "{station}: {file}");
     assert!(is_time(&file["ts"]), "{station}: {file}");
@@ -111,7 +112,7 @@ fn check_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> 
     Some(votes(line))
 }
 
-/// A cluster with the small register and its reported forms. One form has a photo.
+/// Starts a cluster with the sample country and some reported forms. One form has a photo.
 async fn photographed(scanner: &Clamd) -> Cluster {
     let address = scanner.setting();
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 3, vec![address]).await;

@@ -84,7 +84,7 @@ impl Sheet {
 
 fn row(text: &str) -> Option<Line> {
     let address = between(text, "href=\"", "\"")?;
-    // "/ppwp/3101" or "/tps/3101011001001/ppwp".
+    // The address looks like "/ppwp/3101" or "/tps/3101011001001/ppwp".
     let code = address.split('/').nth(2)?;
     let mut numbers = Vec::new();
     for cell in text.split("<td class=\"").skip(1) {

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{SourceFile, no_complaints, project_files};
 
-/// Each crate with a lower bound for its number of imports, so that a scan which misses imports fails.
+/// The crates to check. Each has a lower bound for its number of imports, so that the test fails if the scan misses
+/// imports.
 ///
 /// Not listed: `api/contract`, where errors and parsers depend on each other, and `api/desk`, which has only two large
 /// modules.

@@ -52,9 +52,10 @@ fn links_in_documents_resolve() {
     no_complaints("a link is a promise:", &complaints);
 }
 
-/// The key prefixes that `store::keys` declares, in its order: `10`, or `00 01` for a two-byte prefix.
+/// The key prefixes that `store::keys` declares, in source order. Each is formatted like `10`, or like `00 01` if it
+/// has two bytes.
 ///
-/// Constants that only bound a range are skipped.
+/// Constants that only mark the start or end of a range are skipped.
 fn prefixes(source: &str) -> Vec<String> {
     source
         .lines()

@@ -105,13 +105,14 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "transparency",
         ],
     ),
-    // These two are black boxes: they know the product only by its command line, files and HTTP.
+    // `kit` and `tests` treat the product as a black box: they use only its command line, files and HTTP.
     ("kit", &[]),
     ("tests", &["kit"]),
     ("chaos", &["api-contract", "cluster", "kit", "store", "tally", "tlog", "transparency"]),
 ];
 
-/// Each library, and the crates that may depend on it. Those crates lie in one folder, unless a comment says why not.
+/// Each library, and the crates that may depend on it. A library's dependents all lie in one folder, unless a comment
+/// explains the exception.
 const FENCES: &[(&str, &[&str])] = &[
     ("rust-rocksdb", &["store"]),
     ("bincode", &["store"]),

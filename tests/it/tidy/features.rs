@@ -6,7 +6,7 @@ use std::process::Command;
 
 use super::{no_complaints, root};
 
-/// Libraries of a selection of packages, each with the sets of features that it is compiled with.
+/// Maps each library that the selected packages use to the feature sets that it is compiled with.
 fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)

@@ -99,7 +99,7 @@ fn no_file_holds_a_local_absolute_path() {
 /// A word that only some files may use.
 struct Reserved {
     word: &'static str,
-    /// Path prefixes the ban covers.
+    /// Path prefixes under which the word is banned.
     banned_in: &'static [&'static str],
     /// The files that may use the word.
     home: &'static [&'static str],

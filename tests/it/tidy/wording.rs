@@ -84,7 +84,7 @@ fn code(mut text: &str) -> String {
     code
 }
 
-/// The idiom in an identifier of any letter case.
+/// The first of `IDIOMS` that occurs in an identifier, whether in snake case or camel case.
 fn idiom_in(identifier: &str) -> Option<&'static str> {
     let mut words = String::from(" ");
     for (before, letter) in format!("_{identifier}").chars().zip(identifier.chars()) {

@@ -54,7 +54,7 @@ impl Clamd {
         Ok(clamd)
     }
 
-    /// Replaces its only signature. [`Clamd::reload`] activates it.
+    /// Replaces the scanner's only signature. The new signature takes effect after [`Clamd::reload`].
     pub fn set_signature(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         let hex: Vec<String> = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         write_file(

@@ -11,7 +11,7 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::process::{Child, Command};
 
-/// Exit code of a run that passed but skipped parts this machine does not allow.
+/// Exit code of a run that passed, but skipped the parts that cannot run on this machine.
 const SKIPPED: i32 = 4;
 
 /// Exit code and output of a command.

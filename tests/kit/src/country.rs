@@ -49,7 +49,7 @@ pub fn regions_csv<Village: AsRef<str>>(villages: &[(Village, u32)]) -> String {
     rows.join("\n") + "\n"
 }
 
-/// The contest in the shape that `/contests` answers.
+/// The contest, in the JSON format that `/contests` returns.
 pub fn contests_json() -> Value {
     let option = |order: usize| {
         json!({"id": OPTIONS[order], "name": format!("PASANGAN {}", order + 1), "order": order + 1,

@@ -36,7 +36,7 @@ pub struct Timers {
 impl Timers {
     /// The defaults of etcd.
     pub const DEFAULT: Self = Self { heartbeat_ms: 100, election_ms: 1_000 };
-    /// The smallest election timeout that etcd recommends for such a heartbeat.
+    /// A 50 ms heartbeat, with the smallest election timeout that etcd recommends for it.
     pub const QUICK: Self = Self { heartbeat_ms: 50, election_ms: 500 };
 }
 

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use crate::node::Node;
 
-/// The number of keep-alive connections to each node, and of their source addresses.
+/// The number of keep-alive connections to each node, and the number of source addresses that they share.
 const CONNECTIONS: u8 = 48;
 const ADDRESSES: u8 = 8;
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -47,7 +47,7 @@ impl Listener {
     pub const ALL: [Self; 4] = [Self::Public, Self::Officer, Self::Peer, Self::Ops];
 
     fn urls(self, node: &Node) -> Vec<String> {
-        // The peer port follows the officers' port.
+        // The peer port is the officer port plus one.
         let peer = node
             .officer
             .rsplit_once(':')

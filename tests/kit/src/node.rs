@@ -53,7 +53,8 @@ pub struct Guest {
     pub advertised: Option<String>,
 }
 
-/// Creates a CA and the first nodes of a cluster in `dir`: on `hosts`, or all on loopback if there are none.
+/// Creates a CA and the first nodes of a cluster in `dir`. The nodes use the addresses in `hosts`, or loopback if
+/// `hosts` is empty.
 pub async fn init(
     program: &Path,
     place: (&Path, &str),

@@ -13,7 +13,7 @@ const RANGE: Range<u16> = 20_000..31_000;
 /// Distance between the ports of two nodes.
 const PER_NODE: u16 = 10;
 
-/// The reservations of this process, by a node's first port.
+/// The port ranges that this process has reserved, keyed by the first port of each range.
 static RESERVATIONS: Mutex<BTreeMap<u16, UnixListener>> = Mutex::new(BTreeMap::new());
 
 /// Reserves one node's ports until this process ends, so that no other test takes them while the node is down.

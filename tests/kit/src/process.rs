@@ -51,13 +51,13 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Both fail only if the process has already exited.
+        // `kill` and `wait` fail only if the process has already exited.
         drop(self.0.kill());
         drop(self.0.wait());
     }
 }
 
-/// The last lines of a log, indented after the first; empty if it cannot be read.
+/// The last `count` lines of a log, all but the first indented. Empty if the log cannot be read.
 pub fn last_lines(log: &Path, count: usize) -> String {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let lines: Vec<&str> = text.lines().collect();

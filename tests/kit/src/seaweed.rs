@@ -1,7 +1,7 @@
 //! Runs a real SeaweedFS with its S3 gateway and one bucket.
 //!
-//! Invariant: it listens only on loopback and reports to no other host. Tests reach objects through its filer, which needs
-//! no signature.
+//! Invariant: it listens only on loopback and sends no telemetry. Tests access objects through SeaweedFS's filer, which
+//! accepts unsigned requests.
 
 use std::io;
 use std::path::Path;
@@ -19,7 +19,7 @@ use crate::{ports, tls, write_file};
 pub const KEY_ID: &str = "KUNCIUJI7";
 /// The secret part of the access key.
 pub const SECRET: &str = "rahasia-bucket-uji";
-/// The bucket and the prefix that nodes get.
+/// The bucket and key prefix that nodes are configured with.
 pub const URL: &str = "s3://foto/2029";
 
 /// The port flags of SeaweedFS, in the order of the port numbers.
@@ -47,7 +47,8 @@ impl Seaweed {
         Ok(store)
     }
 
-    /// Kills it and starts it again. If `is_full`, it finds too little free space and accepts no writes.
+    /// Kills SeaweedFS and starts it again. If `is_full` is set, it behaves as if its disk were full and accepts no
+    /// writes.
     pub async fn restart(&mut self, is_full: bool) -> io::Result<()> {
         self.kill();
         let mut command = tethered("weed", None);
@@ -76,7 +77,7 @@ impl Seaweed {
         format!("http://127.0.0.1:{}", self.base_port + 3)
     }
 
-    /// Where the filer serves a key of the bucket.
+    /// The filer's URL for the object with this key.
     pub fn address_of(&self, key: &str) -> String {
         format!("http://127.0.0.1:{}/buckets/foto/{key}", self.base_port + 2)
     }

@@ -20,7 +20,7 @@ pub const TOKEN: &str = "token-of-the-provider";
 pub struct Gateway {
     child: Child,
     log: PathBuf,
-    /// The URL for a provider's posts.
+    /// The URL to which an SMS provider posts messages.
     pub url: String,
 }
 

@@ -27,7 +27,7 @@ use crate::dto::witnesses::WitnessBody;
 use crate::media::MediaType;
 use crate::routes::{OfficerCall, OpsCall, PublicCall, TransferBody};
 
-/// Timeout of one upload attempt in milliseconds, including transfer and scans.
+/// Timeout of one upload attempt in milliseconds, including the transfer and the scans of the file.
 const UPLOAD_ATTEMPT_MS: u64 = 60_000;
 
 type Answer<V> = Result<CallResponse<V>, ClientError>;
@@ -68,7 +68,7 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OfficerCall::GetOwnAccount, &[])).await
     }
 
-    /// Reports a form (`if_revision` 0) or corrects one.
+    /// Submits a new form (if `if_revision` is 0) or corrects a stored one.
     pub async fn put_tally(
         &self,
         (contest, station): (&str, &str),
@@ -159,12 +159,13 @@ impl<T: Transport> Client<T> {
         self.define(OfficerCall::DefineRegions, key, body).await
     }
 
-    /// Defines contests in the shape that `/contests` returns. The `ops` listener serves this call too.
+    /// Defines contests. The body has the format that `/contests` returns. The `ops` listener serves this call too.
     pub async fn define_contests(&self, key: Uuid, body: &serde_json::Value) -> Answer<Defined> {
         self.define(OfficerCall::DefineContests, key, body).await
     }
 
-    /// Defines accounts, at most 100 with plain passwords in one call. The `ops` listener serves this call too.
+    /// Defines accounts. At most 100 accounts per call may have a plain-text password. The `ops` listener serves this
+    /// call too.
     pub async fn define_accounts(&self, key: Uuid, body: &AccountsBody) -> Answer<Defined> {
         self.define(OfficerCall::DefineAccounts, key, body).await
     }
@@ -179,7 +180,7 @@ impl<T: Transport> Client<T> {
     }
 }
 
-/// Read calls, which the `public` and `officer` listeners both serve.
+/// The read calls. Both the `public` and the `officer` listener serve them.
 impl<T: Transport> Client<T> {
     /// Reads a path with its query, such as `/api/v1/contests?consistency=linearizable`.
     pub async fn read<V: serde::de::DeserializeOwned>(&self, path: impl Into<String>) -> Answer<V> {

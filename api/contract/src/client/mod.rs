@@ -42,7 +42,7 @@ pub struct ClientSettings {
 }
 
 impl ClientSettings {
-    /// Settings that survive a leader change: 30 s per call, 7 s per attempt, backoff from 50 ms to 2 s.
+    /// Settings that let a call outlast a leader change: 30 s per call, 7 s per attempt, backoff from 50 ms to 2 s.
     pub const fn new(endpoints: Vec<String>) -> Self {
         Self {
             endpoints,
@@ -76,7 +76,7 @@ pub struct CallResponse<V> {
     pub index: Option<u64>,
     /// The node that answered.
     pub node: Option<u64>,
-    /// How often the call was sent.
+    /// Number of times the call was sent.
     pub attempts: u32,
 }
 
@@ -92,7 +92,7 @@ pub enum ClientError {
     /// No node answered in time. A write may or may not be stored; retry with the same key to find out.
     #[error("no node answered within the deadline after {attempts} attempts; last: {last}")]
     Unavailable {
-        /// How often the call was sent.
+        /// Number of times the call was sent.
         attempts: u32,
         /// The error of the last attempt.
         last: String,
@@ -120,7 +120,7 @@ pub struct Client<T: Transport> {
     settings: ClientSettings,
     /// The node that answered last.
     preferred: AtomicUsize,
-    /// Until when each node counts as draining, on the clock of [`Transport::now_ms`].
+    /// For each node, the time until which it counts as draining, on the clock of [`Transport::now_ms`].
     draining_until_ms: Vec<AtomicU64>,
     token: RwLock<Option<String>>,
     /// Whether any node has ever answered, which shows that the client is configured correctly.
@@ -194,7 +194,8 @@ impl<T: Transport> Client<T> {
         Self { transport, settings, preferred, draining_until_ms, token, connected: AtomicBool::new(false) }
     }
 
-    /// Starts the next call at this endpoint instead of the last one that answered, unless this endpoint is draining.
+    /// Makes the next call try the endpoint at `position` first, unless it is draining. By default, a call starts at
+    /// the endpoint that answered last.
     pub fn begin_at(&self, position: usize) {
         self.preferred.store(position, Ordering::Relaxed);
     }
@@ -256,7 +257,8 @@ impl<T: Transport> Client<T> {
         let draining = self.draining_until_ms.iter().map(|until_ms| until_ms.load(Ordering::Relaxed));
         let mut endpoints = Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed), draining);
         let mut attempts = 0_u32;
-        // The errors to report if time runs out. An error response (`answer`) wins, as it says more than a timeout.
+        // The errors to report if time runs out. An error response (`answer`) is preferred, as it is more informative
+        // than a timeout.
         let (mut last, mut answer, mut permanent) = ("nothing was sent".to_owned(), None, None);
         loop {
             let now_ms = transport.now_ms();
@@ -337,7 +339,7 @@ impl<T: Transport> Client<T> {
     }
 }
 
-/// Whether the status blames the node rather than the request, so that a retry here or elsewhere may succeed.
+/// Whether the status means a failure of the node, not an error in the request. A retry on any node may then succeed.
 fn is_node_failure(status: StatusCode) -> bool {
     matches!(
         status,

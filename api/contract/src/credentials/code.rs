@@ -1,7 +1,7 @@
 //! One-time codes, which an officer receives on paper and types or scans once.
 //!
 //! Invariant: a code has 80 random bits, too many for brute force, so a plain hash is enough. The stored hash covers
-//! name and code, so equal codes of two accounts have different hashes.
+//! both the account name and the code, so two accounts with the same code have different hashes.
 
 use sha2::{Digest as _, Sha256};
 use tally::units;
@@ -10,7 +10,7 @@ use crate::error::{Code as ErrorCode, Problem};
 
 /// Crockford's base 32: omits I, L and O, which look like digits, and U, which forms unwanted words.
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-/// Random bytes of a code: 16 characters of 5 bits.
+/// Number of random bytes in a code. They are printed as 16 characters of 5 bits each.
 const CODE_BYTES: usize = 10;
 // A derived code takes all its bytes from one SHA-256 hash.
 const _: () = assert!(CODE_BYTES <= 32);
@@ -29,8 +29,8 @@ pub fn new() -> Result<String, Problem> {
     Ok(printed(bytes))
 }
 
-/// Derives an account's code from a request, so that a retry yields the same code. Without `secret`, the code is as
-/// hard to guess as a random one.
+/// Derives an account's code from a request, so that a retry yields the same code. For an attacker who lacks `secret`,
+/// the code is as hard to guess as a random one.
 pub fn derived(secret: &str, request: &[u8], username: &str) -> String {
     let mut hash = Sha256::new();
     for part in [b"rakit code".as_slice(), secret.as_bytes(), request, username.as_bytes()] {

@@ -1,6 +1,6 @@
-//! Operators' accounts on an `ops` listener that is open to a network. The client's certificate names the account.
+//! Operators' accounts on an `ops` listener that is open to a network. The client's certificate identifies the account.
 //!
-//! Invariant: a route needs the role `admin` unless the table of routes or `needed_for` names a lower one.
+//! Invariant: a route needs the role `admin` unless the route table or `needed_for` specifies a lower role.
 
 use http::Method;
 

@@ -33,7 +33,7 @@ pub fn matches(password: &str, hash: &str) -> bool {
     PasswordHash::new(hash).is_ok_and(|parsed| argon2().verify_password(password.as_bytes(), &parsed).is_ok())
 }
 
-/// Whether a hash is cheaper to guess than OWASP's weakest setting for argon2id: 7 MiB and five passes.
+/// Whether a hash is cheaper to crack than one made with OWASP's weakest argon2id setting: 7 MiB and five passes.
 pub fn is_weak(hash: &str) -> bool {
     let params = PasswordHash::new(hash).ok().and_then(|hash| Params::try_from(&hash).ok());
     params.is_none_or(|params| {

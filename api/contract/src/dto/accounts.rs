@@ -32,7 +32,7 @@ pub struct AccountEntry {
     pub code: String,
     /// Whether it has a second factor.
     pub second_factor: bool,
-    /// Account number; its SMS code starts with it.
+    /// Account number. The account's SMS code starts with this number.
     #[serde(default)]
     pub number: u64,
 }
@@ -40,7 +40,7 @@ pub struct AccountEntry {
 /// Response of `GET /accounts`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Accounts {
-    /// Accounts, by name. More may follow a short or empty page.
+    /// Accounts, sorted by name. A short or empty page is not always the last.
     pub accounts: Vec<AccountEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -96,7 +96,7 @@ body! {
 pub struct CodeIssued {
     /// The account.
     pub account: AccountEntry,
-    /// The code. Shown once: a replayed response omits it. Reset the account for a new one.
+    /// The code. It is shown only once: a replayed response omits it. To get a new code, reset the account.
     #[schema(required)]
     pub code: Option<String>,
 }
@@ -148,7 +148,7 @@ body! {
     }
 }
 
-/// Response of `POST /me/totp`. Has no effect until confirmed with a valid code.
+/// Response of `POST /me/totp`: a TOTP secret that has no effect until confirmed with a valid code.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct SecondFactorOffer {
     /// The secret in base 32.
@@ -158,14 +158,14 @@ pub struct SecondFactorOffer {
 }
 
 body! {
-    /// Body of `PUT /me/totp`; `DELETE` needs only the code.
+    /// Body of `PUT /me/totp`. `DELETE /me/totp` needs only the `totp` field.
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct SecondFactorBody {
-        /// The secret that was offered.
+        /// The secret that `POST /me/totp` returned.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub secret: Option<String> => optional().text(),
-        /// A TOTP code for it.
+        /// A TOTP code generated from the secret.
         pub totp: String => text(),
     }
 

@@ -80,14 +80,14 @@ pub enum AmendmentEntry {
         /// Its code.
         station: String,
     },
-    /// Changes a station's code. It keeps its forms and history.
+    /// Changes a station's code. The station keeps its forms and history.
     MoveStation {
         /// Its code.
         station: String,
         /// The new code.
         to: String,
     },
-    /// Closes a region without stations.
+    /// Closes a region that has no stations.
     DissolveRegion {
         /// Its code.
         region: String,
@@ -99,9 +99,9 @@ pub enum AmendmentEntry {
         /// Its code.
         region: String,
     },
-    /// Begins a rehearsal in a cluster without forms.
+    /// Begins a rehearsal. The cluster must have no forms.
     BeginRehearsal,
-    /// Stops the rehearsal and removes some of its forms. Repeat it until `changed` is 0.
+    /// Stops the rehearsal and removes one batch of its forms. Repeat the amendment until `changed` is 0.
     EndRehearsal,
 }
 
@@ -164,7 +164,8 @@ impl Closure {
     }
 }
 
-/// A variant of [`AmendmentEntry`]: its name, its keys and its parser. Written by hand, as `body!` supports no enums.
+/// Describes one variant of [`AmendmentEntry`]: its name, its keys and its parser. These are listed explicitly, as
+/// `body!` does not support enums.
 type Action = (&'static str, &'static [&'static str], fn(&BodyField<'_>) -> Option<Amendment>);
 
 const ACTIONS: [Action; 12] = [

@@ -9,7 +9,7 @@ use super::sets;
 /// Response of `/anomalies/{contest}/{region}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct AnomaliesPage {
-    /// Stations by code. More may follow a short or empty page.
+    /// Stations, sorted by code. A short or empty page is not always the last.
     pub items: Vec<Anomaly>,
     /// Next-page cursor; null at the end.
     #[schema(required)]

@@ -42,18 +42,18 @@ pub struct Rescanned {
     pub infected: u64,
     /// SHA-256 of the first 1,000 of them.
     pub found: Vec<String>,
-    /// Scan engine and signatures last used.
+    /// The scan engine and virus signatures that were last used.
     #[schema(required)]
     pub engine: Option<String>,
-    /// The error, in state `failed`.
+    /// The error, if the state is `failed`.
     #[schema(required)]
     pub failure: Option<String>,
 }
 
-/// Response of `GET /attachments/lost`: the lost ones among the next 4,096 attachments.
+/// Response of `GET /attachments/lost`. Each page checks up to 4,096 attachments and lists the lost ones.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct LostAttachments {
-    /// Attachments of accepted forms that no responding node stores.
+    /// Attachments that belong to accepted forms but are not stored on any responding node.
     pub lost: Vec<LostAttachment>,
     /// Nodes that did not answer. They may have copies.
     pub unanswered: Vec<u64>,
@@ -62,7 +62,7 @@ pub struct LostAttachments {
     pub next: Option<String>,
 }
 
-/// A lost attachment, and the first form that named it.
+/// A lost attachment, and the first form that referred to it.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct LostAttachment {
     /// SHA-256, hexadecimal.

@@ -47,7 +47,7 @@ body! {
         pub if_revision: u32 => count(u32::MAX),
         /// The form.
         pub form: Form,
-        /// Rules confirmed as broken on paper.
+        /// Rules that the officer confirms the paper form really breaks.
         #[serde(default)]
         pub confirm: Vec<String>,
         /// Reason.
@@ -56,7 +56,7 @@ body! {
         /// SHA-256 of photos, hexadecimal.
         #[serde(default)]
         pub attachments: Vec<String>,
-        /// When the form was read.
+        /// When the officer read the paper form.
         #[serde(default)]
         pub observed_at: Option<String>,
         /// Kind of count.
@@ -78,7 +78,7 @@ pub struct BatchResults {
     pub results: Vec<BatchResult>,
 }
 
-/// The request header that asks for [`BatchResult::superseded`].
+/// The request header that makes the node fill in [`BatchResult::superseded`].
 pub const CHECK_REPLAYS: &str = "rakit-check-replays";
 
 /// Result of one item: a receipt with state and flags, or a problem.
@@ -86,7 +86,7 @@ pub const CHECK_REPLAYS: &str = "rakit-check-replays";
 pub struct BatchResult {
     /// The item's key.
     pub key: String,
-    /// The status that the single PUT would have had.
+    /// The HTTP status that a separate PUT of this item would have returned.
     pub status: u16,
     /// Proof of acceptance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -98,7 +98,8 @@ pub struct BatchResult {
     /// Broken rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
-    /// True for a replayed result if the station's current form differs. Needs `Rakit-Check-Replays`.
+    /// True if this result is a replay and its form is not the station's current one. Set only if the request has the
+    /// `Rakit-Check-Replays` header.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub superseded: bool,
     /// Why it was refused.
@@ -153,7 +154,7 @@ pub fn parse_key(text: &str) -> Option<RequestKey> {
 }
 
 impl RawItem<'_> {
-    /// Parses the item. `find` looks up its contest; the form of an unknown contest is not parsed.
+    /// Parses the item. `find` looks up the item's contest. If the contest is unknown, the form is not parsed.
     pub fn parse(
         &self,
         find: impl FnOnce(&str) -> Option<Arc<Contest>>,

@@ -27,13 +27,14 @@ pub struct BallotChoices {
 /// One ballot of a place.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BallotChoice {
-    /// ID for `/results` and `/contests`: a contest, or an election with several contests here.
+    /// ID for `/results` and `/contests`. It is an election's ID if that election has several contests in this place,
+    /// else a contest's ID.
     pub id: String,
     /// Its name.
     pub name: String,
     /// A short name for a menu.
     pub label: String,
-    /// The election, unless the contest stands alone.
+    /// The contest's election; null for a standalone contest.
     #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
 }
@@ -59,7 +60,7 @@ pub struct CatalogEntry {
     pub kind: String,
     /// Smallest region that contains it.
     pub region: String,
-    /// The election, unless the contest stands alone.
+    /// The contest's election; null for a standalone contest.
     #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
     /// Number of options.
@@ -69,16 +70,16 @@ pub struct CatalogEntry {
     pub poll_day: Option<String>,
 }
 
-/// Response of `/contests/{contest}`. The options of an election are its parties.
+/// Response of `/contests/{contest}`. If the ID is that of an election, the options are the election's parties.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ContestPage {
     /// As in `/contests`.
     #[serde(flatten)]
     pub contest: Contest,
-    /// The election, unless the contest stands alone.
+    /// The contest's election; null for a standalone contest.
     #[schema(required, value_type = Option<sets::ElectionId>)]
     pub election: Option<String>,
-    /// Photo limit per form at the cluster's feature level.
+    /// Maximum number of photos per form at the cluster's feature level.
     pub photos_max: usize,
     /// Whether it is retired; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -86,7 +87,7 @@ pub struct ContestPage {
     /// The contest that replaced it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
-    /// Disqualified options, if any. For an election, read them from its constituencies.
+    /// Disqualified options, if any. For an election, they are listed in its constituencies instead.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disqualified: Vec<DisqualifiedOption>,
     /// The short name and colour of each option, as the pages show them.
@@ -108,7 +109,7 @@ impl CatalogEntry {
     }
 }
 
-/// One ballot of a place, for pages.
+/// One ballot of a place, as web pages show it.
 pub struct Ballot<'c> {
     /// The contest. If the place has several contests of one election, this is the election's summary contest.
     pub contest: &'c contest::Contest,
@@ -154,8 +155,9 @@ impl BallotChoices {
     }
 }
 
-/// The sort key for choosing the default contest, from its region and kind. The lowest key wins: the widest region,
-/// then the presidential contest. Callers break ties by contest ID.
+/// The sort key for choosing the default contest, built from a contest's region and kind. The lowest key wins: the
+/// widest region comes first, and among equally wide regions the presidential contest. Callers break ties by contest
+/// ID.
 pub fn default_rank(region: RegionCode, kind: &str) -> (Level, bool) {
     (region.level(), kind != PRESIDENT)
 }

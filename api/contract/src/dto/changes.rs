@@ -9,13 +9,13 @@ use super::sets;
 /// Response of `/changes`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Changes {
-    /// Epoch of this history.
+    /// The cluster's epoch.
     pub epoch: u64,
-    /// Events in log order; a page never splits an index.
+    /// Events in log order. Events with the same log index are always on one page.
     pub changes: Vec<Change>,
-    /// Last log index scanned: the next `after`.
+    /// Last log index scanned. Pass it as `after` in the next request.
     pub next_after: u64,
-    /// Says that the numbers are synthetic. Present only in a demo.
+    /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
 }

@@ -24,11 +24,11 @@ pub struct Cluster {
     pub level: u32,
     /// The node that answers.
     pub node: u64,
-    /// Process run id; changes on each restart.
+    /// ID of this run of the process; it changes on each restart.
     pub run: String,
-    /// Why this node is not ready for the public or officers.
+    /// Reasons why this node is not ready to serve the public or officers.
     pub not_ready: Vec<String>,
-    /// Each line of `not_ready` as a code with values, or null if it has none.
+    /// For each line of `not_ready`, its code and values; null for a line without a code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_ready_causes: Vec<Option<Cause>>,
     /// Last rollout progress this node received.
@@ -56,21 +56,21 @@ pub struct Cluster {
     pub log_key_damaged: bool,
 }
 
-/// State hash agreement, as this node knows it.
+/// Whether the members' state hashes agree, as far as this node knows.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Equality {
     /// Why this node is quarantined and serves no clients.
     #[schema(required)]
     pub quarantine: Option<String>,
-    /// Members that differ from the majority or report a mismatch themselves.
+    /// Members whose state differs from the majority's, or that report a mismatch themselves.
     pub differing: Vec<u64>,
     /// Newest index at which a majority of the voters have the same state.
     #[schema(required)]
     pub agreed: Option<u64>,
-    /// Index at which voters differ and no state has a majority.
+    /// Log index at which the voters' states differ and no majority agrees.
     #[schema(required)]
     pub split: Option<u64>,
-    /// Index of the last scrub that found no damage.
+    /// Applied log index at the last scrub that found no damage.
     #[schema(required)]
     pub scrubbed: Option<u64>,
 }
@@ -110,7 +110,7 @@ pub struct Member {
     /// Its last known log index.
     #[schema(required)]
     pub index: Option<u64>,
-    /// Entries it is behind.
+    /// Number of log entries by which it lags.
     #[schema(required)]
     pub lag: Option<u64>,
     /// Release it runs.
@@ -209,7 +209,7 @@ body! {
 pub struct StateHash {
     /// Log index.
     pub index: u64,
-    /// Hash of the state there, 32 hexadecimal digits.
+    /// Hash of the state at that index, 32 hexadecimal digits.
     pub hash: String,
 }
 

@@ -36,13 +36,13 @@ body! {
         #[schema(value_type = sets::ComplaintKind)]
         pub kind: String =>
             parsed(ComplaintKind::parse, texts::complaint_kind_unknown()),
-        /// JSON pointer of the wrong box, if any.
+        /// JSON pointer of the box with the wrong number, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub field: Option<String> => optional().text(),
         /// The number on the paper or photo; requires `field`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub read: Option<u32> => optional().count(COUNT_MAX),
-        /// What is wrong, in one line of at most 500 bytes; needed with `other`.
+        /// What is wrong, in one line of at most 500 bytes. Required if `kind` is `other`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub text: Option<String> => optional().text().unwrap_or_default(),
     }
@@ -111,7 +111,7 @@ pub struct ComplaintTaken {
 pub struct StationComplaints {
     /// The station.
     pub station: String,
-    /// By contest and number.
+    /// Sorted by contest and number.
     pub complaints: Vec<ComplaintEntry>,
 }
 
@@ -120,8 +120,8 @@ pub struct StationComplaints {
 pub struct WaitingComplaints {
     /// The queried region.
     pub region: String,
-    /// By station, contest and number. More may follow a short or empty page. A form's complaints are never split,
-    /// so a page may slightly exceed `limit`.
+    /// Sorted by station, contest and number. A short or empty page is not always the last. A form's complaints are
+    /// never split across pages, so a page may slightly exceed `limit`.
     pub complaints: Vec<WaitingComplaint>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -146,7 +146,7 @@ pub struct ComplaintEntry {
     pub contest: String,
     /// Position among this form's complaints, from 1.
     pub number: u32,
-    /// Revision of the form that it is about.
+    /// Revision of the form that the complaint is about.
     pub revision: u32,
     /// `wrong_number`, `unreadable_photo`, `wrong_station` or `other`.
     #[schema(value_type = sets::ComplaintKind)]
@@ -154,7 +154,7 @@ pub struct ComplaintEntry {
     /// JSON pointer of the disputed box.
     #[schema(required)]
     pub field: Option<String>,
-    /// The number the reporter read there.
+    /// The number that the reporter read in that box.
     #[schema(required)]
     pub read: Option<u32>,
     /// In the reporter's words; may be empty.
@@ -199,7 +199,8 @@ pub struct ComplaintRequest {
 }
 
 impl ComplaintRequest {
-    /// Resolves the complaint against its contest. A box that the contest's form lacks is a field error.
+    /// Resolves the complaint against its contest. Returns a field error if the complaint refers to a box that the
+    /// contest's form does not have.
     pub fn about(&self, contest: &Contest) -> Result<NewComplaint, Problem> {
         let Some(named) = &self.field else { return Ok(self.complaint.clone()) };
         let field = field_at(named, contest);
@@ -208,7 +209,7 @@ impl ComplaintRequest {
     }
 }
 
-/// The box that a JSON pointer into the form names.
+/// The box of the form that a JSON pointer refers to.
 fn field_at(named: &str, contest: &Contest) -> Option<Field> {
     let fixed = (0_u16..).zip(Field::FIXED).map(|(number, _)| Field(number));
     let votes = (0..contest.options.len()).filter_map(Field::votes);

@@ -1,4 +1,4 @@
-//! Wire types for contests. `/contests` returns the same shape that master data uploads send.
+//! Wire types for contests. The response of `/contests` has the same format as a master data upload.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ body! {
     pub struct Contests {
         /// All contests, by id.
         pub contests: Vec<Contest> => nullable().list(definition),
-        /// Their disqualified options; none when missing. An upload must not have any.
+        /// Disqualified options of these contests; omitted if there are none. An upload must not have any.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub disqualified: Vec<DisqualifiedOption>,
     }
@@ -53,7 +53,7 @@ body! {
         pub regions: Vec<String> => nullable().with(distinct_regions),
         /// Whether officers may leave parts of the form out.
         pub partial_forms: bool => optional().flag().unwrap_or_default(),
-        /// Whether a confirmation needs a photo.
+        /// Whether confirming a broken rule requires a photo.
         pub photo_required: bool => optional().flag().unwrap_or_default(),
         /// The ballot.
         pub options: Vec<ContestOption> => nullable().with(distinct_options),
@@ -63,13 +63,13 @@ body! {
         /// Day of the poll, `YYYY-MM-DD`, if known.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub poll_day: Option<String> => optional().parsed(parse_day, texts::not_a_day()),
-        /// Rules that do not apply in some regions; none when missing.
+        /// Rules that do not apply in some regions; omitted if there are none.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub exemptions: Vec<ContestExemption> => optional().list(ContestExemption::read),
     }
 
     fn build(body) -> Option<contest::Contest> {
-        // `region` follows from `regions`, so only its syntax is checked.
+        // `region` is derived from `regions`, so only its syntax is checked.
         let _ = region;
         Some(contest::Contest {
             id: id?,
@@ -189,24 +189,25 @@ impl ContestOption {
     }
 }
 
-/// Parses a stored contest without cleaning its names. The JSON pointers of errors begin with `pointer`.
+/// Parses a stored contest without normalizing its names. The JSON pointers of errors begin with `pointer`.
 pub fn parse_one(value: &Value, pointer: &str) -> Result<contest::Contest, Problem> {
     description::parse(value, pointer, Contest::read)
 }
 
-/// Parses a contest that is to be stored, and cleans its names. The JSON pointers of errors begin with `pointer`.
+/// Parses a contest that is to be stored, and normalizes its names. The JSON pointers of errors begin with `pointer`.
 pub fn parse_definition(value: &Value, pointer: &str) -> Result<contest::Contest, Problem> {
     description::parse(value, pointer, definition)
 }
 
-/// Whether `definition` equals `stored` once the stored names are cleaned. Releases up to 0.3.0 store names without
-/// cleaning them.
+/// Whether `definition` equals `stored` after the stored names are normalized. Releases up to 0.3.0 store names without
+/// normalizing them.
 pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> bool {
     let cleaned = parse_definition(&serde_json::json!(Contest::of(stored)), "");
     cleaned.is_ok_and(|cleaned| cleaned == *definition)
 }
 
-/// Parses a contest that is to be stored. Cleans its names like table cells, and gives each party one spelling.
+/// Parses a contest that is to be stored. Normalizes its names like cells of an imported table, and gives each party
+/// one spelling.
 pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let clean = |object: &BodyField<'_>, key, name: &mut String| {
         *name = object.get(key).or_refuse(table::cell::name(name), texts::name_broken()).unwrap_or_default();
@@ -214,8 +215,8 @@ pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let mut contest = Contest::read(field)?;
     clean(field, "name", &mut contest.name);
     let (list, mut parties) = (field.get("options").optional(), Vec::<String>::new());
-    // An invalid option is left out of `contest.options`, which then does not line up with the JSON list. Skip the
-    // cleaning in that case, and also above `OPTIONS_MAX` options. The body is refused in both cases.
+    // If an option is invalid, `contest.options` omits it and so does not line up with the JSON list. Skip normalizing
+    // the names in that case, and also if there are more than `OPTIONS_MAX` options. The body is refused in both cases.
     if list.value().and_then(Value::as_array).is_none_or(|all| all.len() != contest.options.len())
         || contest.options.len() > OPTIONS_MAX
     {

@@ -1,10 +1,10 @@
 //! Describes a request body once: the [`body!`] macro derives the parser from the struct that clients send.
 //!
-//! Invariant: every rule records its own error and parsing goes on, so one response lists all errors of a body. A body
-//! with an error is refused, whatever its rules returned.
+//! Invariant: every field rule records its own error and parsing continues, so one response lists all errors of a body.
+//! A body with an error is refused, whatever its rules returned.
 //!
-//! A JSON Schema checker cannot do this job: limits are in bytes, messages use election terms, and the result is
-//! typed. Forms are the hot path, so reading a valid field builds no JSON pointer and no message.
+//! A JSON Schema checker cannot do this job: limits are in bytes, messages use election terms, and the result is typed.
+//! Parsing forms is the hot path, so no JSON pointer or message is built for a valid field.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::cell::RefCell;
@@ -19,14 +19,14 @@ use crate::error::{FieldError, Problem};
 
 const ERRORS_MAX: usize = 100;
 
-/// Defines a struct, and a `parse` function for JSON objects of the same shape.
+/// Defines a struct, and a `parse` function for JSON objects with the same fields.
 ///
-/// The struct's field names are the allowed keys. After `=>`, a field has its rule: a chain of [`BodyField`] methods.
-/// A field without a rule is allowed, and left to `build` or the caller.
+/// The struct's field names are the allowed keys. A field's parsing rule follows `=>`, and is a chain of [`BodyField`]
+/// methods. A field without a rule is accepted as a key, and `build` or the caller must parse it.
 ///
 /// `build` gets each rule's result in a variable named after the field. It checks fields against each other and returns
-/// the typed value. Its first parameter is the JSON object. Any others become parameters of `parse`, and the rules may
-/// use them.
+/// the typed value. Its first parameter is the JSON object. Any further parameters become parameters of `parse`, and
+/// the rules may use them.
 macro_rules! body {
     (
         $(#[$attribute:meta])*
@@ -44,7 +44,7 @@ macro_rules! body {
         )*}
 
         impl $name {
-            /// Parses JSON of this shape. The error lists every wrong field.
+            /// Parses a JSON object with this struct's fields. The error lists every wrong field.
             pub fn parse(
                 value: &serde_json::Value,
                 $($context: $context_type,)*
@@ -121,10 +121,11 @@ impl Display for Pointer<'_> {
     }
 }
 
-/// A position in a body, and the value there if any. Its methods are the rules.
+/// A position in a request body, and the value at that position, if any. The methods of this type are the parsing
+/// rules.
 ///
-/// A field is required unless [`optional`](Self::optional) comes first. A rule returns `None` for a wrong value and
-/// for an absent optional one. `detail` is the message for a wrong value.
+/// A field is required unless [`optional`](Self::optional) is called first. A rule returns `None` if the value is
+/// wrong, or is optional and absent. A rule's `detail` parameter is the error message for a wrong value.
 #[derive(Clone, Copy)]
 pub(super) struct BodyField<'a> {
     value: Option<&'a Value>,
@@ -142,7 +143,7 @@ impl<'a> BodyField<'a> {
         }
     }
 
-    /// Returns `result` unchanged. Records `detail` as an error if it is `None`.
+    /// Returns `result` unchanged. If `result` is `None`, records `detail` as an error.
     pub(super) fn or_refuse<T>(&self, result: Option<T>, detail: Message) -> Option<T> {
         if result.is_none() {
             self.refuse(detail);
@@ -176,7 +177,7 @@ impl<'a> BodyField<'a> {
         if self.required { self.or_refuse(self.value, texts::key_missing()) } else { self.value }
     }
 
-    /// Applies a rule that is a function, such as `read` of a nested body.
+    /// Applies a function as a rule, such as the `read` function of a nested body.
     pub(super) fn with<T>(&self, rule: impl FnOnce(&Self) -> T) -> T {
         rule(self)
     }
@@ -227,7 +228,7 @@ impl<'a> BodyField<'a> {
         self.or_refuse(parse(self.str()?), detail)
     }
 
-    /// The name of one of the given values.
+    /// A string that must be the name of one of `values`. Returns that value.
     pub(super) fn one_of<T: Copy>(
         &self,
         values: impl IntoIterator<Item = T>,

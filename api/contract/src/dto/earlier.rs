@@ -1,4 +1,4 @@
-//! Totals of an earlier election on the wire.
+//! Wire types for the totals of an earlier election.
 
 use serde::{Deserialize, Serialize};
 use tally::earlier::{CONTESTANTS_MAX, Contestant, EarlierResult, NAME_BYTES_MAX, REGIONS_MAX};
@@ -37,7 +37,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct EarlierRegion {
-        /// Today's code of the region.
+        /// The region's current code.
         pub code: String => region(),
         /// At most 64. An empty list removes the region's result.
         pub contestants: Vec<EarlierContestant> => optional().with(contestants),
@@ -77,7 +77,7 @@ pub struct EarlierPage {
 /// The stored earlier result of one region.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct StoredEarlier {
-    /// Today's code of the region.
+    /// The region's current code.
     pub code: String,
     /// Name of the earlier election.
     pub name: String,

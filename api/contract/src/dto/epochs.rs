@@ -23,7 +23,7 @@ pub struct Epoch {
     /// `restored` from a backup, or `recovered` from one node after quorum loss.
     #[schema(value_type = sets::EpochCause)]
     pub cause: String,
-    /// Time, by the clock of the recovering machine.
+    /// When the epoch began, by the clock of the recovering machine.
     pub at: String,
     /// The source cluster.
     pub from_cluster: String,
@@ -35,11 +35,11 @@ pub struct Epoch {
     pub from_index: u64,
     /// Its term.
     pub from_term: u64,
-    /// Last index that the node knew to be committed.
+    /// Last index that the source node knew to be committed.
     pub from_committed: u64,
     /// State hash at `from_index`, 32 hexadecimal digits.
     pub from_hash: String,
-    /// The abandoned voters.
+    /// The Raft voters that the recovery gave up as lost.
     pub given_up: Vec<u64>,
 }
 

@@ -1,6 +1,6 @@
 //! The form on the wire.
 //!
-//! Invariant: every key is present, an unknown part is null, and `votes` names each of the contest's options exactly
+//! Invariant: every key is present, an unknown part is null, and `votes` lists each of the contest's options exactly
 //! once.
 
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ use super::description::{BodyField, body};
 pub const COUNT_MAX: u32 = 99_999;
 
 body! {
-    /// Men, women and their sum, as written.
+    /// Numbers of men and women, and their sum, as written on the form.
     #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct People {
@@ -45,7 +45,7 @@ body! {
         pub dpt: People => with(People::read),
         /// From other stations.
         pub dptb: People => with(People::read),
-        /// Unlisted, with an ID card.
+        /// Not on the voter list; voted with an ID card.
         pub dpk: People => with(People::read),
         /// All of them.
         pub total: People => with(People::read),

@@ -1,4 +1,4 @@
-//! Wire types for form lists: the stations of a region with the state and flags of their forms.
+//! Wire types for lists of forms. A list has the stations of a region, with the state and flags of each station's form.
 //!
 //! Invariant: an entry refers to a form but carries none of its numbers. Clients fetch the form separately.
 
@@ -14,7 +14,7 @@ pub struct Forms {
     pub contest: String,
     /// The queried region.
     pub region: String,
-    /// Stations by code. More may follow a short or empty page.
+    /// Stations, sorted by code. A short or empty page is not always the last.
     pub forms: Vec<FormEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -39,10 +39,10 @@ pub struct FormEntry {
     pub rules: Vec<String>,
     /// Whether a large correction waits for a second person's approval (R27).
     pub approval_pending: bool,
-    /// The highest level that certified it, if one did.
+    /// The highest region level that certified the form, if any.
     #[schema(required, value_type = Option<sets::CertificationLevel>)]
     pub certified_level: Option<String>,
-    /// When it last changed, log time; null if none.
+    /// Log time of the form's last change; null if there is no form.
     #[schema(required)]
     pub updated_at: Option<String>,
     /// Whether the caller wrote or reviewed this revision, and so cannot review it; false when missing.

@@ -47,7 +47,7 @@ body! {
     pub struct JoinBody {
         /// Certificate request for the connections between nodes (PKCS #10, PEM).
         pub peer_request: String => with(bounded),
-        /// Certificate request for officers and operators (PKCS #10, PEM).
+        /// Certificate request for connections from officers and operators (PKCS #10, PEM).
         pub server_request: String => with(bounded),
         /// Its host names and addresses.
         pub hosts: Vec<String> => optional().with(host_names),
@@ -81,7 +81,7 @@ body! {
         pub epoch: u64 => positive(texts::not_positive()),
         /// Certificate for the connections between nodes (PEM).
         pub peer_certificate: String => with(bounded),
-        /// Certificate for officers and operators (PEM).
+        /// Certificate for connections from officers and operators (PEM).
         pub server_certificate: String => with(bounded),
         /// Certificate of the cluster's authority (PEM).
         pub authority: String => with(bounded),

@@ -66,7 +66,7 @@ body! {
         /// Custom name, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub name: Option<String> => optional().name(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
-        /// Voters in the register, if known. 0 is stored as not known.
+        /// Number of registered voters, if known. A value of 0 is stored as "not known".
         #[serde(default)]
         pub registered: Option<u32> => optional().count(10_000_000),
     }
@@ -116,8 +116,8 @@ body! {
         /// Its argon2id hash in PHC form, instead of the password.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub password_hash: Option<String>,
-        /// Digest of a one-time code, instead of a password: SHA-256 over the name, a zero byte and the code's 16
-        /// characters, hexadecimal.
+        /// Digest of a one-time code, instead of a password. It is the hexadecimal SHA-256 of the account name, a zero
+        /// byte and the code's 16 characters.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub code_digest: Option<String>,
         /// Its role.
@@ -125,11 +125,11 @@ body! {
         pub role: String => role(),
         /// A region code, `0` for everywhere, or a station code.
         pub scope: String => scope(),
-        /// Whether `code_digest` replaces an existing account's credential. If false or missing, the account is
-        /// listed in `kept`.
+        /// Whether `code_digest` replaces an existing account's credential. If false or missing, the response lists the
+        /// account in `kept`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub reset: Option<bool> => optional().flag().unwrap_or_default(),
-        /// Whether it may sign in. If missing: unchanged, or true for a new account.
+        /// Whether it may sign in. If omitted, an existing account keeps its setting and a new one is enabled.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub active: Option<bool> => optional().flag(),
     }
@@ -140,7 +140,7 @@ body! {
     }
 }
 
-/// Master data result.
+/// Result of a master data upload.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Defined {
     /// Rows created.

@@ -62,7 +62,7 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
     }
 }
 
-/// Limit on options named in one message.
+/// Maximum number of options listed in one message.
 const NAMED_MAX: usize = 5;
 
 fn count(value: u32) -> String {

@@ -24,7 +24,7 @@ pub struct Accepted {
     pub flags: Vec<Flag>,
 }
 
-/// Response to a hold, a release, a certification, an approval or photos.
+/// Response to a request that holds, releases, certifies or approves a form, or adds photos to it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Moved {
     /// The receipt.
@@ -68,7 +68,7 @@ pub fn moved(outcome: &Outcome) -> Result<Moved, Problem> {
     }
 }
 
-/// The problem for an outcome that does not match its command. This is a bug.
+/// The error response for an outcome that does not match its command. Such an outcome is a bug.
 pub fn unexpected(outcome: &Outcome) -> Problem {
     tracing::error!(?outcome, "outcome does not match its command; this is a bug");
     Problem::new(Code::Internal)
@@ -87,7 +87,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
             problem.extra.proposals = Some(proposals(subject));
             let missing = match (reason_missing, photo_missing) {
                 (true, true) => Some(texts::confirmation_needs_both()),
-                // No rule is broken, so the missing reason is for the correction, not for a confirmation.
+                // No rule is broken, so it is the correction that lacks a reason, not a confirmation.
                 (true, false) if flags.is_empty() => Some(texts::correction_needs_reason()),
                 (true, false) => Some(texts::confirmation_needs_reason()),
                 (false, true) => Some(texts::confirmation_needs_photo()),
@@ -119,7 +119,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     problem
 }
 
-/// The field error for a value that cannot have been copied correctly from the paper form.
+/// The field error for a value that must be a mistake in copying the paper form.
 fn form_error(problem: FormProblem, subject: Subject<'_>) -> FieldError {
     let (pointer, detail) = match problem {
         FormProblem::CountTooLarge { field, count_max } => (

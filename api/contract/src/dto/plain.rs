@@ -156,7 +156,7 @@ impl<T> Member<T> {
         if let Self::Value(value) = self { Some(value) } else { None }
     }
 
-    /// Adds the member to the text of an object, with a comma after it.
+    /// Appends the member and a trailing comma to the JSON text of an object.
     fn write(&self, text: &mut String, key: &str, write: impl FnOnce(&mut String, &T)) {
         if matches!(self, Self::Missing) {
             return;
@@ -170,7 +170,7 @@ impl<T> Member<T> {
     }
 }
 
-/// Writes a JSON string without escaping. A string borrowed from the body contains no escapes, so it needs none.
+/// Writes a JSON string without escaping it. This is safe because a string borrowed from the body contains no escapes.
 fn write_text(text: &mut String, value: &&str) {
     text.extend(["\"", value, "\""]);
 }
@@ -253,7 +253,7 @@ impl<'a> PlainBody<'a> {
         items.into_iter().map(item).collect()
     }
 
-    /// The submission, and the text that [`super::body::canonical`] gives for the same JSON.
+    /// Returns the submission and the body's canonical JSON, which equals the output of [`super::body::canonical`].
     pub fn read(&self, contest: &Contest) -> Option<(Submission, String)> {
         let mut rules = self.confirm.value().into_iter().flatten();
         let attachments = self.attachments.value().into_iter().flatten();

@@ -26,7 +26,8 @@ pub struct Receipt {
     pub digest: String,
     /// Position among all accepted revisions, from 0.
     pub leaf_index: u64,
-    /// Always null, as signing follows the response. `/log/receipts/` has the checkpoint and the proof.
+    /// Always null, because the checkpoint is signed after the response is sent. `/log/receipts/` has the checkpoint
+    /// and the proof.
     #[schema(required)]
     pub checkpoint: Option<String>,
     /// Node that proposed it.

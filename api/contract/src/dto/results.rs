@@ -1,6 +1,6 @@
-//! Results of a region on the wire: progress, totals, and those of its children.
+//! Wire types for results: the progress and totals of a region and of its children.
 //!
-//! Invariant: all numbers come from one view, so a page's totals are the sum of its children's.
+//! Invariant: all numbers come from one view of the state, so a region's totals are the sum of its children's totals.
 
 use serde::{Deserialize, Serialize};
 use tally::aggregate::{self, Aggregate};
@@ -28,9 +28,10 @@ pub struct Totals {
     pub total: u64,
     /// Registered voters, from the forms.
     pub registered: u64,
-    /// Voters who voted. If forms omit parts, this and `registered` may be sums over different forms.
+    /// Voters who voted. If some forms are incomplete, `turnout` and `registered` may be sums over different sets of
+    /// forms.
     pub turnout: u64,
-    /// The votes that count for shares and seats. Present only where an option is disqualified.
+    /// The votes used to compute vote shares and seats. Present only where an option is disqualified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, u64>>)]
     pub counted_votes: Option<Votes>,
@@ -41,15 +42,15 @@ pub struct Totals {
 pub struct Progress {
     /// Stations where the contest is held.
     pub stations: u64,
-    /// Of these, with a current form in any state.
+    /// Stations with a current form in any state.
     pub reported: u64,
-    /// Of these, held.
+    /// Stations whose form is on hold.
     pub held: u64,
-    /// Of these, with at least one flag.
+    /// Stations whose form has at least one flag.
     pub flagged: u64,
-    /// Of these, with at least one part not known.
+    /// Stations whose form has at least one unknown part.
     pub partial: u64,
-    /// Of these, certified.
+    /// Stations whose form is certified.
     pub certified: u64,
     /// Voters in the register, if known.
     #[schema(required)]
@@ -73,12 +74,12 @@ pub struct ResultRegion {
     pub path: Vec<PathStep>,
 }
 
-/// The version of the count shown.
+/// The version of the results shown.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct AsOf {
     /// Last log index that changed this region and contest; 0 before the first form.
     pub index: u64,
-    /// Its log time.
+    /// Log time of that index.
     #[schema(required)]
     pub at: Option<String>,
     /// Number of changes so far.
@@ -86,7 +87,7 @@ pub struct AsOf {
     /// Whether these are the numbers of a rehearsal; false when missing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rehearsal: bool,
-    /// Says that the numbers are synthetic. Present only in a demo.
+    /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
 }
@@ -98,7 +99,7 @@ pub struct ResultsPage {
     pub contest: String,
     /// The region.
     pub region: ResultRegion,
-    /// Version of the count.
+    /// Version of the results.
     pub as_of: AsOf,
     /// Counting progress.
     pub progress: Progress,
@@ -106,7 +107,7 @@ pub struct ResultsPage {
     pub totals: Totals,
     /// Direct children, by code.
     pub children: Vec<ResultChild>,
-    /// When to ask again, in milliseconds.
+    /// Delay before the next poll, in milliseconds.
     pub next_poll_ms: u32,
 }
 
@@ -127,7 +128,7 @@ pub struct ResultRegionLine {
     pub code: String,
     /// Name.
     pub name: String,
-    /// Count of changes.
+    /// Number of changes so far.
     pub version: u64,
     /// Counting progress.
     pub progress: Progress,
@@ -149,7 +150,7 @@ pub struct ResultStationLine {
     pub revision: u32,
     /// How many rules its form breaks.
     pub flags: u64,
-    /// Its totals; null when absent or held.
+    /// Its totals; null if the form is absent or held.
     #[schema(required)]
     pub totals: Option<Totals>,
     /// The kind of its last irregular count, such as `revote`.
@@ -209,7 +210,7 @@ impl Totals {
         Self::of(&aggregate::Totals::of(form), contest)
     }
 
-    /// The votes that count for shares and seats.
+    /// The votes used to compute vote shares and seats.
     pub fn counted(&self) -> &Votes {
         self.counted_votes.as_ref().unwrap_or(&self.votes)
     }

@@ -28,7 +28,7 @@ impl NodeRole {
     }
 }
 
-/// What the free space on a member's disk allows. Each state allows less than the one before.
+/// Which writes a member accepts, given its free disk space. Each state is more restrictive than the previous one.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskState {
@@ -38,7 +38,7 @@ pub enum DiskState {
     NoUploads,
     /// Client writes fail once a majority is in this state.
     Scarce,
-    /// No client data at all.
+    /// As a follower, the member accepts no client data at all.
     Critical,
 }
 

@@ -12,7 +12,7 @@ body! {
     /// Rollout progress; also the body of `PUT /cluster/rollout`, without `at`.
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     pub struct Rollout {
-        /// A release, `back` for a rollback, `settings` or `certificates`.
+        /// What is rolled out: a release, `settings`, `certificates`, or `back` for a rollback.
         pub goal: String => with(short_text),
         /// Nodes that are done.
         pub done: Vec<u64> => optional().with(nodes),

@@ -35,7 +35,7 @@ pub struct OptionResult {
     pub contest: String,
     /// The contest's name.
     pub contest_name: String,
-    /// The region whose results have all its votes.
+    /// The region whose results include all votes for this option.
     pub region: String,
 }
 

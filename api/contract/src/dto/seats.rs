@@ -1,6 +1,7 @@
 //! Wire types for seat estimates, and for the seat plan (threshold and seats per constituency) that enables them.
 //!
-//! Invariant: an estimate is computed from the sums of one view, and names every quotient that wins a seat.
+//! Invariant: an estimate is computed from the sums in one view of the state, and lists every quotient that wins a
+//! seat.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,7 @@ body! {
             parsed(|id| council(catalog, id), texts::council_unknown()),
         /// The vote share that a party needs to win seats, in hundredths of a percent.
         pub threshold_basis_points: u32 => count(WHOLE_BASIS_POINTS),
-        /// Seats by contest. Empty turns the estimate off.
+        /// Number of seats by contest. An empty map turns the estimate off.
         pub seats: BTreeMap<String, u32> => with(|seats| constituencies(seats, election?)),
     }
 
@@ -44,7 +45,7 @@ pub struct SeatsPage {
     pub estimate: bool,
     /// The region of the council.
     pub region: ResultRegion,
-    /// Version of the count.
+    /// Version of the results.
     pub as_of: AsOf,
     /// Counting progress.
     pub progress: Progress,
@@ -52,11 +53,11 @@ pub struct SeatsPage {
     pub threshold_basis_points: u32,
     /// The threshold in votes.
     pub votes_needed: u64,
-    /// By ballot number.
+    /// Sorted by ballot number.
     pub parties: Vec<PartySeats>,
     /// By identifier.
     pub constituencies: Vec<SeatAllocation>,
-    /// Constituencies whose seats are not in the estimate; none when missing.
+    /// Constituencies whose seats are not in the estimate; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<MissingSeats>,
 }
@@ -68,7 +69,7 @@ pub struct MissingSeats {
     pub contest: String,
     /// Its name.
     pub name: String,
-    /// Seats of a closed constituency; null for a new one without loaded seats.
+    /// Number of seats if the constituency is closed; null if it is new and its seats are not loaded.
     #[schema(required)]
     pub seats: Option<u32>,
 }
@@ -76,7 +77,7 @@ pub struct MissingSeats {
 /// A party in a council.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct PartySeats {
-    /// As in the election's `votes`.
+    /// The party's key in the election's `votes`.
     pub id: String,
     /// Ballot number.
     pub order: u32,
@@ -84,7 +85,7 @@ pub struct PartySeats {
     pub name: String,
     /// Counted votes for the party and its candidates.
     pub votes: u64,
-    /// Its votes on the forms. Present only if a disqualification took some away.
+    /// Its votes as written on the forms. Present only if a disqualification excludes some of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub votes_on_forms: Option<u64>,
     /// Estimated seats.
@@ -100,13 +101,14 @@ pub struct SeatAllocation {
     pub name: String,
     /// Seats to fill.
     pub seats: u32,
-    /// The quotients that win a seat, largest first. Fewer than `seats` before the first votes, or in a tie.
+    /// The quotients that win a seat, largest first. There are fewer than `seats` if no votes are counted yet, or if
+    /// there is a tie.
     pub winners: Vec<SeatQuotient>,
     /// The largest quotients without a seat.
     pub runners_up: Vec<SeatQuotient>,
 }
 
-/// Votes divided by an odd number.
+/// A party's votes divided by an odd number.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct SeatQuotient {
     /// Identifier of the party.

@@ -75,7 +75,7 @@ pub struct OwnStations {
 /// A station in an account's scope.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct OwnStation {
-    /// This station's contest; only if an election was queried.
+    /// This station's contest. Present only if the query was for an election.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contest: Option<String>,
     /// Code.

@@ -1,7 +1,7 @@
-//! Closed sets of words, which are enums in the OpenAPI document.
+//! Fixed sets of string values, which are enums in the OpenAPI document.
 //!
-//! A field names its set with `#[schema(value_type = ..)]`. In Rust the field stays a `String`, because the `rakit`
-//! command must accept words that later releases add.
+//! A field selects its set with `#[schema(value_type = ..)]`. In Rust the field stays a `String`, because the `rakit`
+//! command must accept values that later releases add.
 
 use tally::election::KINDS;
 use tally::region::Level;
@@ -9,7 +9,7 @@ use tally::{account, amendment, complaint, epoch, rules, station};
 
 use crate::media;
 
-/// Declares each set as a type that has only a schema. The comment becomes its description.
+/// Declares each set as a type that only provides a schema. The set's doc comment becomes the schema's description.
 macro_rules! closed_sets {
     ($(#[doc = $description:literal] $name:ident = $words:expr;)*) => {$(
         #[doc = $description]
@@ -129,7 +129,8 @@ mod tests {
 
     use super::{CertificateName, LogFormat, OptionKind, RequestOutcome, RescanState, ScanResult};
 
-    /// Compares a set with the one-word string literals that `files` have between each `begin` and the next `end`.
+    /// Asserts that a set equals the one-word string literals in `files`. Only text between each `begin` and the next
+    /// `end` is searched.
     fn check<Set: utoipa::PartialSchema>(files: &[&str], begin: &str, end: &str) {
         let root = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../..");
         let is_word = |text: &&str| text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');

@@ -8,9 +8,9 @@ use super::description::body;
 use super::receipt::Receipt;
 use super::text::parse_time;
 
-/// Limit on the phone numbers of SMS gateways.
+/// Maximum number of phone numbers that SMS gateways can have in total.
 pub const SMS_NUMBERS_MAX: usize = 8;
-/// Limit on rejected messages in one report of a gateway.
+/// Maximum number of rejected messages in one gateway report.
 pub const REJECTIONS_MAX: usize = 500;
 /// Longest text in a rejection, in bytes: 160 characters of any kind.
 pub const REJECTION_TEXT_BYTES_MAX: usize = 640;
@@ -20,7 +20,7 @@ pub const REJECTION_TEXT_BYTES_MAX: usize = 640;
 pub struct OwnSms {
     /// The gateways' phone numbers; empty while SMS is off.
     pub numbers: Vec<String>,
-    /// Only for an officer, while SMS is on.
+    /// The key for writing an SMS. Set only for an officer, while SMS is on.
     #[schema(required)]
     pub key: Option<SmsKey>,
 }
@@ -74,7 +74,7 @@ pub struct SmsResult {
     pub authenticated: bool,
     /// The reply; fits one SMS.
     pub answer: String,
-    /// A stable word for the reason, unless it is accepted.
+    /// A stable code for why the message was not accepted; null if it was.
     #[schema(required)]
     pub cause: Option<String>,
     /// The station, if it is known.
@@ -83,22 +83,22 @@ pub struct SmsResult {
     /// The receipt of an accepted form.
     #[schema(required)]
     pub receipt: Option<Receipt>,
-    /// Whether the form was stored before.
+    /// Whether the form had already been stored by an earlier request.
     pub replay: bool,
 }
 
 /// A message that was not accepted.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct SmsRejection {
-    /// When the gateway decided, RFC 3339.
+    /// When the gateway rejected the message, RFC 3339.
     pub at: String,
     /// The sender's phone number.
     pub sender: String,
     /// The message, with the SMS secret removed.
     pub text: String,
-    /// As [`SmsResult::cause`], or a gateway's own cause.
+    /// A code from [`SmsResult::cause`], or one that the gateway defines.
     pub cause: String,
-    /// The explanation for the sender, also if it was not sent.
+    /// The explanation for the sender. Recorded even if no answer was sent.
     pub answer: String,
     /// The station, if it is known.
     #[schema(required)]
@@ -110,7 +110,7 @@ pub struct SmsRejection {
 pub struct GatewayReport {
     /// Messages that arrived.
     pub received: u64,
-    /// Messages of accepted forms.
+    /// Number of messages that carried an accepted form or a part of one.
     pub accepted: u64,
     /// Rejected messages.
     pub rejected: u64,
@@ -141,9 +141,9 @@ pub struct GatewayEntry {
     pub username: String,
     /// When this node got the report, RFC 3339.
     pub reported_at: String,
-    /// Seconds since then.
+    /// Seconds since `reported_at`.
     pub age_s: u64,
-    /// The report. A regional admin sees only the rejections of its stations.
+    /// The report. A regional admin sees only rejections for stations in the admin's scope.
     pub report: GatewayReport,
 }
 
@@ -152,6 +152,6 @@ pub struct GatewayEntry {
 pub struct Gateways {
     /// The gateways' phone numbers; empty while SMS is off.
     pub numbers: Vec<String>,
-    /// The gateways that have reported to this node since its start, by name.
+    /// The gateways that have reported since this node started, sorted by name.
     pub gateways: Vec<GatewayEntry>,
 }

@@ -1,4 +1,4 @@
-//! Stations and their forms on the wire.
+//! Wire types for stations and their forms.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -31,7 +31,7 @@ pub struct StationPage {
     pub location: Option<Location>,
     /// Contests held here.
     pub contests: Vec<String>,
-    /// Set if it is withdrawn.
+    /// Set if the station is withdrawn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closure: Option<Closure>,
 }
@@ -50,7 +50,7 @@ pub struct TallyPage {
     pub station: String,
     /// The contest.
     pub contest: String,
-    /// State of the form, `absent` if none. A `withdrawn` station has its form in `history`.
+    /// State of the form; `absent` if there is none. For a `withdrawn` station, the form appears only in `history`.
     #[schema(value_type = sets::TallyPageState)]
     pub state: String,
     /// Revision of the form, 0 if none.
@@ -64,24 +64,24 @@ pub struct TallyPage {
     pub history: Vec<HistoryEntry>,
     /// The latest photos, from this revision or an earlier one.
     pub attachments: Vec<Attachment>,
-    /// The highest level that certified it: `district`, `regency`, `province` or `nation`.
+    /// The highest level at which the form is certified: `district`, `regency`, `province` or `nation`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::CertificationLevel>)]
     pub certified_level: Option<String>,
-    /// Whether a large correction waits for a second person's approval (R27); false when missing.
+    /// Whether a large correction waits for a second person's approval (R27). An absent field means false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub approval_pending: bool,
-    /// Whether a rehearsal runs; false when missing.
+    /// Whether a rehearsal is running. An absent field means false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rehearsal: bool,
-    /// Says that the numbers are synthetic. Present only in a demo.
+    /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
-    /// The kind of its last irregular count, such as `revote`. Corrections keep it.
+    /// The kind of the form's last irregular count, such as `revote`. A correction does not reset it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::IrregularCountKind>)]
     pub count_kind: Option<String>,
-    /// The form's votes that count. Present only where an option is disqualified.
+    /// The form's votes that still count after a disqualification. Present only where an option is disqualified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, u64>>)]
     pub counted_votes: Option<Votes>,
@@ -94,8 +94,8 @@ pub struct HistoryEntry {
     pub revision: u32,
     /// Log time.
     pub at: String,
-    /// `report`, `correction`, `review`, `hold`, `release`, `certification`, `approval` or `photos` (added later).
-    /// Master data changes cause `withdrawal`, `restoration`, `move` and `reevaluation`.
+    /// `report`, `correction`, `review`, `hold`, `release`, `certification`, `approval` or `photos` (photos added to a
+    /// stored form). Changes to master data cause the events `withdrawal`, `restoration`, `move` and `reevaluation`.
     #[schema(value_type = sets::EventKind)]
     pub kind: String,
     /// The actor's role.

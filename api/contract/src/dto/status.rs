@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 pub struct Status {
     /// Identifier of the cluster.
     pub cluster: String,
-    /// Epoch of its history.
+    /// The cluster's epoch. It rises with each restore or recovery.
     pub epoch: u64,
     /// Active feature level.
     pub level: u32,
@@ -24,19 +24,19 @@ pub struct Status {
     /// Log index of the last change of master data, from feature level 4 on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub master_data_index: Option<u64>,
-    /// Log index at which the rehearsal began, until its last form is removed.
+    /// Log index at which the rehearsal began. Present until the rehearsal's last form is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<u64>,
     /// When the last rehearsal ended, from feature level 9 on. A form with an earlier `observed_at` is refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal_ended_at: Option<String>,
-    /// Says that the numbers are synthetic. Present only in a demo.
+    /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
-    /// Where the public reads results; on the officers' listener only.
+    /// The URL at which the public reads results. Present only on the officers' listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
-    /// The officers' URL that all nodes share, if one is set; on the officers' listener only.
+    /// The officers' URL that all nodes share, if one is set. Present only on the officers' listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_url: Option<String>,
 }
@@ -53,7 +53,7 @@ pub struct Node {
     /// Its last known log index.
     #[schema(required)]
     pub index: Option<u64>,
-    /// Entries it is behind.
+    /// Number of log entries by which the node lags.
     #[schema(required)]
     pub lag: Option<u64>,
     /// Release it runs.

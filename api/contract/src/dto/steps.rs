@@ -23,8 +23,8 @@ body! {
     pub struct StepBody {
         /// Reason.
         pub reason: String => not_blank(REASON_BYTES_MAX, texts::reason_wrong()),
-        /// Level of a certification: `district`, `regency`, `province` or `nation`. Defaults to that of the account's
-        /// scope. Other steps ignore it.
+        /// Level of a certification: `district`, `regency`, `province` or `nation`. Defaults to the level of the
+        /// account's scope. Steps other than certification ignore this field.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<sets::CertificationLevel>)]
         pub level: Option<String> =>
@@ -41,7 +41,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct ReviewBody {
-        /// The values read.
+        /// The values that the reviewer read.
         pub form: Form => with(|field| form::read(field, contest)),
     }
 
@@ -55,7 +55,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct PhotosBody {
-        /// SHA-256 of all its photos, hexadecimal, in the order of the pages.
+        /// The SHA-256 hashes of all the form's photos, hexadecimal, in page order.
         pub attachments: Vec<String> => optional().attachments(),
     }
 

@@ -28,10 +28,12 @@ body! {
     /// Body of `PUT /attachments/storage`.
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct StorageBody {
-        /// `moving-to-bucket` or `moving-to-nodes` begins a move; `bucket` or `nodes` ends it without a check.
+        /// `moving-to-bucket` or `moving-to-nodes` begins a move. `bucket` or `nodes` ends the move without checking
+        /// that it is complete.
         #[schema(value_type = AttachmentStorage)]
         pub storage: String => one_of(ALL, storage_name, texts::storage_unknown()),
-        /// Whether to claim a bucket of another cluster or epoch, or a copy of this cluster's bucket.
+        /// Whether to claim the bucket even if it belongs to another cluster or epoch, or is a copy of this cluster's
+        /// bucket.
         #[serde(default)]
         pub take_over: bool => optional().flag(),
     }
@@ -71,7 +73,8 @@ pub struct StorageStatus {
     pub scrub: Option<BucketScrub>,
 }
 
-/// Bucket scrub results. Each count is the higher of the last complete pass and the running one.
+/// Results of the bucket scrub. Each count comes from the last complete pass or from the running pass, whichever is
+/// higher.
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BucketScrub {
     /// Complete passes.
@@ -79,12 +82,12 @@ pub struct BucketScrub {
     /// How far the running pass has come; null between passes.
     #[schema(required)]
     pub percent: Option<u8>,
-    /// Intact attachments of forms.
+    /// Number of intact attachments that forms reference.
     pub intact: u64,
     /// Their bytes.
     pub bytes: u64,
-    /// Attachments of forms without any copy.
+    /// Number of referenced attachments that have no copy at all.
     pub missing: u64,
-    /// Attachments of forms without an intact copy.
+    /// Number of referenced attachments that have only damaged or unreadable copies.
     pub damaged: u64,
 }

@@ -18,7 +18,7 @@ body! {
     pub struct TallyBody {
         /// The form.
         pub form: Form => with(|field| form::read(field, contest)),
-        /// Rules confirmed as broken on paper. `R31` means that photos come later.
+        /// The rules that the officer confirms the paper form itself breaks. `R31` means that photos come later.
         #[serde(default)]
         pub confirm: Vec<String> =>
             optional().list(|item| item.code(RuleId::parse, texts::not_a_rule("R07"))),
@@ -28,7 +28,7 @@ body! {
         /// SHA-256 of photos, hexadecimal.
         #[serde(default)]
         pub attachments: Vec<String> => optional().attachments(),
-        /// When the form was read.
+        /// When the officer read the paper form.
         #[serde(default)]
         pub observed_at: Option<String> => optional().parsed(parse_time, texts::not_a_time()),
         /// Kind of count.

@@ -14,11 +14,11 @@ pub struct Trend {
     pub contest: String,
     /// The region.
     pub region: ResultRegion,
-    /// The last point is at least as new as this version of the count.
+    /// A version of the results. The last entry of `points` is at least as new as this version.
     pub as_of: AsOf,
     /// Stations where the contest is held.
     pub stations: u64,
-    /// At most 64, oldest first, with about the same number of forms between them.
+    /// At most 64 points, oldest first. Consecutive points are about the same number of forms apart.
     pub points: Vec<TrendPoint>,
 }
 

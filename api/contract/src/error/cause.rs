@@ -17,7 +17,7 @@ pub struct Cause {
 }
 
 impl Cause {
-    /// `None` for a text without a code.
+    /// Converts a message to a cause. `None` if the message has no code.
     pub fn of(message: Message) -> Option<Self> {
         let code = message.code()?.to_owned();
         Some(Self {

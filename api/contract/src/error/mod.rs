@@ -59,26 +59,26 @@ pub struct Problem {
     pub replay: bool,
 }
 
-/// Members that only some problems have.
+/// JSON fields that only some problems have.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Extra {
-    /// A specific `detail` as a code with values.
+    /// `detail` as a code with values, if the problem has a specific detail.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<Cause>,
-    /// Broken rules, with `confirmation-required`.
+    /// The broken rules. Sent with `confirmation-required`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
-    /// Repairs to propose, with `confirmation-required`.
+    /// Proposed repairs to the form. Sent with `confirmation-required`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proposals: Option<Vec<Proposal>>,
-    /// State the form is in, with `invalid-state`.
+    /// The form's current state. Sent with `invalid-state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::FormState>)]
     pub state: Option<String>,
-    /// Revision the form has, with `stale-revision` and `invalid-state`.
+    /// The form's current revision. Sent with `stale-revision` and `invalid-state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current_revision: Option<u32>,
-    /// Digest the form has, with `stale-revision`; null when there is no form.
+    /// The form's current digest; null when there is no form. Sent with `stale-revision`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub digest: Option<Option<String>>,
@@ -141,7 +141,7 @@ impl Problem {
         Self::invalid_fields(vec![FieldError::new(pointer, message)])
     }
 
-    /// An unacceptable form or file. The message is both the detail and a field error.
+    /// The problem for an invalid form or file. `message` is used both as the detail and as a field error.
     pub fn invalid_form(pointer: &str, message: Message) -> Self {
         let mut problem = Self::with_detail(Code::InvalidForm, message.clone());
         problem.extra.errors = Some(vec![FieldError::new(pointer, message)]);
@@ -193,7 +193,7 @@ impl Problem {
         response
     }
 
-    /// Converts a refusal to a problem. Callers that know the form add the flag messages.
+    /// Converts a refusal to a problem, without the messages for flags. Callers that have the form add those.
     pub fn of_refusal(refusal: &Refusal) -> Self {
         let code = Code::parse(refusal.code()).unwrap_or(Code::Internal);
         let mut problem = Self::new(code);
@@ -229,7 +229,7 @@ impl Problem {
     }
 }
 
-/// The field error for an invalid complaint or answer.
+/// The field error for an invalid complaint, or an invalid reply to one.
 fn complaint_error(problem: ComplaintProblem) -> FieldError {
     let (pointer, detail) = match problem {
         ComplaintProblem::Text => ("/text", texts::complaint_text_refused()),

@@ -2,7 +2,7 @@
 
 use tally::amendment::{Obstacle, Withdrawal};
 
-/// Why a station is out of the count.
+/// Explains why a station was withdrawn from the count.
 pub fn withdrawal_message(withdrawal: Withdrawal) -> texts::Message {
     match withdrawal {
         Withdrawal::NotHeld => texts::station_withdrawn(),

@@ -16,10 +16,11 @@ pub struct BoxColumn {
     pub feed_name: String,
 }
 
-/// The number of boxes before the votes.
+/// Number of boxes that precede the vote boxes on a form.
 pub const LEADING_BOXES: usize = 22;
 
-/// All boxes in the order of the paper: [`LEADING_BOXES`], the votes, then valid, invalid and total.
+/// All boxes in the order of the paper form: first [`LEADING_BOXES`] boxes, then the votes for each option, then valid,
+/// invalid and total votes.
 pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
     let single = |name: &str, heading: &str| BoxColumn {
         name: name.to_owned(),
@@ -60,7 +61,8 @@ pub fn boxes(options: &[ContestOption]) -> Vec<BoxColumn> {
     boxes
 }
 
-/// A table of forms: the station, then each of [`boxes`]. Only station and votes are required.
+/// The columns of a table of forms: the station, then each of [`boxes`]. Only the station and vote columns are
+/// required.
 pub fn shape(options: &[ContestOption]) -> Shape {
     let column = |column: BoxColumn| Column {
         required: column.name.starts_with("votes."),

@@ -19,7 +19,7 @@ use crate::dto::text::numbered_name;
 const READS_AT_ONCE: usize = 16;
 /// Entries per request. Stays below the body limit even with the longest names.
 const ENTRIES_MAX: usize = 5_000;
-/// Limit on listed changes. All changes are counted.
+/// Maximum number of changes listed. Further changes are only counted.
 const CHANGES_MAX: usize = 1_000;
 
 /// A stored value that a file changes.
@@ -96,7 +96,7 @@ impl Comparison {
                 RegionChild::Station(line) => self.station(line),
             }
         }
-        // An old file must not bring back a station that was withdrawn or a region that was dissolved since.
+        // Importing an outdated file must not restore a withdrawn station or a dissolved region.
         for child in &page.closed_children {
             self.region(&child.code, &child.name);
             if StationCode::parse(&child.code).and_then(|code| self.register.stations.remove(&code)).is_some()

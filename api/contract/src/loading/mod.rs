@@ -11,7 +11,8 @@ use table::{Column, Fault, Input, Shape, Table, cause};
 
 pub use comparison::{Change, Comparison};
 
-/// The error for a wrong header suggests a kind of table only if at least this many columns match that kind.
+/// If a header is wrong, the error may suggest another kind of table. The file must have at least this many columns of
+/// that kind, or all the required ones.
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
 pub fn constituencies_shape() -> Shape {

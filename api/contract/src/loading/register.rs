@@ -48,7 +48,7 @@ pub fn stations_shape() -> Shape {
 pub(super) struct RegionRow {
     pub(super) line: u64,
     pub(super) name: String,
-    /// Whether `name` replaces the name of a stored region. False if it comes from a station's row.
+    /// Whether `name` replaces the name of a stored region. False if the name comes from a station's row.
     pub(super) renames: bool,
 }
 
@@ -60,7 +60,7 @@ pub(super) struct StationRow {
     pub(super) registered: Option<u32>,
 }
 
-/// The regions and stations that a file names.
+/// The regions and stations that are listed in a file.
 #[derive(Debug, Default)]
 pub struct Register {
     pub(super) regions: BTreeMap<RegionCode, RegionRow>,
@@ -189,7 +189,8 @@ pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault>
 
 fn optional_name(row: &Row, column: &str) -> Result<Option<String>, Fault> {
     let text = row.cell(column);
-    // Placeholders for "unknown" that contain letters are taken as names here: a village may be called NA.
+    // A cell with letters is always a name, even if it looks like a placeholder for "unknown": a village may be called
+    // NA.
     let absent = cell::is_unknown(text) && !text.contains(char::is_alphabetic);
     if absent { Ok(None) } else { row.name(column, NAME_BYTES_MAX).map(Some) }
 }

@@ -22,7 +22,7 @@ use crate::dto::witnesses::WitnessBody;
 /// Body of `POST /cluster/transfer`.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct TransferBody {
-    /// The voter that is to lead; null for the best candidate.
+    /// The voter that should become leader; null lets the leader choose the best one.
     pub to: Option<u64>,
 }
 

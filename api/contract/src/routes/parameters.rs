@@ -21,7 +21,7 @@ pub enum Place {
 #[derive(Clone, Copy, Debug)]
 pub enum Values {
     Text,
-    /// Text of at most this many letters.
+    /// Text of at most this many characters.
     Letters(usize),
     Pattern(&'static str),
     OneOf(fn() -> Vec<&'static str>),

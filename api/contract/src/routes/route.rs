@@ -176,7 +176,7 @@ impl Route {
         self.path.split_at(self.path.len() - rest.len()).0
     }
 
-    /// The path with these values for its parameters, in order. The caller percent-encodes them where needed.
+    /// The path with its parameters replaced by `values`, in order. The caller percent-encodes the values where needed.
     pub fn path_with(&self, values: &[&str]) -> String {
         let mut values = values.iter().copied();
         let fill = |segment| placeholder(segment).and_then(|_| values.next()).unwrap_or(segment);

@@ -22,7 +22,7 @@ use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 use super::{card, exports, places};
 
-/// Accounts, or sessions, on one page.
+/// Number of accounts or sessions shown per page.
 const PAGE: usize = 100;
 
 /// Assignable roles and their labels.

@@ -18,7 +18,7 @@ use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 use super::{audit_labels, exports};
 
-/// Lines on one page.
+/// Number of audit lines shown per page.
 const SHOWN: usize = 100;
 /// Maximum index ranges (windows) that are read for one page.
 const WINDOWS_MAX: usize = 16;
@@ -53,9 +53,10 @@ async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLin
 }
 
 /// Reads the matching lines in the index range `(floor, upto]`, newest first. The API reads only forwards, so this
-/// steps back in growing windows. It stops after `WINDOWS_MAX` windows, or once the number of lines exceeds `wanted`.
+/// function steps backwards through index ranges (windows) of growing size. It stops after `WINDOWS_MAX` windows, or
+/// once the number of lines exceeds `wanted`.
 ///
-/// Returns the lines, the index after which they begin, and whether a window was truncated.
+/// Returns the lines, the exclusive lower bound of the range that was read, and whether a window was truncated.
 async fn newest_lines(
     visitor: &Visitor,
     floor: u64,
@@ -101,7 +102,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
         let table = table(records.iter().rev().map(file_row), after, upto);
         return file.write(&table, "log-audit", newest, cut).await;
     }
-    // The cursor is `INDEX-COUNT`: a log index, and how many lines of that index earlier pages have shown.
+    // The cursor is `INDEX-COUNT`: a log index, and the number of lines at that index that were shown on earlier pages.
     let cursor = visitor.query_value("lanjut").split_once('-');
     let cursor =
         cursor.and_then(|(index, shown)| Some((index.parse::<u64>().ok()?, shown.parse::<usize>().ok()?)));

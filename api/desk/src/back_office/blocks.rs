@@ -5,7 +5,8 @@
 use api_site::export::{Column, Sheet, Value};
 use qrcode::{Color, EcLevel, QrCode};
 
-/// Pairs of a column's heading on a page and its heading in an export. Programs rely on the export headings.
+/// Columns that are renamed in exports, as (heading on the page, heading in the export). Programs rely on the export
+/// headings.
 const FILE_HEADINGS: [(&str, &str); 3] =
     [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 

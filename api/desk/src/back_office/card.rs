@@ -12,9 +12,10 @@ use super::places::scope_name;
 use super::visitor::Visitor;
 use super::{sms_codes, urls};
 
-/// Makes a call that issues an activation code, and shows the card.
+/// Sends `call`, which issues an activation code, and shows the card with that code.
 pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Failure> {
-    // Fetch the SMS gateways' numbers first. If that failed after the code was issued, the code would never be shown.
+    // Fetch the SMS gateways' numbers before issuing the code. Otherwise a failed fetch would leave an issued code that
+    // is never shown.
     let numbers = sms_codes::numbers(visitor).await?;
     let CodeIssued { account, code } = visitor.client.call::<CodeIssued>(call).await?.value;
     let note = match code {

@@ -24,7 +24,7 @@ use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 use super::{contests, paper};
 
-/// Complaints on one page.
+/// Number of complaints shown per page.
 const PAGE: usize = 100;
 
 /// Roles that may reply.

@@ -10,7 +10,7 @@ use super::places::region_of;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
-/// Maximum contests listed in the menu. If a region has more, the menu omits its constituencies.
+/// Maximum number of contests in the menu. If a region has more, the menu omits the region's constituencies.
 const MENU_MAX: usize = 30;
 
 pub(super) struct Menu {
@@ -25,7 +25,7 @@ async fn find<T: DeserializeOwned>(visitor: &Visitor, path: String) -> Result<Op
     Ok(optional(visitor.client.read::<T>(path).await)?.map(|answer| answer.value))
 }
 
-/// One contest with its options, or an election with its parties.
+/// Fetches a contest with its options or, if `id` is an election, the election with its parties.
 pub(super) async fn one(visitor: &Visitor, id: &str) -> Result<Option<Contest>, Failure> {
     if id.is_empty() {
         return Ok(None);

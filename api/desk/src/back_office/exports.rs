@@ -97,7 +97,7 @@ impl File {
         let source = format!("Sumber: Rakit, indeks log {index}. Hasil sementara, bukan hasil resmi.");
         let mut sheet = table.sheet(name, source, cut);
         if self.is_rehearsal {
-            // A CSV file has no title, so a column also marks each row as a rehearsal.
+            // A CSV file has no title, so also add a column that marks each row as rehearsal data.
             sheet.title.insert_str(0, "LATIHAN: ");
             sheet.columns.extend(columns(&["Jenis penghitungan"]));
             sheet.rows.iter_mut().for_each(|row| row.push("Latihan".into()));

@@ -29,7 +29,7 @@ use super::steps::Rights;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
-/// Events shown; older ones are in the API.
+/// Maximum number of history events shown. The API has the older ones.
 const HISTORY_MAX: usize = 50;
 
 /// Identifies a form at a revision.

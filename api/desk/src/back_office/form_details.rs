@@ -1,4 +1,4 @@
-//! Loads one form with its contest and station, for the pages that show, read or replace it.
+//! Loads one form with its contest and station, for the pages on which a user views, reviews or replaces it.
 
 use api_contract::dto::contests::Contest;
 use api_contract::dto::stations::{StationPage, TallyPage};
@@ -38,7 +38,7 @@ pub(super) fn is_unread(tally: &TallyPage) -> bool {
     !read && matches!(tally.state.as_str(), "reported" | "held")
 }
 
-/// Photos as pictures, documents as links.
+/// Shows a form's attachments: photos as pictures, documents as links.
 pub(super) fn photos(tally: &TallyPage) -> Vec<Block> {
     let (mut pictures, mut documents) = (Vec::new(), Vec::new());
     for (number, attachment) in (1_u32..).zip(&tally.attachments) {

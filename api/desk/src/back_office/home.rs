@@ -29,7 +29,7 @@ struct Queue {
     filter: &'static str,
     /// The back office page that lists the queue's forms.
     page: &'static str,
-    /// Reads the queue's length from the region's progress. `None` if the progress does not count such forms.
+    /// Reads the queue's length from the region's `Progress`. `None` if `Progress` has no counter for this queue.
     length: fn(&Progress) -> Option<u64>,
 }
 

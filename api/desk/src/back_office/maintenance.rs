@@ -22,7 +22,7 @@ use super::session::FormPost;
 use super::urls;
 use super::visitor::Visitor;
 
-/// Contests on one page.
+/// Number of contests shown per page.
 const CONTESTS_MAX: usize = 50;
 
 /// `GET /meja/perawatan`.

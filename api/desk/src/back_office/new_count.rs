@@ -1,5 +1,5 @@
-//! The page for entering the form of an irregular count, such as a revote or a recount. It can also clear the mark of a
-//! form that was marked as irregular by mistake.
+//! The page for entering the form of an irregular count, such as a revote or a recount. The page can also reset a form
+//! that was marked as irregular by mistake.
 //!
 //! Invariant: the boxes start empty, because an irregular count has a new paper form. After an error the page keeps
 //! what was typed.
@@ -30,7 +30,8 @@ const KINDS: [CountKind; 5] = [
     CountKind::Recount,
     CountKind::DelayedCount,
 ];
-/// The checkbox that confirms broken rules. Its value is the digest of the typed form, followed by the rule IDs.
+/// Name of the checkbox with which the user confirms broken rules. Its value is the digest of the typed form, followed
+/// by the rule IDs.
 const CONFIRMATION: &str = "yakin";
 
 /// The page's state, apart from what was typed.

@@ -85,8 +85,8 @@ pub(super) fn groups(contest: &Contest, typed: impl Fn(&str) -> String) -> Vec<G
     groups
 }
 
-/// Converts the input to the API's JSON. A section left blank is unknown. A value that is not a number is passed on as
-/// text, so that the API reports the error.
+/// Converts the input to the API's JSON. A blank section is sent as unknown. A value that is not a number is passed on
+/// as text, so that the API reports the error.
 pub(super) fn filled(contest: &Contest, typed: impl Fn(&str) -> String) -> Json {
     let number = |pointer: &str| match typed(pointer).as_str() {
         "" => None,

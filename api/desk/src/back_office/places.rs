@@ -1,4 +1,5 @@
-//! Places by name: the region that a page shows, the fields that choose it, and the names of scopes.
+//! Place names and place search: the region that a page shows, the input fields for choosing that region, and the names
+//! of account scopes.
 
 use api_contract::client::Client;
 use api_contract::dto::regions::{RegionChild, RegionPage};
@@ -38,8 +39,8 @@ pub(super) async fn scope_name(client: &Client<InProcessTransport>, scope: &str)
     }
 }
 
-/// The regions and stations that match a text, each named with the regions above it. Places in the account's scope come
-/// first.
+/// The regions and stations that match `text`. Each label includes the place's parent regions. Places in the account's
+/// scope come first.
 pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>, Failure> {
     let path = format!("/api/v1/search?limit={MATCHES_MAX}&q={}", escaped(text));
     let mut found = visitor.client.read::<SearchPage>(path).await?.value.results;

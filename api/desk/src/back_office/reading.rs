@@ -158,7 +158,7 @@ async fn redirect_after_reading(
     reviewed: &Reviewed,
 ) -> Response {
     let (contest, station) = (&details.contest.id, &details.station.code);
-    // A third reading that equals the second replaces the form, as a new revision.
+    // If a third reading equals the second, its values are stored as a new revision of the form.
     let address = match (reviewed.differences.is_empty(), reviewed.receipt.revision > revision) {
         (true, _) => next_address(visitor, contest, station, "sesuai").await,
         (false, true) => next_address(visitor, contest, station, "menentukan").await,

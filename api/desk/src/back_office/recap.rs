@@ -100,7 +100,7 @@ fn row(contest: &Contest, child: &ResultChild) -> Row {
     }
 }
 
-/// A name, followed by the counts of a region's stations.
+/// The cells of one row: `name`, then the region's station counts from `progress`.
 pub(super) fn progress_cells(name: String, progress: &Progress) -> Vec<Value> {
     let counts = [progress.stations, progress.reported, progress.flagged, progress.held, progress.certified];
     [Value::Text(name)].into_iter().chain(counts.map(Value::Count)).collect()

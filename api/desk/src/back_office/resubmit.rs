@@ -1,7 +1,7 @@
 //! Preserves form input that was submitted with an expired session, so that the user can resubmit it.
 //!
-//! Nothing is submitted until the newly signed-in user has seen the account name and confirmed. Secrets are never
-//! written into the page.
+//! The input is resubmitted only after the user has signed in again, seen which account will be used, and confirmed.
+//! Secrets are never written into the page.
 
 use axum::response::{IntoResponse as _, Response};
 use http::StatusCode;
@@ -10,7 +10,7 @@ use super::blocks::{Block, Field, Form, Link, Section};
 use super::frame::Frame;
 use super::visitor::Visitor;
 
-/// Fields that the pages add themselves. A form with only these has no input worth preserving.
+/// Fields that the page fills in, not the user. A form with only these fields has no input worth preserving.
 const OWN: [&str; 4] = ["csrf", "kunci", "langkah", "revisi"];
 /// Secret fields, which are never written into a page.
 const SECRET: [&str; 4] = ["lama", "baru", "totp", "rahasia"];

@@ -29,8 +29,8 @@ fn needs_awaited_photo(tally: &TallyPage) -> bool {
 
 /// Whether a listed form lacks a required photo, without which it cannot be certified.
 pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEntry) -> Result<bool, Failure> {
-    // Only a form with R31 (photos follow) and another broken rule can lack a required photo. Fetch such a form,
-    // because the answer depends on the other rule's severity, which the list does not show.
+    // A form can lack a required photo only if it has both R31 (photos follow) and another broken rule. Fetch that
+    // form's details, because the answer depends on the other rule's severity, which the list does not show.
     if form.rules.len() < 2 || !form.rules.contains(&PHOTOS_FOLLOW.to_string()) {
         return Ok(false);
     }
@@ -61,7 +61,8 @@ impl Rights {
         if !is_open || !visitor.is(&["reviewer", "certifier", "super_admin"]) {
             return Ok(Some(Self { reads: false, approves: false, lacks_photo }));
         }
-        // Only the list of forms shows whether this account reviewed or wrote the form. The history names no accounts.
+        // Query the list of forms to learn whether this account reviewed or wrote the form. The form's history does not
+        // identify accounts.
         let (contest, village, state) = (&tally.contest, region_of(&tally.station), &tally.state);
         let path = format!("/api/v1/tallies/{contest}?region={village}&state={state}&limit={LIST_MAX}");
         let forms = visitor.client.read::<Forms>(path).await?.value.forms;

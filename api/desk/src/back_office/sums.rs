@@ -41,7 +41,8 @@ pub(super) fn of(contest: &Contest) -> Vec<Sum> {
     rows.into_iter().chain(columns).chain(others).collect()
 }
 
-/// For each wrong sum, its box and an error message. A sum is checked only once all its boxes are filled.
+/// Returns the total's box and an error message for each wrong sum. A sum is checked only once all its boxes are
+/// filled.
 pub(super) fn faults(sums: &[Sum], typed: impl Fn(&str) -> String) -> Vec<(String, String)> {
     let count = |pointer: &str| typed(pointer).parse::<u32>().ok().map(u64::from);
     let fault = |Sum { total, parts, words }: &Sum| {

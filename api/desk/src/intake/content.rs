@@ -24,8 +24,9 @@ impl Fault {
     }
 }
 
-/// The checks before the virus scan: refuses oversized images, and PDFs with active content. The scanner would flag
-/// such PDFs too, but with unhelpful messages. Returns the memory that re-encoding an image needs, in bytes.
+/// Runs the checks that precede the virus scan. Refuses oversized images, and PDFs with active content. The scanner
+/// would flag such PDFs too, but with unhelpful messages. Returns the memory needed to re-encode the image, in bytes; 0
+/// for other files.
 pub(super) fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<u64, Fault> {
     match found {
         Some(kind @ (MediaType::Jpeg | MediaType::Png | MediaType::Webp)) => {

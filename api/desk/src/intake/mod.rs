@@ -42,7 +42,8 @@ const UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
 /// State shared by all uploads on a node.
 pub struct Intake {
     upload_slots: Arc<UploadSlots>,
-    /// Limits the uploads being checked or stored. An upload whose body is still arriving needs no permit yet.
+    /// Limits how many uploads are checked or stored at once. An upload takes a permit only after its whole body has
+    /// arrived.
     processing: Semaphore,
     decoders: Decoders,
 }

@@ -12,7 +12,7 @@ use image::codecs::png::PngEncoder;
 use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
 use mozjpeg::{ColorSpace, Compress};
 
-/// Maximum pixels of an image, above the usual size of phone photos.
+/// Maximum number of pixels in an image. Typical phone photos have fewer.
 const PIXELS_MAX: u64 = 40_000_000;
 /// Maximum decoded size, at four bytes per pixel.
 const DECODED_BYTES_MAX: u64 = 4 * PIXELS_MAX;
@@ -99,7 +99,8 @@ pub(super) fn rewrite(media_type: MediaType, bytes: &[u8]) -> Result<(MediaType,
     Ok((MediaType::Jpeg, written.into()))
 }
 
-/// The encoder is C code, so it gets only pixels. Untrusted bytes are parsed in Rust.
+/// Encodes pixels as JPEG. The encoder is C code, so it receives only decoded pixels; untrusted bytes are parsed in
+/// Rust.
 fn encode_jpeg(pixels: DynamicImage) -> io::Result<Vec<u8>> {
     let side = |side: u32| usize::try_from(side).map_err(io::Error::other);
     let (width, height) = (side(pixels.width())?, side(pixels.height())?);

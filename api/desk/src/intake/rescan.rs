@@ -13,9 +13,9 @@ use tally::ids::{AttachmentId, hex};
 
 use super::virus_scan::scan_of;
 
-/// Attachments listed per batch.
+/// Number of attachments listed per batch.
 const PAGE: usize = 256;
-/// Maximum infected attachments named in the report.
+/// Maximum number of infected attachments listed in the report.
 const FOUND_MAX: usize = 1_000;
 
 /// The current or most recent pass.
@@ -75,7 +75,8 @@ impl Rescan {
     async fn scan_one(&self, ports: &Ports, id: AttachmentId) -> Result<(), String> {
         let reader = match ports.attachments.open(id).await {
             Ok(reader) => reader,
-            // Skip an attachment that was deleted as unused after the listing. Skip a damaged one, as it is not served.
+            // Skip an attachment that is unknown (it was unused and was deleted after the listing) or damaged (it is
+            // not served anyway).
             Err(AttachmentError::Unknown | AttachmentError::Damaged) => return Ok(()),
             Err(error) => return Err(error.to_string()),
         };

@@ -48,8 +48,9 @@ impl UploadSlots {
 }
 
 impl UploadSlot {
-    /// Counts bytes that have arrived, and returns this upload's size. Fails with 503 if all uploads together are too
-    /// large. `Content-Length` reserves nothing, so a client cannot use up the budget without sending data.
+    /// Adds newly received bytes to this upload's size, and returns the new size. Fails with 503 if all uploads
+    /// together would exceed the byte budget. `Content-Length` reserves nothing, so a client cannot use up the budget
+    /// without sending data.
     pub(super) fn grow(&mut self, bytes: u64) -> Result<u64, Problem> {
         let mut usage = self.slots.usage.lock();
         let total = usage.bytes.checked_add(bytes).filter(|total| *total <= UPLOADS_BYTES_MAX.into());

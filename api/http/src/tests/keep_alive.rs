@@ -26,7 +26,7 @@ async fn pair() -> (TcpStream, BoxedStream) {
     (client.unwrap(), Box::new(accepted.unwrap().0))
 }
 
-/// Sends the number of requests after which a connection moves to the event loop.
+/// Sends just enough requests to move the connection to the event loop.
 async fn make_busy(client: &mut TcpStream) {
     for _ in 0..ready::BUSY_RESPONSES_MIN {
         client.write_all(SMALL.as_bytes()).await.unwrap();

@@ -18,7 +18,7 @@ use super::errors::OperationError;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentScan {
     pub at: LogTime,
-    /// Engine and signatures, at most 100 bytes.
+    /// The scanner's name and signature version, at most 100 bytes.
     pub engine: String,
     /// Whether the scan found no malware.
     pub clean: bool,
@@ -88,7 +88,7 @@ pub trait Scratch: Send + Sync + 'static {
 /// The result of a complete scan.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Finding {
-    /// Engine and signatures.
+    /// The scanner's name and signature version.
     pub engine: String,
     /// The scanner's name for the malware; `None` if clean.
     pub found: Option<String>,
@@ -121,19 +121,20 @@ pub trait Attachments: Send + Sync + 'static {
     /// Opens an attachment, fetching it from another node if it is missing here. To check that an accepted form refers
     /// to the attachment, the caller must use [`super::StateView`].
     fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>>;
-    /// Metadata of the given attachments, in order, fetched from another node if missing here. `None` for each that was
-    /// not available in time.
+    /// Returns the metadata of the given attachments, in order. Metadata that this node lacks is fetched from another
+    /// node. An entry is `None` if it was not available in time.
     fn describe(
         &self,
         ids: Vec<AttachmentId>,
     ) -> BoxFuture<'_, Result<Vec<Option<AttachmentInfo>>, AttachmentError>>;
-    /// Lists about `limit` attachments of this node and of the bucket, in order, starting after the given one.
+    /// Lists about `limit` attachments stored on this node or in the bucket, in order, starting after the given ID.
     fn list(
         &self,
         after: Option<AttachmentId>,
         limit: usize,
     ) -> BoxFuture<'_, Result<Vec<AttachmentId>, AttachmentError>>;
-    /// Finds lost attachments. Takes the next page of attachments of accepted forms, and asks all nodes for copies.
+    /// Finds lost attachments, one page per call. For each attachment that an accepted form refers to, asks all nodes
+    /// whether they have a copy.
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
     /// Stores a new scan result on this node. Also updates the verdict in the bucket if it differs.
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>>;

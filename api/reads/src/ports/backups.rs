@@ -18,8 +18,8 @@ pub struct OfferedBackup {
 
 /// Serves backups on the ops listener.
 pub trait Backups: Send + Sync + 'static {
-    /// Offers a backup of the current state. Returns quickly: `None` means that it is still being prepared, so poll
-    /// again. If `may_be_stale` is false, it fails when no leader confirms that the state is current.
+    /// Offers a backup of the current state. Returns quickly: `None` means that the backup is still being prepared, so
+    /// poll again. Unless `may_be_stale` is true, the call fails if no leader confirms that the state is current.
     fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
     /// The backup with this id; `None` if it is not on offer.
     fn offered(&self, id: &str) -> Option<OfferedBackup>;
@@ -34,6 +34,6 @@ pub trait Backups: Send + Sync + 'static {
         offset: u64,
         length: usize,
     ) -> BoxFuture<'_, Result<Option<(Bytes, u64)>, OperationError>>;
-    /// How each epoch but the first began, by epoch.
+    /// For each epoch after the first, its number and a record of how it began.
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, OperationError>;
 }

@@ -9,8 +9,8 @@ use super::errors::OperationError;
 
 /// The log and the profiler of this process.
 pub trait Diagnostics: Send + Sync + 'static {
-    /// Changes the given fields until the next restart, and returns all settings. On an invalid value it changes
-    /// nothing and returns the reason.
+    /// Changes the given log settings until the next restart, and returns all current settings. If a value is invalid,
+    /// changes nothing and returns the reason.
     fn change_log(&self, change: LogSettings) -> Result<LogSettings, texts::Message>;
     /// Samples the stacks of running threads for `time`. Returns folded stacks, one per line with its count.
     fn profile(&self, time: Duration) -> BoxFuture<'_, Result<String, OperationError>>;

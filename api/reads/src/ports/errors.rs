@@ -3,7 +3,7 @@
 /// Why a read failed. A read never falls back to older data than requested.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum ReadError {
-    /// The data is older than requested, or the node did not catch up in time.
+    /// This node's data is older than the read allows, or the node did not catch up in time.
     #[error("data on this node is older than requested")]
     Stale,
     /// No leader confirmed the read in time.
@@ -20,7 +20,7 @@ pub enum ReadError {
     Store(String),
 }
 
-/// Why a write has no outcome.
+/// Why submitting a write returned no result from the state machine.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum SubmitError {
     /// Not stored: no leader was found in time.

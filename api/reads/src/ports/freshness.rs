@@ -12,7 +12,7 @@ pub struct Freshness {
     /// The log index that the node has applied.
     pub index: u64,
     /// Upper bound on staleness in milliseconds: the time since a leader last confirmed its quorum. A confirmation
-    /// is used only after this node has applied all earlier writes. `-1` if there is no such confirmation yet.
+    /// counts only once this node has applied all writes that preceded it. `-1` if no confirmation counts yet.
     pub leader_age_ms: i64,
     /// This node's uptime when the values were read.
     pub at: Duration,
@@ -23,8 +23,8 @@ pub struct Freshness {
 }
 
 impl Freshness {
-    /// The age of a view's data in milliseconds. A view at the current index has the node's current age. For any other
-    /// view, it is the time since `confirmed`.
+    /// The age of a view's data in milliseconds. If the view's `index` is the node's applied index, returns
+    /// `leader_age_ms`. Otherwise returns the time since `confirmed`.
     pub fn age_of(&self, index: u64, confirmed: ConfirmationTime) -> i64 {
         if index == self.index { self.leader_age_ms } else { confirmed.age_ms() }
     }

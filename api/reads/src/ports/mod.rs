@@ -40,12 +40,12 @@ pub use view::StateView;
 pub enum Consistency {
     /// Whatever this node has applied.
     Local,
-    /// This node heard from a leader with a quorum within `max_age_ms`.
+    /// This node must have heard, within the last `max_age_ms`, from a leader that has a quorum.
     Bounded {
-        /// The age allowed.
+        /// Maximum allowed age, in milliseconds.
         max_age_ms: u64,
     },
-    /// Everything acknowledged before the request arrived (`ReadIndex`).
+    /// The read sees every write acknowledged before the request arrived (`ReadIndex`).
     Linearizable,
 }
 
@@ -66,8 +66,8 @@ pub enum DirtyPages {
     All,
 }
 
-/// Files in the node's data directory that only speed up startup. The caller must validate their content. Both methods
-/// block.
+/// Files in the node's data directory whose only purpose is to speed up startup. The caller must validate their
+/// content. Both methods do blocking I/O.
 pub trait DerivedFiles: Send + Sync + 'static {
     /// `None` if there is no such file.
     fn read(&self, name: &str) -> std::io::Result<Option<bytes::Bytes>>;
@@ -85,7 +85,7 @@ pub trait Queries: Send + Sync + 'static {
     fn withheld(&self) -> bool;
     /// The current applied index and data age, read from atomics.
     fn freshness(&self) -> Freshness;
-    /// Changes whenever the applied index does.
+    /// A watch channel that is updated whenever the applied index changes.
     fn applied(&self) -> tokio::sync::watch::Receiver<u64>;
     /// Takes the set of pages invalidated since the last call. Only the publisher, which renders pages, may call this.
     fn take_dirty(&self) -> DirtyPages;
@@ -114,7 +114,7 @@ pub trait Operations: Send + Sync + 'static {
     fn serves_officers(&self) -> bool;
     /// Whether Raft's main loop responds. Waits at most a second, and needs no leader.
     fn live(&self) -> BoxFuture<'_, HealthCheck>;
-    /// Checks readiness for the public: the state is open and the pages are rendered. Never blocks.
+    /// Checks that the node is ready for public requests: the state is open and the pages are rendered. Never blocks.
     fn ready_public(&self) -> Vec<HealthCheck>;
     /// Checks readiness for officers: recovery is done, a leader is in contact, the disk has space. Never blocks.
     fn ready_officer(&self) -> Vec<HealthCheck>;
@@ -130,11 +130,11 @@ pub trait Operations: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Transfers leadership to the given voter. With `None`, the cluster chooses the voter.
     fn transfer(&self, to: Option<NodeId>) -> BoxFuture<'_, Result<NodeId, OperationError>>;
-    /// Drains this node: keeps it from leading and fails its readiness check. Returns the leader.
+    /// Drains this node: it may not be the leader, and its readiness check fails. Returns the leader's ID.
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>>;
     /// Undoes [`Operations::drain`].
     fn resume(&self);
-    /// Keeps rollout progress in memory until the next report or a restart. `None` clears it.
+    /// Stores the progress of a rollout in memory until the next call or a restart. `None` clears it.
     fn note_rollout(&self, note: Option<Rollout>);
     /// Replaces a voter with a learner.
     fn replace_member(&self, old: NodeId, new: NodeId) -> BoxFuture<'_, Result<(), OperationError>>;
@@ -146,13 +146,13 @@ pub trait Operations: Send + Sync + 'static {
     fn replace_log_key(&self) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Builds a snapshot now and returns its index.
     fn snapshot(&self) -> BoxFuture<'_, Result<u64, OperationError>>;
-    /// The current state hash, or the one retained for an index.
+    /// The current state hash or, if `index` is given, the hash retained for that log index.
     fn state_hash(&self, index: Option<u64>) -> Result<StateHash, OperationError>;
     /// The current state hash and all retained ones.
     fn hash_points(&self) -> HashPoints;
     /// This node's figures for the console, in addition to [`Operations::status`].
     fn summary(&self) -> NodeSummary;
-    /// Appends the node's metrics after those of the listeners.
+    /// Appends the node's metrics to `figures`, after the listeners' metrics.
     fn metrics(&self, figures: &mut crate::exposition::Exposition);
 }
 

@@ -9,7 +9,8 @@ use tally::region::{Level, RegionCode};
 use tally::shares::Shares;
 
 /// Limit on cache entries: enough for five ballots in each of 91,560 regions, in about 60 MB. Above the limit, further
-/// villages and districts are not cached; they are recomputed whenever their regency changes.
+/// villages and districts are not cached. Their percentages are then recomputed whenever a form in their regency
+/// changes.
 const CACHED_MAX: usize = 600_000;
 
 /// The log index and version of a region's sums. The stamp changes whenever a form in the region does.

@@ -24,21 +24,22 @@ pub struct NodeSummary {
     pub leaderships: Vec<Leadership>,
     /// How often the leader changed since the node started.
     pub leader_changes: u64,
-    /// Forms and corrections that the cluster accepted so far.
+    /// Number of forms and corrections that the cluster has accepted so far.
     pub forms: u64,
     /// The URL of each member's ops listener. Only founding members have one.
     pub ops_urls: Vec<(NodeId, String)>,
     /// Commands proposed here whose outcome is not known yet.
     pub proposals_in_flight: usize,
-    /// Commands refused here since the start because the queue was stalled.
+    /// Number of commands refused since this node started, because its queue was stalled.
     pub proposals_refused: u64,
     /// Mean log flush time in microseconds; `None` before the first flush.
     pub flush_mean_us: Option<u64>,
     /// Free bytes on the data disk.
     pub free_bytes: u64,
-    /// This node's clock minus the median of the voters' clocks, in milliseconds, excluding measurement uncertainty.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. Its magnitude is reduced by the
+    /// measurement error.
     pub clock_deviation_ms: Option<i64>,
-    /// Attachments that accepted forms refer to and that this node still lacks.
+    /// Number of attachments that accepted forms refer to but this node still lacks.
     pub attachments_missing: u64,
     /// How many of the missing attachments are on no node at all.
     pub attachments_lost: u64,

@@ -11,8 +11,8 @@ use super::share_cache::ShareCache;
 
 /// A consistent view of the state at one index. Calls are short reads of memory or local disk.
 pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
-    /// The latest instant at which the view was known to contain all acknowledged writes. It is read before the view's
-    /// snapshot is taken, so it never overstates freshness.
+    /// The latest instant at which the view was known to contain all acknowledged writes. This instant is read before
+    /// the view's snapshot is taken, so it never overstates freshness.
     fn confirmed(&self) -> ConfirmationTime;
     /// This node's public URL without a trailing slash, for links in content that is read outside the site.
     fn public_url(&self) -> &str;

@@ -1,6 +1,6 @@
-//! Sirekap's `hhcd` files, which have sums by constituency, and its JSON keys for constituencies and candidates.
+//! Sirekap's `hhcd` files, which hold sums by constituency, and Sirekap's JSON keys for constituencies and candidates.
 //!
-//! Invariant: a candidate has one key in all files. It is a number that no other candidate of the election has.
+//! Invariant: a candidate has the same key in all files. The key is a number that is unique within the election.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use super::fields::{percent, row, sums_file};
 use crate::elections;
 use crate::ports::{ReadError, StateView};
 
-/// The number in a constituency code: 3201 for `3201`, and for its replacement `3201-psu`. `None` if the number has a
+/// The number in a constituency code. Both `3201` and its replacement `3201-psu` give 3201. `None` if the number has a
 /// leading zero.
 pub(super) fn code_number(code: &str) -> Option<u64> {
     let digits = code.split('-').next()?;
@@ -38,8 +38,8 @@ pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     }
 }
 
-/// For an election without parties, such as the DPD, returns the region's only constituency. Its option IDs are
-/// replaced by Sirekap's candidate keys. A contest that has options of its own is returned unchanged.
+/// If `contest` is an election without parties, such as the DPD, returns its only constituency in the region, with
+/// Sirekap's candidate keys as option IDs. If `contest` has options of its own, it is returned unchanged.
 pub(super) fn with_candidates<'c>(
     view: &dyn StateView,
     contest: &'c Contest,
@@ -123,7 +123,7 @@ fn chart(parties: &[(String, PartyVotes)]) -> Map<String, Value> {
     parties.iter().map(|(party, votes)| (party.clone(), Value::from(votes.total))).collect()
 }
 
-/// The file of a council, with a line for each constituency.
+/// Builds the Sirekap file for a council. Its table has an entry for each constituency.
 pub(super) fn council(
     view: &dyn StateView,
     id: ContestId,
@@ -142,7 +142,7 @@ pub(super) fn council(
     Ok(Some(Value::Object(sums_file(&page, election.summary(), chart, table))))
 }
 
-/// The file of a constituency, with a line for each party.
+/// Builds the Sirekap file for a constituency. Its table has an entry for each party.
 pub(super) fn sums(
     view: &dyn StateView,
     id: ContestId,

@@ -8,8 +8,9 @@ use tally::calendar::{Day, Zone};
 use tally::contest::Contest;
 use tally::ids::LogTime;
 
-/// Formats a time as Sirekap does: Jakarta time, to the second. Before the first form it is the start of the poll day,
-/// so all nodes agree. For a contest without a poll day it is the start of the Unix epoch.
+/// Formats a time as Sirekap does: Jakarta time, to the second. Before the first form arrives, `at` is `None` and the
+/// start of the poll day is used, so that all nodes agree. If the contest has no poll day, the start of the Unix epoch
+/// is used.
 pub(super) fn timestamp(at: Option<LogTime>, contest: &Contest) -> Value {
     let poll = || format!("{} 00:00:00", day(contest.poll_day.unwrap_or(Day(0))));
     Value::String(at.and_then(|at| local_seconds(at, Zone::West)).unwrap_or_else(poll))
@@ -29,7 +30,8 @@ pub(super) fn percent(reported: u64, stations: u64) -> Value {
     Value::from(f64::from(u16::try_from(hundredths).unwrap_or(10_000)) / 100.0)
 }
 
-/// Adds the progress fields to one entry of a file's `table`. `kind` is a station's kind of count; `None` for a region.
+/// Adds the progress fields to one entry of a file's `table`. `kind` is the kind of count if the entry is a station,
+/// and `None` if it is a region.
 pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kind: Option<&str>) -> Value {
     row.insert("psu".to_owned(), Value::from(count_kind_label(kind)));
     row.insert("persen".to_owned(), percent(reported, stations));
@@ -37,7 +39,7 @@ pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kin
     Value::Object(row)
 }
 
-/// A file of sums, without the key `psu` (the kind of count), which only some such files have.
+/// Builds a Sirekap file of sums. Omits the key `psu` (the kind of count), because only some of these files have it.
 pub(super) fn sums_file(
     page: &ResultsPage,
     contest: &Contest,

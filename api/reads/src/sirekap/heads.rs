@@ -1,6 +1,7 @@
 //! Sirekap's files for elections of governors, regents and mayors (Pilkada). Counts are under the JSON key `tungsura`.
 //!
-//! Invariant: a line has votes only if its region lies within one contest. Other lines have only progress.
+//! Invariant: a table entry has votes only if its region lies within a single contest. Other entries show only counting
+//! progress.
 
 use api_contract::dto::results::ResultChild;
 use api_contract::dto::text::parse_time;

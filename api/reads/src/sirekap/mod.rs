@@ -29,7 +29,8 @@ pub enum SirekapFile {
     NationalConstituencies(ContestId),
     /// `/pemilu/caleg/partai/{dapil}.json` and `/pemilu/caleg/dpd/{dapil}.json`.
     Candidates {
-        /// `dapil-` and the constituency's code. The prefix is a placeholder, because the path names no election.
+        /// The constituency's code, prefixed with `dapil-`. The prefix stands in for the election's ID, which the path
+        /// does not contain.
         code: ContestId,
         /// Whether its candidates are on party lists.
         by_party: bool,

@@ -29,7 +29,8 @@ pub(super) fn form(
     let tally = view.tally(&contest.id, code)?;
     let events = view.events(&contest.id, code)?;
     let reported = events.iter().rev().find(|event| event.form.is_some());
-    // Scrapers of presidential files expect exactly three images. Other forms have more pages.
+    // Scrapers expect exactly three images in a presidential station file. The forms of other elections have more
+    // pages.
     let pages = Kind::of(&contest.kind).map_or(0, |_| photos(&events).len());
     let mut images = vec![Value::Null; pages.max(3)];
     for (image, attachment) in images.iter_mut().zip(photos(&events)) {

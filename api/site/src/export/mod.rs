@@ -25,7 +25,7 @@ pub enum Shape {
 }
 
 impl Shape {
-    /// All formats, each with its name in a query.
+    /// All formats, each with the name that selects it in a query string.
     pub const ALL: [(Self, &'static str); 3] = [(Self::Csv, "csv"), (Self::Xlsx, "xlsx"), (Self::Pdf, "pdf")];
 
     pub fn parse(text: &str) -> Option<Self> {

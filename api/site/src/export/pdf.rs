@@ -24,7 +24,7 @@ const ROWS_PER_PAGE: usize = 33;
 const GAP: f32 = 8.0;
 /// Maximum column width.
 const COLUMN_MAX: f32 = 210.0;
-/// Text columns shrink down to this fraction of their width before numeric columns shrink too.
+/// Text columns may shrink to this fraction of their width. If that is not enough, numeric columns shrink too.
 const TEXT_SHRINK_MIN: f32 = 0.3;
 /// Helvetica's glyph widths from space to tilde, in thousandths of the font size. Other glyphs are estimated.
 const WIDTHS: [u16; 95] = [
@@ -116,7 +116,8 @@ fn column_layout(sheet: &Sheet) -> Vec<(f32, f32)> {
     columns
 }
 
-/// The factors by which text and count columns shrink to fit. Text shrinks first, because a count cannot be truncated.
+/// Returns the scale factors for text columns and for numeric columns that make the table fit the page. Text columns
+/// shrink first, because a number must not be truncated.
 fn shrink_factors(sheet: &Sheet, natural_widths: &[f32]) -> (f32, f32) {
     let all = |numeric: bool| -> f32 {
         let columns =

@@ -36,7 +36,8 @@ pub(super) struct AcceptedEncodings {
     pub(super) brotli: bool,
 }
 
-/// Parses `Accept-Encoding`. Only `q=0` matters; among accepted encodings the smallest body wins.
+/// Parses `Accept-Encoding`. Weights are ignored, except that `q=0` refuses an encoding. Of the accepted encodings, the
+/// one with the smallest body is served.
 pub(super) fn accepted<'a>(lines: impl IntoIterator<Item = &'a [u8]>) -> AcceptedEncodings {
     let mut accepted = AcceptedEncodings::default();
     for part in lines.into_iter().flat_map(|line| line.split(|byte| *byte == b',')) {

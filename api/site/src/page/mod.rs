@@ -23,7 +23,7 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; c
 static CDN_POLICY: OnceLock<String> = OnceLock::new();
 /// The policy of the pages that other sites may embed. These pages have no HTML form.
 const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
-/// Caches may serve results for 2 s, for 30 s more while revalidating, and for a day if no node responds.
+/// Caches may serve results for 2 s, for another 30 s while they revalidate, and for a day if no node responds.
 const RESULTS_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
 /// Estimated memory overhead per page: its path, metadata and allocations.
 const OVERHEAD_BYTES: usize = 1_024;
@@ -56,8 +56,8 @@ pub enum Kind {
     Notice,
     /// An immutable file with a content hash in its URL. Holds the media type.
     Asset(&'static str),
-    /// A static file requested with another release's content hash. This node sends its own version. Caches keep that
-    /// only briefly, because another node may run the other release and have the right file.
+    /// A static file whose URL has the content hash of another release. This node sends its own version of the file.
+    /// Caches keep the response only briefly, because another node may run that release and have the right file.
     AssetOfNow(&'static str),
 }
 
@@ -86,7 +86,7 @@ struct Variant {
     encoding: Encoding,
     body: ReadyBody,
     etag: HeaderValue,
-    /// The HTTP/1.1 heads for 200 and 304, without per-response headers and the final empty line.
+    /// The HTTP/1.1 response heads for 200 and 304. They omit the per-response headers and the final empty line.
     head_200: Bytes,
     head_304: Bytes,
 }
@@ -114,8 +114,9 @@ impl Page {
         Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY)
     }
 
-    /// For files that are compressed once per process. Builds the gzip variant at once. Brotli at its highest quality
-    /// is too slow for a request to wait for, so [`Self::compress`] adds it later.
+    /// Creates a page for a file that is compressed only once per process. The gzip variant is built immediately.
+    /// Brotli at its highest quality is too slow for a request to wait for, so [`Self::compress`] adds that variant
+    /// later.
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
         let page = Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY_MAX);
         page.gzip();
@@ -141,7 +142,8 @@ impl Page {
         self.brotli.get_or_init(pack).as_ref()
     }
 
-    /// The Brotli variant, built on demand. The highest quality is too slow for that, so it is `None` until prebuilt.
+    /// The Brotli variant, built on demand. A page that uses the highest quality is too slow to compress on demand, so
+    /// it returns `None` until `compress` has run.
     fn brotli_without_waiting(&self) -> Option<&Variant> {
         if self.brotli_quality == BROTLI_QUALITY_MAX { self.brotli.get()?.as_ref() } else { self.brotli() }
     }
@@ -162,7 +164,8 @@ impl Page {
         self.gzip.get().is_some() || self.brotli.get().is_some()
     }
 
-    /// Approximate memory use, in bytes. An encoding that is not made yet counts as a quarter of the page.
+    /// Approximate memory use, in bytes. An encoding that is not built yet is estimated at a quarter of the
+    /// uncompressed size.
     pub fn size(&self) -> usize {
         let size = |variant: &Variant| variant.body.size() + variant.head_200.len() + variant.head_304.len();
         let plain = size(&self.identity);
@@ -211,7 +214,8 @@ impl Page {
         response(StatusCode::OK, headers, variant.body.bytes().clone())
     }
 
-    /// Like [`Self::respond`], for the fast path. Returns the unterminated head and the body, which is empty for a 304.
+    /// Like [`Self::respond`], for the fast path. Returns the response head, without its final empty line, and the
+    /// body. For a 304 the body is empty.
     pub(crate) fn wire(&self, request: &ReadyRequest<'_>) -> (&Bytes, ReadyBody) {
         let variant = self.variant_in(request.values("accept-encoding"));
         let mut tags = request.values("if-none-match");
@@ -293,7 +297,7 @@ fn headers(kind: Kind, encoding: Encoding, etag: &HeaderValue) -> HeaderMap {
     headers
 }
 
-/// Serializes a response head for the public listener, without per-response headers and the final empty line.
+/// Serializes a response head for the public listener. Omits the per-response headers and the final empty line.
 fn head(status: &str, headers: &HeaderMap, length: Option<usize>) -> Bytes {
     let mut head = format!(
         "HTTP/1.1 {status}\r\naccess-control-allow-origin: *\r\naccess-control-expose-headers: *\r\n"

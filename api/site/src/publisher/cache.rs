@@ -83,8 +83,9 @@ impl Publisher {
         self.feeds.len()
     }
 
-    /// Subscribes to a region. Returns the log index of the initial state, when that state was last confirmed current,
-    /// and the subscription. `None` if the region does not exist or is outside the contest.
+    /// Subscribes to a region. Returns three values: the log index of the initial state, the time at which that state
+    /// was last confirmed to be current, and the subscription. `None` if the region does not exist or is outside the
+    /// contest.
     pub async fn follow(
         self: &Arc<Self>,
         contest: ContestId,

@@ -1,8 +1,10 @@
 //! Coordinates rendering on a cache miss. Concurrent requests for the same page share one rendering.
 //!
-//! A page is not cached if a publisher round started during its rendering: that round may have consumed a dirty mark
-//! for the page, which would then stay stale. Waiting requests (in total and per address) and concurrent renderings are
-//! limited, so a flood of misses does not slow cache hits and barely slows other clients' misses.
+//! A page is not cached if a publisher round started while the page was being rendered. That round may have consumed
+//! the page's dirty mark, so the cached page would stay stale.
+//!
+//! The number of waiting requests is limited, in total and per address, and so is the number of concurrent renderings.
+//! A flood of misses therefore does not slow cache hits, and barely slows the misses of other clients.
 
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
@@ -20,7 +22,7 @@ const RENDERERS_MAX: usize = 2;
 const WAITING_MAX: usize = 512;
 /// Maximum waiting requests per client address. Rendering takes milliseconds, so this suffices for a busy NAT.
 const WAITING_PER_ADDRESS_MAX: u32 = 64;
-/// Maximum paths in the negative cache, which each round clears.
+/// Maximum number of paths in the negative cache. Each round clears that cache.
 const MISSING_MAX: usize = 1_024;
 
 #[derive(Clone)]
@@ -76,7 +78,8 @@ impl Demand {
         self.pending.lock().round
     }
 
-    /// Returns the page at `path`, and calls `render` if needed. A wait counts against the limit of `address`.
+    /// Returns the page at `path`, and calls `render` if needed. A request that has to wait counts against the
+    /// per-address limit for `address`.
     pub(super) async fn get<F: Future<Output = RenderOutcome>>(
         &self,
         path: &str,
@@ -137,8 +140,9 @@ impl Demand {
     }
 }
 
-/// One request's handle on a shared rendering. On drop, it removes the shared cell if the cell has a result, so that
-/// later requests get no stale page. The last waiter also removes it, so that cancelled requests leak nothing.
+/// One request's handle on a shared rendering. Dropping the handle removes the shared cell from the map in two cases.
+/// If the cell has a result, removal keeps later requests from getting a stale page. If this is the last waiter,
+/// removal keeps cancelled requests from leaking the cell.
 struct Flight<'a> {
     demand: &'a Demand,
     path: &'a str,

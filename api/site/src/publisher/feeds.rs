@@ -23,8 +23,8 @@ const FOLLOWED_MAX: usize = 2_048;
 /// A region's state as an SSE event.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Event {
-    /// The log index of the last change to a form in the region. After a change to stations or names, it is the index
-    /// at which that change was detected.
+    /// The log index of the last change to a form in the region. If stations or names changed later, this is the log
+    /// index at which that change was detected.
     pub id: u64,
     /// Log index of the newest view that had this state.
     pub seen_at: u64,
@@ -97,7 +97,7 @@ impl Feeds {
     pub(super) fn follow(&self, key: Key, now: Event) -> Option<Follower> {
         let mut regions = self.followed.lock();
         if !regions.contains_key(&key) && regions.len() >= FOLLOWED_MAX {
-            // Drop regions without subscribers instead of waiting for the next round to do so.
+            // Drop regions without subscribers now, instead of leaving that to the next round.
             regions.retain(|_, sender| sender.receiver_count() > 0);
             if regions.len() >= FOLLOWED_MAX {
                 return None;

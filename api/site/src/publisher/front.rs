@@ -85,7 +85,8 @@ where
             let for_people = matches!(source, Source::Html(_));
             let path = request.uri().path();
             let demanded = publisher.demand.get(path, address, || render(&publisher, path, source)).await;
-            // Send the 404s from here too. The routes would repeat the lookup on the thread that serves cache hits.
+            // Answer 404s here too. If they were forwarded, the routes would repeat the lookup on the thread that
+            // serves cache hits.
             Ok(match demanded {
                 RenderOutcome::Page(cached) => publisher.answer(&cached.page, cached.moment, &request),
                 RenderOutcome::Missing if for_people => {

@@ -43,7 +43,7 @@ impl Marks {
                     let election = catalog.election_of(&contest).map(|election| election.summary().id);
                     [Some(contest), election].into_iter().flatten().map(move |subject| (region, subject))
                 });
-                // Collecting sorts once, which is cheaper than inserting each region.
+                // `collect` sorts all regions once, which is cheaper than inserting them one by one.
                 self.regions.append(&mut places.collect());
             }
         }

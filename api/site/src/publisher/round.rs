@@ -1,9 +1,11 @@
 //! One publisher round: turns dirty marks into the next cache snapshot.
 //!
-//! The marks are taken after the view is pinned, so they cover every change in the view. A change is marked just before
-//! it becomes visible, so the view may still lack a marked change. The next round therefore checks each mark again.
-//! Pages with changed results are rendered before those with only an outdated poll interval. If time runs out, the
-//! remaining pages keep reporting their old log index and wait for the next round.
+//! A round first pins a view and then takes the marks, so the marks cover every change in the view. However, a change
+//! is marked just before it becomes visible, so the view may not contain a marked change yet. The next round therefore
+//! checks each mark again.
+//!
+//! Pages whose results changed are rendered before pages that only have an outdated poll interval. If time runs out,
+//! the remaining pages keep reporting their old log index and wait for the next round.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -25,12 +27,12 @@ use crate::web::{Conditions, Subject, Target};
 
 /// Shortest time between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-/// Time budget of a round; remaining pages wait for the next one. A change that just misses a round becomes visible
-/// after that round, a pause and the next round: half a second in all.
+/// Time budget of a round; remaining pages wait for the next one. A change that arrives just after a round has started
+/// must wait for that round, a pause and the next round. It becomes visible after half a second in all.
 const ROUND_MAX: Duration = Duration::from_millis(100);
-/// The pause after a slow round, as a multiple of its duration. Keeps rendering below a quarter of one core.
+/// The pause after a slow round, as a multiple of the round's duration. It limits rendering to a quarter of one core.
 const REST_FACTOR: u32 = 3;
-/// Rounds for which a page is kept current after its last read: about a minute.
+/// Number of rounds for which a page is kept current after it was last requested: about a minute.
 const WARM_ROUNDS: u64 = 240;
 /// Maximum contests whose top pages are rendered even if no client requests them.
 const EAGER_CONTESTS_MAX: usize = 8;
@@ -118,7 +120,8 @@ fn run_round(
     let demanded = publisher.demand.begin_round();
     let view = publisher.queries.local()?;
     let dirty = publisher.queries.take_dirty();
-    // A change is marked before it becomes visible, so notify the watchers of master data in the next round too.
+    // A change is marked before it becomes visible, so the watchers of master data are notified twice: in the round
+    // that takes the mark, and in the next round.
     if dirty == DirtyPages::All || state.before.all {
         publisher.master_data.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -153,7 +156,8 @@ fn run_round(
     Ok(())
 }
 
-/// Lists the top pages: the home page, each ballot's total, and the provinces of national contests.
+/// Lists the top pages: the home page, the overall results of each ballot, and the province pages of stand-alone
+/// national contests.
 fn top(view: &dyn StateView) -> Result<Top, ReadError> {
     let mut top = Top::from([("/".into(), Source::Html(Target::Home))]);
     for ballot in ballots(view.catalog(), RegionCode::NATION).iter().take(EAGER_CONTESTS_MAX) {
@@ -231,7 +235,8 @@ impl Round<'_> {
         for path in &cold {
             pages.remove(path);
         }
-        // Within one urgency: the most popular pages first, then the most recently read, then the most outdated.
+        // Sort by urgency. Break ties by putting the most popular pages first, then the most recently read, then the
+        // most outdated.
         due.sort_unstable_by_key(|due| (due.urgency, Reverse(due.first), Reverse(due.read), due.index));
         let mut time = true;
         for (place, due) in due.into_iter().enumerate() {
@@ -240,8 +245,9 @@ impl Round<'_> {
             if time {
                 self.render(&mut pages, due)?;
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
-                // Record the last view for which the page was valid. That is the previous round's view if that round
-                // checked the page. For a page rendered on demand since, it is the view that it was rendered from.
+                // Record the last view for which the page was valid. If the previous round checked the page, that is
+                // the previous round's view. If the page was rendered on demand after that round, it is the view that
+                // the page was rendered from.
                 let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
                 cached.fall_behind(if checked { current.moment } else { cached.moment });
             }
@@ -277,7 +283,8 @@ impl Round<'_> {
     }
 
     fn changed(&self, cached: &CachedPage) -> Result<bool, ReadError> {
-        // When all pages are marked dirty, names may have changed. Versions do not track names, so compare log indexes.
+        // When all pages are marked dirty, names may have changed. A page's version does not change with a name, so
+        // compare log indexes instead.
         if self.marks.all || self.before.all {
             return Ok(cached.moment.index != self.view.index());
         }

@@ -43,7 +43,8 @@ pub(super) struct CachedPage {
     pub(super) moment: Moment,
     /// Round in which it was last read.
     read: AtomicU64,
-    /// The last view for which the page was valid. Set only if its data changed and no round had time to render it.
+    /// The last view for which the page was valid. Set only if the page's data changed and no round has had time to
+    /// render the page again.
     behind: OnceLock<Moment>,
 }
 
@@ -71,7 +72,8 @@ impl CachedPage {
         self.read.load(Ordering::Relaxed)
     }
 
-    /// Marks the page as stale. It stays valid for `snapshot_view` or its own view, whichever is newer.
+    /// Marks the page as stale. Its last valid view becomes the newer of `snapshot_view` and the view that it was
+    /// rendered from.
     pub(super) fn fall_behind(&self, snapshot_view: Moment) {
         self.behind.get_or_init(|| {
             if snapshot_view.index > self.moment.index { snapshot_view } else { self.moment }
@@ -97,7 +99,8 @@ pub(super) struct Snapshot {
     pub(super) bytes: usize,
     pub(super) round: u64,
     pub(super) node: HeaderValue,
-    /// The view for which all non-stale pages are valid. `index` is its log index as a header value.
+    /// `moment` identifies the view for which all pages are valid, except those marked stale. `index` is that view's
+    /// log index as a header value.
     pub(super) moment: Moment,
     pub(super) index: HeaderValue,
 }
@@ -115,8 +118,8 @@ impl Snapshot {
     }
 }
 
-/// Evicts the least recently read pages until the rest fit in `bytes_max`; pages for which `stays` is true go last.
-/// Returns the remaining size in bytes.
+/// Evicts the least recently read pages until the rest fit in `bytes_max`. Pages for which `stays` returns true are
+/// evicted last. Returns the remaining size in bytes.
 pub(super) fn shrink(pages: &mut Pages, stays: impl Fn(&str) -> bool, bytes_max: usize) -> usize {
     let mut bytes: usize = pages.values().map(|cached| cached.page.size()).sum();
     if bytes <= bytes_max {

@@ -45,7 +45,8 @@ impl Source {
         Some(Self::Json(ContestId::parse(contest)?, RegionCode::parse(region)?))
     }
 
-    /// Whether the query bypasses the cache by asking for a fresher read or a later page of a list.
+    /// Whether the query string bypasses the cache. It does if it asks for fresher data, or for a page of a list other
+    /// than the first.
     pub(super) fn bypasses_cache(self, query: Option<&str>) -> bool {
         let options: &[&str] = match self {
             Self::Json(..) => &["consistency", "min_index", "max_age_ms"],
@@ -85,7 +86,8 @@ impl Source {
         }
     }
 
-    /// Keeps only the conditions that this page shows, so that changes to the others do not invalidate it.
+    /// Keeps only the conditions that this page shows, so that a change to another condition does not invalidate the
+    /// page.
     pub(super) const fn relevant_conditions(self, conditions: Conditions) -> Conditions {
         let quiet = Conditions::quiet(0);
         match self {
@@ -176,7 +178,7 @@ fn json(
     Ok(Some(SourceOutput { subject, version: results.as_of.version, page }))
 }
 
-/// A counter of changes to the stored data of `subject`. An equal version means an unchanged page.
+/// A counter of changes to the stored data of `subject`. If the counter is unchanged, the page is unchanged too.
 pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, ReadError> {
     match subject {
         Subject::Nothing | Subject::MasterData => Ok(0),

@@ -21,7 +21,7 @@ const DATE_MS: u64 = 1_000;
 #[derive(Default)]
 struct Date {
     text: String,
-    /// When the value was formatted; it is valid for `lasts` from then.
+    /// When `text` was formatted. It stays valid for the duration `lasts` after that.
     since: Option<Duration>,
     lasts: Duration,
 }

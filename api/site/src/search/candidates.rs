@@ -14,7 +14,7 @@ use tally::region::RegionCode;
 use super::query::{WORDS_MAX, words};
 use api_contract::labels::party_name;
 
-/// A shorter query matches too many names to be of use.
+/// Minimum length of a query's longest word. Shorter words match too many names to be useful.
 const LETTERS_MIN: usize = 3;
 
 /// The names on all ballots.
@@ -48,7 +48,8 @@ impl Candidates {
         Self { version: catalog.version(), ballots: ballots.collect() }
     }
 
-    /// Finds options by name. Each query word must start a word of the name. Names that match whole words come first.
+    /// Finds options by name. Each query word must be a prefix of a word in the name. Names in which all query words
+    /// match as whole words come first.
     pub(super) fn find(&self, text: &str, limit: usize) -> Vec<OptionResult> {
         let mut query = words(text);
         query.truncate(WORDS_MAX);

@@ -26,7 +26,8 @@ pub(super) struct Gazetteer {
     pub(super) words: Lexicon,
     /// Whole names, joined into one word.
     pub(super) names: Lexicon,
-    /// Aliases, such as "jaksel". They must match exactly, because they are too similar for typo tolerance.
+    /// Aliases, such as "jaksel". A query must match an alias exactly, because aliases are too similar to each other to
+    /// allow typos.
     pub(super) aliases: Lexicon,
 }
 

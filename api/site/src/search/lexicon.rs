@@ -9,7 +9,7 @@
 
 const SIMILAR_MAX: usize = 64;
 const PREFIX_MATCHES_MAX: usize = 64;
-/// Minimum word lengths for tolerating two typos and one typo.
+/// A word needs at least 8 letters for two typos to be tolerated, and at least 4 letters for one typo.
 const TWO_ERRORS_FROM: usize = 8;
 const ONE_ERROR_FROM: usize = 4;
 
@@ -29,7 +29,8 @@ pub(super) struct Lexicon {
     /// Each word's start offset in `places`, plus a final end offset.
     starts: Vec<u32>,
     places: Vec<u32>,
-    /// Sorted pairs of a hash (of a word or one of its deletion variants) and the word's index.
+    /// Sorted pairs of a hash and a word's index. The hash is of the word itself, or of the word with one letter
+    /// deleted.
     deletes: Vec<(u32, u32)>,
 }
 
@@ -117,7 +118,8 @@ const fn errors_max(word: &str) -> u8 {
     }
 }
 
-/// Hashes of a word and, if it is long enough for typos, of each variant with one letter deleted. Words are ASCII.
+/// Returns the hash of a word. If the word is long enough to allow typos, also returns the hash of each variant with
+/// one letter deleted. Words are ASCII.
 fn deletion_hashes(word: &str) -> impl Iterator<Item = u32> {
     let letters = if errors_max(word) > 0 { word.len() } else { 0 };
     let whole = std::iter::once(hash_of(word));
@@ -128,7 +130,7 @@ pub(super) fn hash_of(word: &str) -> u32 {
     hash(word.as_bytes(), usize::MAX)
 }
 
-/// FNV-1a over a word without one of its letters.
+/// The FNV-1a hash of `word`, skipping the letter at position `left_out`.
 fn hash(word: &[u8], left_out: usize) -> u32 {
     const OFFSET: u32 = 0x811c_9dc5;
     const PRIME: u32 = 0x0100_0193;

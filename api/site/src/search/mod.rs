@@ -34,8 +34,9 @@ use tally::region::{Level, RegionCode, StationCode};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The pause between index rebuilds, as a multiple of the last build's duration and within the bounds below. Master
-/// data arrives in many batches, and a rebuild for each would starve the node's other work.
+/// The pause between index rebuilds, as a multiple of the last build's duration. The pause is clamped between
+/// `REST_MIN` and `REST_MAX`. Master data arrives in many batches, and a rebuild after each batch would starve the
+/// node's other work.
 const REST_FACTOR: u32 = 10;
 const REST_MIN: Duration = Duration::from_millis(100);
 const REST_MAX: Duration = Duration::from_secs(5);

@@ -6,7 +6,7 @@
 const QUERY_LETTERS_MAX: usize = 120;
 /// Words of a query beyond this limit are ignored.
 pub(super) const WORDS_MAX: usize = 8;
-/// Words that name a kind of region and are rarely part of its name.
+/// Words for a kind of region, such as "desa". They are rarely part of a region's name.
 const KINDS: [&str; 14] = [
     "desa",
     "di",
@@ -31,7 +31,7 @@ pub(super) fn words(text: &str) -> Vec<String> {
     for letter in text.chars().take(QUERY_LETTERS_MAX).flat_map(char::to_lowercase) {
         match plain(letter) {
             Some(letter) => word.push(letter),
-            // An apostrophe is within a word: "Ma'rang" and "Marang" are one name.
+            // An apostrophe does not split a word: "Ma'rang" and "Marang" are the same name.
             None if matches!(letter, '\'' | '\u{2019}' | '`' | '\u{2bc}') => {}
             // A combining accent.
             None if matches!(letter, '\u{300}'..='\u{36f}') => {}
@@ -62,18 +62,19 @@ const fn plain(letter: char) -> Option<char> {
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(super) struct Query {
-    /// The name words, in query order.
+    /// The words to match against names, in query order.
     pub(super) words: Vec<String>,
     /// Number of a station, from 1.
     pub(super) station: Option<u16>,
-    /// A code, digits only.
+    /// The region or station code, if the query is one. Digits only.
     pub(super) code: Option<String>,
     /// Whether the last word may be incomplete.
     pub(super) open: bool,
 }
 
 impl Query {
-    /// Parses a query: either a code, or names with an optional station number after "TPS" or at the end.
+    /// Parses a query. It is either a code, or region names with an optional station number. The number follows "TPS"
+    /// or ends the query.
     pub(super) fn read(text: &str) -> Self {
         let digits: String = text.chars().filter(|letter| !matches!(letter, ' ' | '.' | '-')).collect();
         let all_digits = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
@@ -101,7 +102,7 @@ impl Query {
     }
 }
 
-/// Takes the number of a station out of the words: what follows "tps", or a number at the end.
+/// Removes the station number from `words` and returns it. It is the number after "tps", or else a number at the end.
 fn take_station(words: &mut Vec<String>) -> Option<u16> {
     let number = |word: &str| word.parse().ok().filter(|number| (1..=999).contains(number));
     if let Some(place) = words.iter().position(|word| word == "tps" || word == "tpsln") {

@@ -58,7 +58,8 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     turns.into_iter().map(|(.., code)| code).collect()
 }
 
-/// For a query that ends in a number ("ramunia 2"): the regions whose whole name equals its last words, best first.
+/// For a query that ends in a number, such as "ramunia 2", returns the regions whose whole name equals the last words
+/// of the query, best first.
 pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<RegionCode> {
     let ends =
         (2..=JOINED_MAX).filter_map(|length| query.words.get(query.words.len().checked_sub(length)?..));

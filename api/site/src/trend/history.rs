@@ -1,6 +1,6 @@
-//! Reads the change feed into series, and saves them.
+//! Builds time series of results from the change feed, and saves them.
 //!
-//! Invariant: series from a file are served only after their sums match the state.
+//! Invariant: series loaded from a file are served only after their sums are found to match the state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use transparency::encoding::{put_varint, take, take_varint};
 
 use super::series::Series;
 
-/// Contests with more options have no series.
+/// A contest with more options than this gets no time series.
 const OPTIONS_MAX: usize = 64;
 /// Maximum number of series. A general election needs about 3,000.
 const SERIES_MAX: usize = 8_192;
@@ -34,7 +34,8 @@ fn contests(view: &dyn StateView) -> impl Iterator<Item = &Arc<Contest>> {
     parts.map(|part| &part.contest).chain(view.catalog().singles())
 }
 
-/// Hashes every input of the series except the feed. When the hash changes, the feed is read again from its start.
+/// Hashes everything that the series depend on, except the change feed. When the hash changes, the feed is read again
+/// from its start.
 fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
     let ledger = view.ledger()?;
     let mut hash = Sha256::new_with_prefix(ledger.cluster);
@@ -78,7 +79,7 @@ pub(crate) fn has_series(subject: &Contest, region: RegionCode) -> bool {
         && (region == whole || (whole.contains(region) && region.level() <= Level::Regency))
 }
 
-/// The contest with this ID, if it has a series in the region.
+/// The contest with this ID, if a series is kept for it in the region.
 pub fn find(
     view: &dyn StateView,
     (id, region): (ContestId, RegionCode),
@@ -87,7 +88,7 @@ pub fn find(
     Ok(contest.filter(|contest| subject(view, contest).id == id && has_series(contest, region)))
 }
 
-/// The station's form that was in the sums before this event, if any.
+/// The station's form that was counted in the sums before this event, if any.
 fn counted_before(view: &dyn StateView, entry: &ChangeEntry) -> Result<Option<Form>, ReadError> {
     if matches!(entry.event.kind, EventKind::Report | EventKind::Restoration | EventKind::Move) {
         return Ok(None);
@@ -132,7 +133,8 @@ impl History {
     /// series.
     pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
         let is_ahead = self.is_unconfirmed && self.index > view.index();
-        // After a crash, the state may lag behind the saved series. Keep the series until a leader confirms the state.
+        // After a crash, the state may lag behind the saved series. Do not discard the series before a leader has
+        // confirmed that the state is current.
         if is_ahead && view.confirmed().age_ms() < 0 {
             return Ok(());
         }
@@ -186,7 +188,8 @@ impl History {
     /// such a change.
     fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut last = None;
-        // A subject's first key names its top region. At `SERIES_MAX` that series may be missing, so skip the check.
+        // Keys are sorted, so a subject's first key holds its top region. Once `SERIES_MAX` is reached, the series for
+        // that region may be missing, so skip the check.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
                 && view
@@ -201,7 +204,8 @@ impl History {
 
     /// Whether the newest point of each series equals the stored sums of its region.
     pub(super) fn has_sums_of(&self, view: &dyn StateView) -> Result<bool, ReadError> {
-        // Votes are compared only if no option is disqualified: the stored sums include such votes, the series do not.
+        // Compare votes only if no option is disqualified: the stored sums include votes for disqualified options, but
+        // the series do not.
         let counts_all = contests(view).all(|contest| contest.status.disqualified.is_empty());
         let nonzero = |votes: &[u64]| -> Vec<_> {
             votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0).collect()

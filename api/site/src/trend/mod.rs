@@ -1,7 +1,7 @@
-//! Time series of the count, computed from the change feed.
+//! Time series of the vote count, computed from the change feed.
 //!
-//! Invariant: a series depends only on the feed up to the index that was read, so all nodes draw the same lines. The
-//! feed is never read on the path of a write.
+//! Invariant: a series depends only on the feed up to the index that was read, so all nodes draw the same charts. The
+//! write path never reads the feed.
 
 mod history;
 mod series;
@@ -51,7 +51,7 @@ impl Default for Trends {
 }
 
 impl Trends {
-    /// Loads the saved series, then follows the feed and saves them periodically. Call it once, before the first
+    /// Loads the saved series, then follows the feed and saves the series periodically. Call it once, before the first
     /// request.
     pub fn keep(
         self: Arc<Self>,
@@ -79,7 +79,8 @@ impl Trends {
             }
             let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
             let is_due = saved_at.is_none_or(|at| at.elapsed() >= SAVE_INTERVAL);
-            // While this task has the permit, no batch holds the lock, so this does not block.
+            // This task holds the `reader` permit, so no batch read holds the `history` lock and this call does not
+            // block.
             let bytes = (is_read && is_due).then(|| self.take_unsaved()).flatten();
             drop(reading);
             if let Some(bytes) = bytes {

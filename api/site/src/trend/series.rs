@@ -4,7 +4,7 @@ use tally::ids::LogTime;
 use tally::units::to_u64;
 use transparency::encoding::{put_varint, take_varint};
 
-/// When a series reaches this many points, half of them are dropped at even spacing.
+/// When a series reaches this many points, every second point is dropped.
 const POINTS_MAX: usize = 64;
 /// Limit for a count in the saved file. No election comes near it, and sums of such counts cannot overflow.
 const COUNT_MAX: u64 = 1 << 46;
@@ -48,7 +48,7 @@ pub(super) struct Series {
     points: Vec<Box<[u8]>>,
     pub(super) newest: Point,
     changes: u64,
-    /// How often the points were thinned out. Each time doubles the changes per point.
+    /// Number of times that the points were thinned out. Each thinning doubles the number of changes per point.
     halvings: u32,
 }
 

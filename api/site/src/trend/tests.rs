@@ -74,7 +74,8 @@ async fn series_file_is_reused_only_if_consistent_with_stored_totals() {
     damaged[70] ^= 1;
     let from_feed = [100, 210, 330];
     let cases = [
-        // This file has the right sums, but from forms in another order. A first point of 110 proves that it was used.
+        // This file has the right sums, but its forms arrived in another order. A first point of 110 proves that the
+        // file was used.
         (file_of(&country(&[110, 100])), [110, 210, 330]),
         (damaged, from_feed),
         (file_of(&country(&[110, 101])), from_feed),

@@ -59,8 +59,8 @@ pub(super) fn notices(
     Ok(notices)
 }
 
-/// A notice for each disqualified option, with the reason and the effect on its votes. For a whole election, only
-/// disqualified parties get a notice, not candidates.
+/// A notice for each disqualified option, with the reason and the effect on its votes. On the page of a whole election,
+/// disqualified parties get a notice but candidates do not.
 pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut texts = Vec::new();
     for (option, reason, to_party) in disqualified_options(contest) {
@@ -105,7 +105,7 @@ pub(super) fn withdrawal(station: &Station) -> Option<Notice> {
     Some(Notice { text: withdrawal_message(withdrawal).indonesian(), successor })
 }
 
-/// The label and explanation for the form of a withdrawn station.
+/// The state label and the explanation that are shown for a withdrawn station's form.
 pub(super) const fn withdrawn_state(withdrawal: Withdrawal) -> (&'static str, &'static str) {
     match withdrawal {
         Withdrawal::MovedTo(_) => ("Pindah", "Formulirnya dijumlahkan di kode yang baru."),

@@ -15,7 +15,7 @@ use super::frame::{Conditions, Frame};
 use super::labels;
 use super::navigation::{self, Step};
 
-/// Forms on one page.
+/// Maximum number of forms on one page.
 const LINES_MAX: usize = 50;
 
 #[derive(Template)]
@@ -44,7 +44,7 @@ struct Line {
     flags: Vec<(String, String)>,
 }
 
-/// Renders the list, starting after a station. `None` if the contest is not held in the region.
+/// Renders the list, starting after the station `after`. `None` if the contest is not held in the region.
 pub(super) fn render(
     view: &dyn StateView,
     contest: &Contest,

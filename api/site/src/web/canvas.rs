@@ -1,7 +1,7 @@
 //! Draws boxes and text into a PNG.
 //!
-//! Glyphs need only the basic floating-point operations, whose results are exact by IEEE 754. So all nodes make the same
-//! bytes.
+//! Drawing glyphs needs only basic floating-point operations, whose results IEEE 754 defines exactly. So all nodes
+//! produce the same bytes.
 #![expect(
     clippy::float_arithmetic,
     clippy::cast_possible_truncation,
@@ -71,7 +71,7 @@ impl Canvas {
         }
     }
 
-    /// Writes one line between `left` and `right`. An ellipsis ends a text that is too long.
+    /// Writes one line between `left` and `right`. Text that is too long is truncated with an ellipsis.
     pub(super) fn write(&mut self, (left, baseline, right): (u32, u32, u32), pen: Pen, text: &str) {
         let Ok(font) = FontRef::try_from_slice(pen.font) else { return };
         let font = font.as_scaled(f32::from(pen.size));

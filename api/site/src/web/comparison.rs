@@ -21,11 +21,12 @@ pub(super) struct ComparisonLine {
     pub(super) name: String,
     pub(super) votes: String,
     pub(super) share: String,
-    /// The current ballot number, share, and change in percentage points.
+    /// The contestant's ballot number and share in the current election, and the change in percentage points.
     pub(super) now: Option<(String, String, String)>,
 }
 
-/// Compares with the earlier result that is stored for the contest, or else for the contest's election.
+/// Compares with the earlier result stored for the contest. If there is none, uses the one stored for the contest's
+/// election.
 pub(super) fn read(
     view: &dyn StateView,
     contest: &Contest,

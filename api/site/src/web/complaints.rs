@@ -13,10 +13,10 @@ use super::datetime::{self, Zone};
 use super::number::omitted;
 use super::paper;
 
-/// Complaints shown; older ones are in the JSON.
+/// Maximum number of complaints shown. Older ones are in the JSON.
 const SHOWN_MAX: usize = 30;
 
-/// The JSON pointer suffix and the label of each box in a form line that counts men, women and their total.
+/// Some lines of the form have three boxes: men, women and total. These are each box's JSON pointer suffix and label.
 const PARTS: [(&str, &str); 3] = [("/male", "laki-laki"), ("/female", "perempuan"), ("/total", "jumlah")];
 
 /// A complaint on the page of its station.

@@ -1,6 +1,6 @@
 //! The API overview page: one line for each endpoint. On request, its script shows the whole OpenAPI document.
 //!
-//! It is generated from the same table as that document, and loads nothing from other hosts.
+//! The page is generated from the same table as the OpenAPI document, and loads nothing from other hosts.
 
 use std::sync::LazyLock;
 

@@ -40,7 +40,7 @@ pub async fn fallback(request: Request) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// The status for a page that failed to render. Always one that tells the client to retry.
+/// The HTTP status for a page that failed to render: 429 or 503, so that the client retries.
 pub(crate) fn refusal_status(problem: &Problem) -> StatusCode {
     if problem.code == Code::TooManyRequests {
         StatusCode::TOO_MANY_REQUESTS

@@ -23,7 +23,7 @@ use super::number::omitted;
 use super::options::COLUMNS_MAX;
 use super::{labels, paper};
 
-/// History entries shown; older ones are in the JSON.
+/// Maximum number of history entries shown. Older ones are in the JSON.
 const HISTORY_MAX: usize = 50;
 const UNKNOWN: &str = "\u{2013}";
 
@@ -46,7 +46,7 @@ pub(super) struct FormPage {
     state_class: &'static str,
     state_meaning: &'static str,
     partial: bool,
-    /// The label of the form's last irregular count, such as a recount.
+    /// If the votes were counted irregularly, as in a recount: the label for the last such count.
     count_kind: Option<&'static str>,
     flags: Vec<FlagLine>,
     form: Option<Paper>,

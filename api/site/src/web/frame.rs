@@ -49,7 +49,7 @@ pub(super) struct Frame {
     pub(super) title: String,
     /// Whether the data may be stale.
     pub(super) stale: bool,
-    /// The notice of a demo.
+    /// The notice that marks the site as a demo.
     pub(super) demo: Option<&'static str>,
     /// The poll interval, in milliseconds; 0 for static pages.
     pub(super) next_poll_ms: u32,
@@ -76,7 +76,7 @@ impl Frame {
         [late].into_iter().chain(warnings).chain([usual]).flatten().collect::<Vec<_>>().join(" ")
     }
 
-    /// A frame around a page about results.
+    /// Creates the layout data for a results page.
     pub(super) fn new(title: String, conditions: Conditions) -> Self {
         Self {
             title,

@@ -10,7 +10,7 @@ use super::options::{List, leaders};
 
 /// The region code of the votes abroad. They do not count as a province.
 pub(super) const ABROAD: &str = "99";
-/// For a ballot with many options, a full bar stands for a multiple of this many percent.
+/// For a ballot with many options, the scale of the bars is rounded up to a multiple of this percentage.
 const SCALE_STEP: u64 = 5;
 
 /// One sentence: `{leaders} {middle} {runner_up}{end}`.
@@ -34,7 +34,7 @@ pub(super) enum Goal {
 pub(super) struct Axis {
     /// The percentage that a whole bar stands for.
     pub(super) scale: u32,
-    /// The place of the line, as an SVG length.
+    /// The position of the majority or threshold line, as an SVG length.
     pub(super) line: Option<String>,
     /// Sentences that explain the line and the scale.
     pub(super) notes: Vec<String>,

@@ -54,7 +54,7 @@ struct LaporPage {
     station_address: String,
     action: String,
     form: Option<Paper>,
-    /// The value and label of each kind.
+    /// The value and label of each kind of complaint.
     kinds: [(&'static str, &'static str); 4],
     groups: Vec<BoxGroup>,
     state: ComplaintPageState,

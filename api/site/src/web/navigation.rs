@@ -37,7 +37,7 @@ pub(super) fn steps(
     Ok(steps)
 }
 
-/// The page of a region.
+/// The URL of a region's page.
 pub(super) fn region_address(contest: &Contest, region: RegionCode) -> String {
     format!("/{}/{region}", contest.id)
 }
@@ -48,7 +48,7 @@ pub(super) fn trend_address(view: &dyn StateView, contest: &Contest, region: Reg
     trend::has_series(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
 }
 
-/// The contest that a region's pages show unless the URL names one.
+/// The contest that a region's pages show if the URL specifies no contest.
 pub(super) fn default_contest(view: &dyn StateView, region: RegionCode) -> Option<&Contest> {
     let contests = view.catalog().contests_in(region).into_iter().map(AsRef::as_ref);
     contests.min_by_key(|contest: &&Contest| default_rank(contest.region(), &contest.kind))
@@ -62,7 +62,7 @@ pub(super) struct Choice {
     /// Whether it is the one shown.
     pub(super) current: bool,
     pub(super) contest: ContestId,
-    /// At a station: the state of its form.
+    /// On a station's page: the state of the station's form in this contest.
     pub(super) state: Option<&'static str>,
 }
 

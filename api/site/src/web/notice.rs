@@ -18,7 +18,8 @@ struct NoticePage<'a> {
     links: &'a [(String, String)],
 }
 
-/// `links` holds the URL and label of each alternative. Without any, the page links to the results.
+/// Renders a message page. `links` holds the URL and label of each alternative page. If it is empty, the page links to
+/// the results.
 pub(super) fn with_links(heading: &'static str, text: &'static str, links: &[(String, String)]) -> Bytes {
     let frame = Frame::new(format!("{heading} \u{2013} Rakit"), Conditions::quiet(0));
     let page = NoticePage { frame, heading, text, links };

@@ -8,7 +8,7 @@ use tally::contest::{Contest, ContestOption};
 use super::number::{Share, percent};
 use api_contract::labels::{OptionLabel, labels};
 
-/// Maximum options that get their own table column. With more, the page would not fit a screen.
+/// Maximum number of options that get their own table column. More columns would not fit on a screen.
 pub(super) const COLUMNS_MAX: usize = 6;
 
 pub(super) struct OptionLine {
@@ -23,7 +23,7 @@ pub(super) struct OptionLine {
     pub(super) percent: String,
     pub(super) length: String,
     pub(super) color: String,
-    /// The classes with which the style sheet orders the bars by votes.
+    /// CSS classes that encode this option's rank by votes. The style sheet uses them to order the bars.
     pub(super) rank: String,
     /// Votes cast for the party itself, not for one of its candidates.
     pub(super) own_votes: String,
@@ -59,7 +59,8 @@ pub(super) fn votes_at(totals: &Totals, position: usize) -> u64 {
     totals.counted().at(position)
 }
 
-/// The denominator of shares: all votes except disqualified ones. `valid` is not used because older feeds lack it.
+/// The denominator of vote shares: all votes except disqualified ones. The `valid` total is not used, because older
+/// feeds lack it.
 pub(super) fn votes_sum(totals: &Totals) -> u64 {
     totals.counted().sum()
 }

@@ -155,8 +155,8 @@ async fn receipt_page(
     receipt(pages, code.map_or_else(|_| "?".to_owned(), |Path(code)| code), request).await
 }
 
-/// Checks a receipt code. A mismatch must not be cached, because the form may still reach this node. So it is a 404,
-/// which proxies do not cache.
+/// Checks a receipt code. A mismatch returns 404, which proxies do not cache. It must not be cached, because the form
+/// may reach this node later.
 async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     let page = pages.walk(client_address(request.extensions()), move |view, conditions| {
         let page = ReceiptPage::of(view, &text, conditions)?;

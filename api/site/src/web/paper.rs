@@ -2,7 +2,7 @@
 //!
 //! Each fixed box is defined once here, for both the public pages and the back office.
 
-/// Lines with men, women and a total: section, pointer, label.
+/// The form lines that have boxes for men, women and a total. Each entry is (section, pointer, label).
 pub const PEOPLE: [(&str, &str, &str); 6] = [
     (VOTERS, "/registered", "A. Jumlah pemilih dalam DPT"),
     (VOTERS, "/turnout/dpt", "B.1. Pengguna hak pilih dalam DPT"),

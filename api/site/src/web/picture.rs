@@ -15,7 +15,7 @@ const HEIGHT: u32 = 378;
 const MARGIN: u32 = 28;
 const RIGHT: u32 = WIDTH - MARGIN;
 const BAR_WIDTH: u32 = RIGHT - MARGIN;
-/// Where the names of options end and their shares begin.
+/// The x coordinate that separates the options' names from their vote shares.
 const SHARE_LEFT: u32 = RIGHT - 130;
 const HEADER_HEIGHT: u32 = 84;
 const FOOTER_TOP: u32 = HEIGHT - 62;

@@ -1,7 +1,7 @@
 //! "Periksa sendiri": the proof that a station's form is in the transparency log and in the totals.
 //!
-//! Checkpoints change every second, so this page is rendered on request, apart from the station's cached page. It
-//! embeds the proof files, and `periksa.js` compares them with the numbers that the page shows.
+//! Checkpoints change every second, so this page is rendered on request and is separate from the station's cached page.
+//! It embeds the proof files, and `periksa.js` compares them with the numbers that the page shows.
 
 use api_contract::ballot::ballot;
 use api_contract::dto::text::{grouped, station_name};
@@ -47,7 +47,7 @@ struct Proof {
     form: Paper,
     /// The options' identifiers in ballot order, separated by spaces.
     options: String,
-    /// Each option's position among a form's votes, in the same order.
+    /// Each option's index in a form's votes, in the same order as `options`.
     positions: String,
     revision: u32,
     digest: String,
@@ -60,7 +60,7 @@ struct Proof {
     seal: Seal,
     totals: Result<TotalsChain, &'static str>,
     file: String,
-    /// The proof of the entry that names the photos.
+    /// The proof of the log entry that lists the form's photos.
     photos_file: Option<String>,
 }
 
@@ -74,7 +74,8 @@ struct TotalsChain {
 struct TotalsStep {
     level: &'static str,
     name: String,
-    /// Reported forms, valid votes, then each option's votes if there are few options. `periksa.js` needs this order.
+    /// The number of reported forms, then valid votes, then each option's votes if there are few options. `periksa.js`
+    /// needs this order.
     numbers: Vec<(String, String)>,
 }
 
@@ -139,7 +140,7 @@ fn proof(
     }))
 }
 
-/// The proof of an entry that names the form's photos.
+/// The proof of the last log entry that lists the form's photos.
 fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>, ReadError> {
     let photos = api_reads::stations::photos(events);
     let Some(event) = events.iter().rfind(|event| !photos.is_empty() && event.attachments == photos) else {

@@ -1,6 +1,6 @@
-//! The page `/b/CODE`: whether a station has the revision that an SMS receipt names.
+//! The page `/b/CODE`. It checks whether a station has the form revision given in an SMS receipt.
 //!
-//! The code names no contest, so every ballot of the station is compared.
+//! The receipt code does not identify a contest, so it is compared with the station's forms in every contest.
 
 use api_contract::dto::text::station_name;
 use api_reads::ports::{ReadError, StateView};

@@ -31,7 +31,8 @@ use super::{labels, preview, seats};
 use api_contract::labels::labels;
 use api_contract::limits::WORKBOOK_STATIONS_MAX;
 
-/// Maximum constituencies listed; the DPR has 84. A region with more lists none, so visitors pick a smaller region.
+/// Maximum number of constituencies listed; the DPR has 84. If a region has more, its page lists none, and visitors
+/// must pick a smaller region.
 const CONSTITUENCIES_MAX: usize = 100;
 
 #[derive(Template)]
@@ -126,7 +127,7 @@ pub(super) fn render(
     let long_ballot = contest.options.len() > COLUMNS_MAX;
     let axis = headline::axis(&lists, &page, goal(view, contest, code)?, long_ballot);
     let (options, progress) = (options::lines(&lists, &page.totals, axis.scale), progress(&page.progress));
-    // A region may have several constituencies. The result of one must not look like that of the whole region.
+    // A region may have several constituencies. One constituency's result must not look like the whole region's result.
     let whole = elections::covering(view, contest, code);
     let partial = parts.is_none() && whole.id != contest.id;
     if !partial {
@@ -216,7 +217,7 @@ fn frame(
     })
 }
 
-/// The amendments of the region and, on the page of the whole contest, those of the contest.
+/// The region's amendments. A page that covers the whole contest also gets the contest's amendments.
 fn history(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Vec<Entry>, ReadError> {
     let whole = code.contains(contest.region()).then_some(Subject::Contest(contest.id));
     let subjects: Vec<Subject> = whole.into_iter().chain([Subject::Region(code)]).collect();

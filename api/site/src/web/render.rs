@@ -18,7 +18,7 @@ use super::{about, anomalies, form, notice, picture, region, seats, sharing};
 pub enum Subject {
     /// No particular data, for example while no contest is defined.
     Nothing,
-    /// Regions, stations and contests; no form.
+    /// Depends on regions, stations and contests, but not on any form.
     MasterData,
     Region(ContestId, RegionCode),
     Form(ContestId, StationCode),

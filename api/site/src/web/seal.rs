@@ -9,7 +9,8 @@ use transparency::{reader, witnesses};
 
 use super::datetime::{self, Zone};
 
-/// Shown instead of a proof until the feature level enables the transparency log and its first checkpoint exists.
+/// Shown instead of a proof if the feature level does not enable the transparency log yet, or if the log has no
+/// checkpoint yet.
 pub(super) const NO_LOG: &str = "Penyelenggara belum menerbitkan catatan publik di situs ini. Angka, foto, dan riwayat \
     tiap formulir tetap dapat dibaca di halaman TPS.";
 
@@ -22,7 +23,7 @@ pub(super) struct Seal {
     pub(super) signers: usize,
     pub(super) nodes: usize,
     pub(super) quorum: usize,
-    /// Each registered witness, and the minute up to which it has cosigned.
+    /// Each registered witness, with the time (to the minute) up to which it has cosigned the log.
     pub(super) witnesses: Vec<(String, Option<String>)>,
     pub(super) agreeing: usize,
     pub(super) agreed_until: Option<String>,

@@ -32,7 +32,7 @@ impl EmbedPage {
 pub(super) struct ScreenPage {
     frame: Frame,
     region: RegionPage,
-    /// Options that did not fit.
+    /// Number of options that did not fit on the screen.
     others: usize,
 }
 

@@ -1,6 +1,6 @@
-//! Placeholder pages for the static export, replacing those that need a running node.
+//! Placeholder pages for the static export. They replace the pages that need a running node.
 //!
-//! Each explains why the page is missing and links to alternatives. It needs only static files.
+//! Each placeholder explains why the page is missing and links to alternatives. A placeholder needs only static files.
 
 use bytes::Bytes;
 

@@ -39,7 +39,8 @@ impl File {
 
     async fn respond(&'static self, request: Request) -> Response {
         let (head, _) = request.into_parts();
-        // Unpack in a spawned task, which survives a disconnect. Otherwise each cancelled request would restart it.
+        // Unpack in a spawned task, which survives a client disconnect. Otherwise unpacking would restart after each
+        // cancelled request.
         let unpack =
             move || async move { tokio::task::spawn_blocking(move || self.unpack()).await.ok().flatten() };
         let page = match self.page.get() {

@@ -13,11 +13,11 @@ pub(crate) const AFTER: &str = "sesudah";
 /// A page rendered from the election state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Target {
-    /// `/`: the first contest as a whole.
+    /// `/`: the overall result of the default contest.
     Home,
     /// `/{contest}/{region}`.
     Region(ContestId, RegionCode),
-    /// `/tps/{station}`: the station's form in the first contest that is held there.
+    /// `/tps/{station}`: the station's form in the default contest of its village.
     Station(StationCode),
     /// `/tps/{station}/{contest}`.
     Form(StationCode, ContestId),

@@ -37,7 +37,7 @@ fn complaint_page(country: &Country, form: &str) -> Option<String> {
     lapor::page(&*view, &contest, StationCode::parse(station)?, said, Conditions::quiet(0)).unwrap()
 }
 
-/// The visible text: tags become one space each.
+/// The visible text of a page, with each tag replaced by one space.
 fn text(html: &str) -> String {
     let parts = html.split('<').map(|part| part.split_once('>').map_or(part, |(_, text)| text));
     parts.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ")

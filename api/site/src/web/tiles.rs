@@ -13,10 +13,11 @@ use super::headline::ABROAD;
 use super::number::{Share, percent};
 use super::options::{List, leaders};
 
-/// Side of a square and of its visible part, in SVG units.
+/// The side length of a square, and that of its visible part, in SVG units.
 const SIDE: u32 = 48;
 const INNER: u64 = 46;
-/// The column range and row count of the western and the eastern half. Phones stack the halves, so names stay legible.
+/// The column range and number of rows of the map's western and eastern halves. On phones the halves are stacked, so
+/// that names stay legible.
 const HALVES: [(Range<u32>, u32); 2] = [(0..7, 7), (7..13, 6)];
 /// Maximum letters per line of a province's name. A longer line is squeezed to fit the square.
 const LETTERS_MAX: usize = 7;
@@ -86,7 +87,8 @@ pub(super) struct Tile {
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,
-    /// The share of stations that reported: as the height of the tile's filled part, and in whole percent.
+    /// The share of stations that reported. `filled` is the height of the tile's filled part, and `progress` is the
+    /// share in whole percent.
     pub(super) filled: u64,
     pub(super) progress: u64,
     /// The leading contestant's ballot number, or a word for a tie.

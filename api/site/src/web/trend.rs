@@ -173,7 +173,8 @@ fn length(place: i64) -> String {
     format!("{}.{:02}%", place / 100, place % 100)
 }
 
-/// Draws labelled values, in hundredths of a percent, over time. The axis always includes zero.
+/// Draws a chart of values over time, one line per element of `lines`. Values are in hundredths of a percent. The value
+/// axis always includes zero.
 fn chart(heading: String, points: &[Point], lines: Vec<(Option<&Contender>, Vec<i64>)>) -> Chart {
     let values = || lines.iter().flat_map(|(_, values)| values).copied();
     let (least, most) = (values().fold(0, i64::min), values().fold(1, i64::max));

@@ -162,7 +162,8 @@ fn every_rejection_text_fits_in_one_sms() {
         Rejection::Rules((7..=14).filter_map(RuleId::new).collect()),
         Rejection::Locked,
     ] {
-        // A text that is too long for one SMS is replaced by a short fallback. The length check detects that.
+        // A reply that is too long for one SMS is replaced by a short fallback. Requiring more than 60 characters
+        // detects that fallback.
         assert!(is_one_message(&rejection.text()) && rejection.text().len() > 60, "{rejection:?}");
     }
     assert!(is_one_message(&parts_missing(&[1, 2, 3], 4)));

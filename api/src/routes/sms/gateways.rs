@@ -26,10 +26,11 @@ use crate::auth::Caller;
 use crate::routes::accounts::may_list;
 use crate::routes::{HandlerState, json, precheck};
 
-/// Maximum number of gateways whose reports a node keeps. A further gateway evicts the oldest report.
+/// Maximum number of gateways whose reports a node keeps. At the limit, a report from a new gateway evicts the oldest
+/// report.
 const GATEWAYS_MAX: usize = 64;
 
-/// The last report of each gateway with its time, by the name of its account.
+/// The last report of each gateway and the time of that report, keyed by the gateway's account name.
 #[derive(Default)]
 pub(in crate::routes) struct Reports(Mutex<BTreeMap<String, (LogTime, GatewayReport)>>);
 

@@ -1,7 +1,7 @@
-//! Forms by SMS: the entry app's secret, and the messages that a gateway forwards.
+//! Form submission by SMS: issues the entry app's secret, and handles the messages that a gateway forwards.
 //!
 //! Invariant: a gateway's credentials never authenticate a form. Only the officer's MAC or code does, and the form is
-//! written as that officer.
+//! stored under that officer's account.
 
 pub(super) mod gateways;
 mod reading;
@@ -54,7 +54,7 @@ impl SmsState {
     }
 }
 
-/// Why a message gives no receipt.
+/// Why an SMS message did not result in a receipt.
 enum MessageError {
     /// A final answer for the sender.
     Rejected(Rejection, Option<StationCode>),

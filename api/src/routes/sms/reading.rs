@@ -120,7 +120,8 @@ impl Reader<'_> {
         Ok(write)
     }
 
-    /// Counts a message of an account in `table`. Fails with 429 if the current window already has `count_max`.
+    /// Adds one to an account's message count in `table`. Fails with 429 if the count for the current window has
+    /// already reached `count_max`.
     fn count(
         &self,
         table: &Mutex<Windows>,
@@ -149,8 +150,8 @@ impl Reader<'_> {
         )
     }
 
-    /// The account, if `code` is its printed code. The rate limit also blocks correct codes; otherwise it would not
-    /// stop guessing.
+    /// Returns the account if `code` matches its printed SMS code. The rate limit also blocks correct codes; otherwise
+    /// it would not stop guessing.
     fn account_with(&self, id: AccountId, code: &str) -> Result<Account, MessageError> {
         let account = self.view.account(id)?.filter(|account| sms::secret::is_code_of(account, code));
         let (of_sender, of_all) = ((&self.sms.senders, self.sender), (&self.sms.rates, "wrong"));
@@ -200,7 +201,8 @@ impl Reader<'_> {
         }
         match contests.as_slice() {
             [contest] => Ok(Arc::clone(contest)),
-            // This kind of ballot exists here, but gives no single contest. Typing a keyword cannot help: suggest none.
+            // The station has this kind of ballot, but it does not resolve to exactly one contest. Typing a ballot
+            // keyword cannot help, so suggest none.
             _ if ballot_word(kind).is_some_and(|word| words.contains(&word)) => {
                 Err(Rejection::Ballot(Vec::new()))
             }

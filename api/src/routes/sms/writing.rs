@@ -1,7 +1,8 @@
 //! Stores an officer's write that came by SMS, and builds the reply.
 //!
-//! Invariant: a message replaces only the revision that it names. If the next revision has the same form as the
-//! message, the message is a duplicate. It then gets that revision's receipt, however late it arrives.
+//! Invariant: a message replaces only the revision that it specifies. If the revision after that one already holds the
+//! message's form, the message is a duplicate. A duplicate gets the receipt of the matching revision, however late it
+//! arrives.
 
 use std::sync::Arc;
 
@@ -61,8 +62,8 @@ impl SmsWrite {
         }
     }
 
-    /// Decides the write from `view` if possible. Returns the result if the write is already stored, an error if it
-    /// cannot be stored, and `None` if it must be proposed.
+    /// Determines the write's outcome from `view` alone, if possible. Returns the result if the write is already
+    /// stored, an error if it cannot be stored, and `None` if it must be proposed.
     fn settled(&self, view: &dyn StateView) -> Result<Option<SmsResult>, MessageError> {
         let (contest, rejected) = (self.contest.id, MessageError::at(self.station));
         if self.submission.count_kind == CountKind::Rehearsal

@@ -10,7 +10,7 @@ use crate::world::{Reply, raw};
 pub(super) struct Browser<'w> {
     officer: &'w Router,
     pub(super) cookies: BTreeMap<String, String>,
-    /// Headers that it sends with every request.
+    /// Headers that the browser sends with every request.
     pub(super) headers: Vec<(&'static str, &'static str)>,
 }
 
@@ -57,7 +57,7 @@ impl<'w> Browser<'w> {
         self.request("POST", path, "application/x-www-form-urlencoded", body).await
     }
 
-    /// The hidden fields of the page's form that has this `action` and contains `mark`.
+    /// Finds the form in `page` that has this `action` and contains `mark`, and returns its hidden fields.
     pub(super) fn hidden(page: &str, action: &str, mark: &str) -> Vec<(String, String)> {
         let forms = page.split("<form ").skip(1).map(|form| form.split("</form>").next().unwrap());
         let form = forms

@@ -1,4 +1,5 @@
-//! The back office shows queue sizes, finds places by name, offers only steps that succeed, and pages the audit log.
+//! The back office shows queue sizes, finds places by name, offers only steps that would succeed, and paginates the
+//! audit log.
 
 use serde_json::json;
 

@@ -279,7 +279,7 @@ async fn invalid_query_or_failed_read_shows_an_error() {
     assert_eq!(none.status, 404);
     // A failed read must not be shown as an empty result.
     *world.node.read_fault.lock().unwrap() = Some(api_reads::ports::ReadError::NoLeader);
-    // The back office retries for seconds first.
+    // The back office retries for several seconds before it fails, so use virtual time.
     tokio::time::pause();
     assert_eq!(auditor.get("/meja/").await.status, 503);
 }

@@ -26,7 +26,7 @@ fn rejection(second: u32, sender: &str, station: Option<&str>, text: &str) -> Va
            "answer": "DITOLAK. Jumlahnya berbeda.", "station": station})
 }
 
-/// The secrets of a page, in order.
+/// The secrets shown on a page, in order.
 fn secrets(page: &str) -> Vec<&str> {
     page.split("<p class=\"secret\"><code>").skip(1).filter_map(|rest| rest.split('<').next()).collect()
 }

@@ -1,6 +1,7 @@
-//! The transparency log: all signed checkpoints form one history, and that history has every acknowledged revision.
+//! The transparency log: all signed checkpoints are consistent with one history, which contains every acknowledged
+//! revision.
 //!
-//! Invariant: a checkpoint counts only if a majority of the key list that it names has signed it.
+//! Invariant: each checkpoint refers to a key list, and is valid only if a majority of those keys have signed it.
 
 #[cfg(test)]
 mod tests;
@@ -57,13 +58,14 @@ pub struct Source {
 pub struct Checkpoints {
     /// Roots by origin and size.
     roots: BTreeMap<String, BTreeMap<u64, Hash>>,
-    /// The last log index and size of each source and origin.
+    /// The log index and tree size of the last checkpoint served, by source and origin.
     last: BTreeMap<(Source, String), (u64, u64)>,
 }
 
 impl Checkpoints {
     /// Records and checks a checkpoint. It needs a quorum of signatures, and the same root as every earlier checkpoint
-    /// of its origin and size. Its index and size must not be below those that `source` served last.
+    /// with the same origin and size. Its index and size must not be lower than in the previous checkpoint from
+    /// `source`.
     pub fn saw(&mut self, source: Source, signed: &SignedCheckpoint, keys: &KeyList) -> Option<Violation> {
         let Source { node, path, .. } = source;
         let Statement { origin, head: TreeHead { size, root }, index, .. } = &signed.statement;
@@ -98,8 +100,9 @@ impl Checkpoints {
         self.roots.get(origin).and_then(BTreeMap::last_key_value).map_or(0, |(size, _)| *size)
     }
 
-    /// Checks the first checkpoint after a restore or recovery. Its origin must be new. Its `previous` field must name
-    /// a recorded origin and the tree head of `kept`, the entries that remain of that old log.
+    /// Checks the first checkpoint after a restore or recovery. Its origin must be new. Its `previous` field must
+    /// contain the recorded origin of the old log, and the tree head of `kept`. `kept` lists the old log's entries that
+    /// survived.
     pub fn check_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Violation> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {

@@ -10,11 +10,11 @@ pub type LargeChangeRule = fn(u64, u64) -> bool;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Role {
-    /// Reports and corrects.
+    /// Submits and corrects forms.
     Officer,
     /// Enters second readings.
     Reviewer,
-    /// Holds, releases, approves, certifies.
+    /// Puts forms on hold, and releases, approves and certifies them.
     Certifier,
     /// Has the rights of all other roles.
     Chief,
@@ -283,8 +283,8 @@ mod tests {
         assert_eq!(through(&[report(), reads(2, 1, 11)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 12)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 10)]), Ok("reviewed"));
-        // The third reading confirms the second. The second reader thus becomes the author, and may not review the
-        // form.
+        // The third reading matches the second reading. The second reader therefore becomes the form's author, and may
+        // not review it.
         let decided = [report(), reads(2, 1, 11), reads(3, 1, 11)];
         assert_eq!(through(&decided), Ok("reviewed"));
         assert_eq!(through(&[&decided[..], &[reads(2, 2, 11)]].concat()), Err(Refusal::SamePerson));

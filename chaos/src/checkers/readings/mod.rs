@@ -129,7 +129,7 @@ impl MatchedHistory {
         (shown != should).then(|| format!("the form is shown as {shown:?}, its steps make {should:?}"))
     }
 
-    /// Checks that a step that ended before another was requested comes first in the history.
+    /// Checks real-time order: if step A ended before step B was requested, A must precede B in the history.
     fn order(&self, steps: &[Step]) -> Option<Violation> {
         let mut latest: Option<&Step> = None;
         for step in self.taken.iter().filter_map(|at| steps.get(*at)) {
@@ -145,7 +145,7 @@ impl MatchedHistory {
         None
     }
 
-    /// Finds a refusal that no state of the form during the request explains.
+    /// Returns a violation unless the refusal is correct for some state that the form had during the request.
     fn refused(
         &self,
         steps: &[Step],
@@ -179,7 +179,8 @@ impl MatchedHistory {
     }
 }
 
-/// Whether `step` was acknowledged with the log index of `entry`, and can cause an event of that kind.
+/// Whether `step` was acknowledged with the log index of `entry`, and its action can cause the kind of event in
+/// `entry`.
 fn is_acknowledged_as(step: &Step, entry: &Entry) -> bool {
     let kinds: &[&str] = match step.asked.action {
         FormAction::Write { .. } => &["report", "correction"],

@@ -150,7 +150,7 @@ fn refusal_must_be_justified_by_the_form_state_during_the_request() {
 #[test]
 fn log_order_must_respect_real_time() {
     let (mut steps, shown) = certified();
-    // A reading that ended before the report was called.
+    // The reading ends before the form's first report is sent, yet follows that report in the history.
     steps[1].called_us = 1;
     steps[1].ended_us = 2;
     assert!(check(&steps, &shown, never).unwrap().contains("stands before"));

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Violation;
 
-/// Digits of the digest in a receipt code.
+/// Number of digest digits in a receipt code.
 const RECEIPT_DIGITS: usize = 12;
 
 /// One revision of a station's form in one contest.
@@ -117,7 +117,7 @@ pub struct SmsHistory {
     pub totals: Vec<RegionTotals>,
 }
 
-/// The code with which an answer confirms a revision.
+/// The receipt code that an SMS answer uses to confirm a revision.
 pub fn receipt_code(id: &RevisionId, digest: &str) -> String {
     let digits: String = digest.chars().take(RECEIPT_DIGITS).collect();
     format!("{}-{}-{}", id.station, id.revision, digits.to_uppercase())
@@ -215,7 +215,7 @@ impl SmsHistory {
         }
     }
 
-    /// A receipt names a stored revision that its recipient sent.
+    /// Checks that each receipt is for a stored revision, and went to the phone that sent that revision.
     fn check_receipts(&self, stored: &Revisions<'_>, findings: &mut Findings) {
         let is_stored = |form: &&SentForm| stored.get(&form.id).is_some_and(|it| it.digest == form.digest);
         let forms = self.forms.iter().filter(|form| !form.forged).filter(is_stored);

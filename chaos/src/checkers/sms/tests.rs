@@ -18,7 +18,8 @@ fn answer(recipient: u64, text: &str) -> SmsAnswer {
     SmsAnswer { gateway: 0, recipient, text: text.to_owned() }
 }
 
-/// A form in two parts, a correction that overtakes it and is sent again, a forgery, and a stranger's two texts.
+/// A valid history. It has a two-part form, a correction that arrives before the form is complete and is resent, a
+/// forged form, and two texts from a stranger.
 fn history() -> SmsHistory {
     let sent = |revision, digest: &str, parts, sender| SentForm {
         id: id(revision),

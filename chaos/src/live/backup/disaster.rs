@@ -29,7 +29,8 @@ pub(in crate::live) async fn inject(
     Ok(survivor)
 }
 
-/// Runs `rakit recover plan` and `apply` on the survivor, and checks that the loss is the announced one.
+/// Runs `rakit recover plan` and `apply` on the survivor, and checks that exactly the writes that the plan announced as
+/// lost are gone.
 pub(super) async fn recover(
     fleet: &mut Fleet,
     survivor: usize,

@@ -7,8 +7,8 @@ use crate::live::{RunError, checks, country, log_checks, violation};
 /// Distance between the first indexes of consecutive epochs.
 const EPOCH_DISTANCE: u64 = 1_000_000_000;
 
-/// Checks that a restored or recovered cluster has exactly the writes up to `index`, and gives new writes much higher
-/// indexes. Returns the number of writes that it kept.
+/// Checks that a restored or recovered cluster has exactly the writes up to `index`, and that new writes get indexes in
+/// a later epoch. Returns the number of writes that the cluster kept.
 pub(super) async fn check(fleet: &Fleet, record: &Record, index: u64) -> Result<u64, RunError> {
     let officers = fleet.officers(0);
     sign_in(&officers).await?;

@@ -19,7 +19,7 @@ pub use report::Report;
 /// The arguments of `backup`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Writes before the backup, before the first kill, and before the last two kills
+    /// Number of writes to await before each step: the backup, the first kill, and the last two kills
     #[arg(long, value_name = "N", default_value_t = 2_000)]
     pub writes: u64,
     #[command(flatten)]

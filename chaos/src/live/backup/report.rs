@@ -11,7 +11,8 @@ pub struct Report {
     pub(super) hashes: u32,
     /// Writes up to the backup's index. The restored cluster has exactly these.
     pub(super) restored: u64,
-    /// The last index that the recovery plan keeps. `kept` and `lost` count the writes up to and after this index.
+    /// The last index that the recovery plan keeps. `kept` is the number of writes up to this index, and `lost` the
+    /// number after it.
     pub(super) kept_through: u64,
     pub(super) kept: u64,
     pub(super) lost: u64,

@@ -1,7 +1,8 @@
 //! Backs up a running cluster, verifies the backup and restores it as a new cluster.
 //!
-//! Invariant: the state hash is compared three times: by the backup's own verification, with the nodes that still have
-//! a hash for that index, and with a backup of the restored cluster.
+//! Invariant: the backup is checked in three ways. It must pass its own verification. Its state hash must match that of
+//! each node that still has a hash for the backup's index. Its content hash must match that of a backup of the restored
+//! cluster.
 
 use std::path::PathBuf;
 

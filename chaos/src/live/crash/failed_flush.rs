@@ -1,4 +1,5 @@
-//! A transient disk error: a flush fails, the node restarts on the same mount, and later on a new one.
+//! A transient disk error: a flush fails, and the node restarts twice, first on the same mount and then after a
+//! remount.
 //!
 //! Invariant: the failed flush covers several pages, and the leader needs this node for a majority. If the restarted
 //! node mistook its page cache for durable data, it would acknowledge forms that only the leader's disk holds.
@@ -14,7 +15,8 @@ use crate::live::officers::{OFFICERS, first_own};
 use crate::live::runner::Stage;
 use crate::live::{RunError, batches, harness, violation};
 
-/// Makes a follower's flush fail, and returns its position once all nodes are up again. Call while no officer writes.
+/// Makes a follower's flush fail. Returns that follower's position once all nodes are up again. Call only while writes
+/// are stopped.
 pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let Stage { fleet, officers, record, say, .. } = stage;
     wait_for_segments(fleet).await?;
@@ -50,13 +52,13 @@ async fn wait_for_segments(fleet: &Fleet) -> Result<(), RunError> {
     Ok(())
 }
 
-/// Waits until the node has ended, repairs its disk and starts it at once. Returns how it ended.
+/// Waits until the node has exited, repairs its disk and restarts the node at once. Returns the exit status.
 async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) -> Result<String, RunError> {
     let end = poll(PATIENCE, async || fleet.how_ended(target)).await;
     fleet.disk(target)?.set_failing(false).map_err(harness)?;
     let end = end.ok_or_else(|| violation("a node runs on after a failed flush"))?;
     if let Err(error) = fleet.start(&[target]).await {
-        // ext4 may have lost its journal, or refuse to read the file, until the next mount.
+        // The start may fail until a remount: ext4 may have lost its journal, or may refuse to read the file.
         let refusal = fleet.last_lines(target, 1);
         if !["Input/output error", "Read-only file system"].iter().any(|error| refusal.contains(error)) {
             return Err(error);

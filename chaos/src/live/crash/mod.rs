@@ -1,7 +1,7 @@
 //! The `crash` scenario: kills and power losses under load must not lose any acknowledged write.
 //!
-//! Invariant: each round ends with all nodes up, writes stopped and every changed station checked on
-//! every node. The report lists skipped rounds.
+//! Invariant: each round ends with all nodes up, writes stopped and every changed station checked on every node. If
+//! faults were skipped, the report gives the reason.
 
 mod failed_flush;
 mod report;
@@ -22,17 +22,17 @@ use crate::rng::Rng;
 
 pub use self::report::Report;
 
-/// Writes acknowledged in a round before its fault: a minimum, plus a random number more.
+/// A round waits for `BEFORE_MIN` acknowledged writes, plus a random number below `BEFORE_MORE`, before its fault.
 const BEFORE_MIN: u64 = 20;
 const BEFORE_MORE: u64 = 60;
-/// Maximum random delay of the fault after those writes, so that it can hit any phase of a write.
+/// Maximum random delay before a round's fault. It lets the fault hit any phase of a write.
 const JITTER_MS: u64 = 40;
-/// Writes acknowledged while a minority is down, and again once all nodes are up.
+/// Number of acknowledged writes to wait for while a minority is down, and again once all nodes are up.
 const BETWEEN: u64 = 10;
-/// The harness stops reading from a resumed node after more unanswered reads than this. Each one costs a full timeout.
+/// Maximum number of unanswered reads before the harness stops reading from a resumed node. Each costs a full timeout.
 const UNANSWERED_MAX: u64 = 3;
 
-/// Rounds between two snapshots. The log is purged after each, so that faults also hit recycled segments.
+/// Number of rounds between two snapshots. Each snapshot purges the log, so that faults also hit recycled segments.
 const SNAPSHOT_ROUNDS: u32 = 20;
 /// Log entries that a purge keeps.
 const ENTRIES_KEPT: u64 = 2_000;
@@ -43,7 +43,7 @@ pub struct Plan {
     /// Rounds, each with one fault
     #[arg(long, value_name = "N", default_value_t = 8)]
     pub rounds: u32,
-    /// Rounds before the feature level is raised and the log moves to segments. Default: half of them
+    /// Number of rounds before the feature level is raised and the log moves to segments. Default: half of all rounds
     #[arg(long, value_name = "N")]
     pub database_rounds: Option<u32>,
     /// Random seed
@@ -60,7 +60,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The faults of the run, in equal shares.
+    /// The faults that the run injects, each equally often.
     fn faults(&self) -> &[Fault] {
         if self.fault.is_empty() { &Fault::CRASHES } else { &self.fault }
     }

@@ -1,6 +1,6 @@
 //! The results of a `crash` run, as text.
 //!
-//! Invariant: the report lists skipped rounds.
+//! Invariant: if faults were skipped, the report gives the reason.
 
 use std::fmt;
 use std::time::Duration;
@@ -24,16 +24,16 @@ pub(super) struct Round {
     pub(super) after: u64,
     /// Time from starting the nodes until all were ready.
     pub(super) ready: Duration,
-    /// Time from the fault to a new leader, if the old leader's process survived.
+    /// Time from the fault until another node became leader. Measured only if the leader's disk hung.
     pub(super) takeover: Option<Duration>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
     pub(super) rounds: Vec<Round>,
-    /// Writes acknowledged in all, each found at every node.
+    /// Total number of acknowledged writes. Each was found on every node.
     pub acknowledged: u64,
-    /// Why power losses were left out.
+    /// Why power losses and full disks were skipped, if they were.
     pub skipped: Option<String>,
 }
 

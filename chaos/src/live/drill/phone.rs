@@ -74,7 +74,7 @@ pub(super) struct Phone {
 }
 
 impl Phone {
-    /// Uploads a photo and reports the form `number` with it. Returns the photo's name.
+    /// Uploads a photo and submits form `number` with that photo attached. Returns the photo's SHA-256.
     pub(super) async fn report(
         &self,
         client: &HttpClient,
@@ -90,7 +90,7 @@ impl Phone {
         Ok(photo)
     }
 
-    /// The app's SMS for a whole form.
+    /// The SMS text that the entry app sends for a complete form.
     pub(super) fn message(&self, station: &str, observed_at_ms: u64) -> Result<String, RunError> {
         let write = AppWrite {
             key: Uuid::new_v4().into_bytes(),

@@ -12,10 +12,10 @@ pub struct Plan {
     #[arg(long, value_name = "N", default_value_t = 3)]
     #[arg(value_parser = RangedI64ValueParser::<usize>::new().range(3..=5))]
     pub nodes: usize,
-    /// Feature level, from 8 on; an older program needs its own
+    /// Feature level, at least 8; for an older release, give a level that it supports
     #[arg(long, value_name = "N", default_value_t = tally::LEVEL_NEWEST, value_parser = value_parser!(u32).range(8..))]
     pub level: u32,
-    /// Forms before and after each step
+    /// Number of forms to write before and after each step
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = value_parser!(u64).range(1..=2_000))]
     pub writes: u64,
     #[command(flatten)]

@@ -98,7 +98,8 @@ async fn replace_leader(fleet: &mut Fleet) -> Result<(), RunError> {
     until_done(fleet, &["node", "replace", &fleet.id(lost).to_string(), &new.to_string()]).await
 }
 
-/// Follows `docs/operating/lost-majority.md`. One photo is deleted from the survivor, as if it had not yet arrived.
+/// Follows `docs/operating/lost-majority.md`. One photo is deleted from the surviving node, as if it had not been
+/// replicated yet.
 async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), RunError> {
     let script = async |stage: &mut Stage<'_>| disaster::inject(&mut stage.fleet, stage.record, writes).await;
     let survivor = stage.under_load(Load::Abandoned, 0, script).await?;
@@ -124,7 +125,8 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
     begin_epoch(stage, users, kept, &restored).await
 }
 
-/// Checks that the loss is the announced one, and continues with the writes up to index `kept`.
+/// Checks that the cluster has exactly the writes up to index `kept`, as the runbook reported. Then drops later writes
+/// from the record.
 async fn begin_epoch(
     stage: &mut Stage<'_>,
     users: &mut Users,

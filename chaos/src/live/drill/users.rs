@@ -1,7 +1,8 @@
-//! Every kind of user of the drill: officers online and by SMS, a gateway, readers at an edge, a witness, a verifier.
+//! The users that the drill simulates: officers (online and by SMS), an SMS gateway, readers at an edge node, a witness
+//! and a verifier.
 //!
-//! Invariant: a violation that a user finds is reported and counted, and the drill goes on. So one run shows several
-//! faults.
+//! Invariant: when a user finds a violation, the drill reports it, counts it and continues. One run can thus show
+//! several faults.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -25,7 +26,7 @@ use crate::live::runner::Stage;
 use crate::live::sms::gateway::Gateway;
 use crate::live::{RunError, country, harness, officers, operator, require, violation};
 
-/// Stations of the country. The load writes to the first few hundred.
+/// Number of stations in the sample country. The background load writes only to the first few hundred.
 pub(super) const STATIONS: u64 = 600;
 const GATEWAY: &str = "gerbang";
 const PROVIDER_TOKEN: &str = "token-of-the-provider";
@@ -35,9 +36,9 @@ pub(super) struct Users {
     phone: Phone,
     /// Sheets of officers who have not signed in yet.
     unused: Vec<Sheet>,
-    /// Stations without a form, which the load does not write to.
+    /// Stations that have no form yet. The background load never writes to them.
     stations: Range<u64>,
-    /// Stations at which a form of these users was accepted.
+    /// Stations for which these users submitted a form that was accepted.
     reported: Vec<String>,
     /// The station and send time of an SMS from the rehearsal. It is delivered after each runbook and must be rejected.
     practice: (String, u64),
@@ -92,7 +93,7 @@ fn http(fleet: &Fleet) -> Result<reqwest::Client, RunError> {
     kit::tls::trusting(&authority).map_err(harness)?.timeout(PATIENCE).build().map_err(harness)
 }
 
-/// Posts an SMS to the gateway as a provider does, until it has an answer.
+/// Posts an SMS to the gateway as an SMS provider would, and retries until the gateway answers.
 async fn deliver(fleet: &Fleet, text: &str, sent_at: u64) -> Result<String, RunError> {
     let (http, url) = (http(fleet)?, format!("http://127.0.0.1:{}/sms", fleet.spare_port()));
     let body = json!({"id": Uuid::new_v4().to_string(), "from": "+6281234567890", "text": text, "sent_at": time(LogTime(sent_at))});
@@ -149,7 +150,7 @@ impl Users {
         Ok(users)
     }
 
-    /// Repeats the vote at a station, and disqualifies an option.
+    /// Imports a revote for one station, and disqualifies an option.
     pub(super) async fn decide(&mut self, fleet: &Fleet) -> Result<(), RunError> {
         let (file, station) = (fleet.folder().join("psu.csv"), self.next_station()?);
         for row in ["60,50,40,", "40,50,30,PSU"] {
@@ -196,7 +197,7 @@ impl Users {
         let token = fleet.folder().join("provider.token");
         kit::write_file(&token, PROVIDER_TOKEN).map_err(harness)?;
         let listen = format!("127.0.0.1:{}", fleet.spare_port());
-        // The operator restarts the gateway with the new addresses. Its account and journal stay.
+        // Restart the gateway with the nodes' new addresses, as an operator would. It keeps its account and journal.
         let gateway = Gateway::start(
             fleet,
             GATEWAY,

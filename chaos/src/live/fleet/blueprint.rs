@@ -27,7 +27,7 @@ pub(in crate::live) struct Blueprint {
     /// Whether each node runs in its own network namespace.
     pub(in crate::live) hosts: bool,
     pub(in crate::live) stations: u64,
-    /// Number of later nodes (guests) whose addresses the officer clients know from the start.
+    /// Number of nodes that join later (guests) and whose addresses the officer clients know from the start.
     pub(in crate::live) guests: usize,
     /// Environment variables that override every node's settings file.
     pub(in crate::live) overrides: Vec<(String, String)>,
@@ -65,7 +65,7 @@ impl Blueprint {
         }
     }
 
-    /// The program that a node runs first.
+    /// The binary that the node at `place` runs at its first start.
     pub(super) fn founder(&self, place: usize) -> &Path {
         let turn = place.checked_rem(self.founders.len());
         turn.and_then(|turn| self.founders.get(turn)).unwrap_or(&self.rakit)

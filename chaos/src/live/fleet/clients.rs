@@ -86,7 +86,7 @@ impl Fleet {
         self.nodes.iter().map(visitor).collect()
     }
 
-    /// An officer client for each single node: not signed in, no retries, short deadline.
+    /// One officer client per node, bound to that node. It is not signed in, never retries and has a short deadline.
     pub(in crate::live) fn officers_by_node(&self) -> Vec<HttpClient> {
         self.nodes.iter().map(|node| self.once(&node.spec.officer)).collect()
     }

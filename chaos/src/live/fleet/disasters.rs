@@ -1,4 +1,4 @@
-//! Destroys nodes, and replaces all of them by a restored cluster.
+//! Destroys nodes, and replaces a destroyed cluster by one restored from a backup.
 
 use kit::ports;
 use serde_json::Value;

@@ -24,7 +24,7 @@ impl Fleet {
         Ok(place)
     }
 
-    /// `host:port` where the peer listener of the next guest will be.
+    /// The `host:port` that the next guest's peer listener will use.
     pub(in crate::live) fn next_peer_address(&self) -> String {
         let [_, _, peer, _] = ports::of(self.base_port, self.nodes.len());
         format!("127.0.0.1:{peer}")
@@ -55,7 +55,8 @@ impl Fleet {
         operator::run(self.node(place)?.spec.join(invitation).args(again.then_some("--again"))).await
     }
 
-    /// Invites and joins a node without starting it. Returns its ID. Set `again` if it was a member before.
+    /// Invites a node and runs `rakit join` for it, but does not start it. Returns its ID. Set `again` if it was a
+    /// member before.
     pub(in crate::live) async fn admit(
         &mut self,
         place: usize,
@@ -71,7 +72,8 @@ impl Fleet {
         Ok(id)
     }
 
-    /// Invites, joins and starts a new node, and waits until it is ready. Returns its position and ID.
+    /// Invites a new node, runs `rakit join` for it, starts it and waits until it is ready. Returns its position and
+    /// ID.
     pub(in crate::live) async fn join_and_start(&mut self, guest: &Guest) -> Result<(usize, u64), RunError> {
         // An edge gets an officer listener too, so that it can be promoted.
         let place = self.add_empty(&Guest { edge: false, ..guest.clone() })?;

@@ -106,7 +106,8 @@ impl Fleet {
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
         fleet.wait_founded().await?;
-        // Raise the level afterwards too: an older release has no `rakit init --level`, and starts at feature level 1.
+        // Raise the level after the start too: an older release has no `rakit init --level`, and starts at feature
+        // level 1.
         fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
@@ -116,7 +117,7 @@ impl Fleet {
     fn add(&mut self, kind: &str, spec: kit::node::Node) -> &mut Node {
         let place = self.nodes.len();
         let log = self.folder.path().join(format!("node-{place}.log"));
-        // The checkers expect a node with missing data to exit at once, so turn off its wait for the data.
+        // By default a node waits for missing data. Turn that off, because the checkers expect it to exit at once.
         let spec = kit::node::Node { log, environment: self.overrides.clone(), ..spec }.without_waiting();
         self.nodes.push_mut(Node::new(format!("{kind}-{place}"), spec, &self.transport))
     }
@@ -164,7 +165,8 @@ impl Fleet {
         Ok(())
     }
 
-    /// Starts those of `which` that have exited, and waits until all are ready. Returns the time taken.
+    /// Restarts the nodes in `which` that have exited, and waits until all of `which` are ready. Returns the time
+    /// taken.
     pub(super) async fn revive(&mut self, which: &[usize]) -> Result<Duration, RunError> {
         let ended: Vec<usize> = which.iter().copied().filter(|node| self.ended(*node)).collect();
         let began = Instant::now();
@@ -182,7 +184,7 @@ impl Fleet {
         process.ok_or("no such process")?.signal(signal).map_err(|error| error.to_string())
     }
 
-    /// Whether no thread of a node runs: it is stopped, has ended or was never started.
+    /// Whether all threads of a node are halted: its process is stopped, has exited or was never started.
     pub(super) fn is_halted(&mut self, node: usize) -> bool {
         let process = self.nodes.get_mut(node).and_then(|node| node.process.as_mut());
         process.is_none_or(|process| process.is_stopped() || process.ended().is_some())

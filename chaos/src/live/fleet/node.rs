@@ -19,13 +19,14 @@ use crate::live::{RunError, violation};
 const READY_MAX: Duration = Duration::from_mins(1);
 /// Deadline for one readiness check.
 const POLL_MS: u64 = 300;
-/// Deadline for one read. It ends the wait for a `min_index` that a node never reaches because it lost writes.
+/// Deadline for one read. It stops a read from waiting for a `min_index` that the node will never reach because it lost
+/// writes.
 const READ_MS: u64 = 10_000;
 
 /// A node, whether running or not.
 pub(super) struct Node {
     pub(super) name: String,
-    /// Its ID and addresses, and the way it is started.
+    /// The node's ID, addresses and launch settings.
     pub(super) spec: kit::node::Node,
     pub(super) process: Option<Process>,
     /// PID of the current or last process, shared with observers.
@@ -64,7 +65,7 @@ impl Node {
         }
     }
 
-    /// Whether it reports ready for officers or, on an edge node, for the public.
+    /// Whether the node reports that it is ready for officers. An edge node only has to be ready for the public.
     pub(super) async fn is_ready(&self) -> bool {
         let passes = async |path| self.ops.send(&Call::new(Method::GET, path)).await.is_ok();
         // An edge node serves only the public.

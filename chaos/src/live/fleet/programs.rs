@@ -1,6 +1,6 @@
 //! Support for rollouts: changes a node's binary, releases its held ports, and raises the cluster's feature level.
 //!
-//! Invariant: changes of a node take effect at its next start.
+//! Invariant: a change to a node takes effect at the node's next start.
 
 use std::path::Path;
 
@@ -27,7 +27,7 @@ impl Fleet {
         founded.ok_or_else(|| harness("the cluster is not founded"))
     }
 
-    /// Raises the cluster to `level` if it is below. All its nodes must run.
+    /// Raises the cluster's feature level to `level`, unless it is already that high. All nodes must be running.
     pub(in crate::live) async fn raise_level(&self, level: u32) -> Result<(), RunError> {
         let operator = self.operator(0)?;
         // A node that has just restarted may report level 0.
@@ -49,7 +49,7 @@ impl Fleet {
         self.start(&members).await?;
         let operator = self.operator(0)?;
         for step in active + 1..=tally::LEVEL_NEWEST {
-            // A raise is refused until every member has reported its release.
+            // Retry, because the cluster refuses to raise the level until every member has reported its release.
             let raised = poll(PATIENCE, async || operator.raise_level(step).await.ok()).await;
             raised.ok_or_else(|| violation(format!("the level does not rise to {step}")))?;
         }

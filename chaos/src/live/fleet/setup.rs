@@ -15,12 +15,14 @@ use crate::live::{RunError, harness};
 
 /// Number of nodes that can join later (guests). Their ports are reserved in advance.
 pub(super) const GUESTS_MAX: usize = 20;
-/// Number of port blocks in the range: one for each of the three initial nodes, each guest, and the harness.
+/// Number of port blocks in the fleet's port range: one for each of the three initial nodes, one for each guest, and
+/// one for the harness.
 pub(super) const PORT_PLACES: u16 = 24;
-/// Port offset of a second cluster from the fleet's first port. It overlaps the ports of the last guests.
+/// Offset from the fleet's first port to a second cluster's first port. That cluster's ports overlap those of the last
+/// guests.
 pub(super) const SECOND_CLUSTER_OFFSET: u16 = 150;
 
-/// Creates the disks. The error says why this machine cannot.
+/// Creates the disks. On failure, the error says why this machine cannot create them.
 pub(super) fn disks(folder: &Path, count: usize) -> Result<Vec<PowerDisk>, String> {
     (0..count).map(|number| PowerDisk::new(folder, &format!("disk-{number}"))).collect()
 }
@@ -38,7 +40,7 @@ pub(super) fn sockets(
     [("public", public), ("officer", officer), ("ops", ops)].into_iter().map(open).collect()
 }
 
-/// A node's peer listen address when a proxy occupies the advertised one.
+/// The address on which a node listens for peers when a proxy occupies its advertised address.
 fn behind(base_port: u16, place: usize) -> String {
     /// Offset from the node's first port. It lies above the ports that `rakit init` gives the node.
     const BEHIND: u16 = 5;

@@ -1,4 +1,5 @@
-//! Measures the write gaps of etcd for comparison, with the same kills, the same client and as many writers.
+//! Measures the write gaps of etcd for comparison. The kills, the client and the number of writers are the same as for
+//! Rakit.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -33,7 +34,7 @@ pub(super) async fn kills(
 ) -> Result<Vec<Duration>, RunError> {
     let mut etcd = Etcd::start(parent, timers).await.map_err(harness)?;
     let transport = Arc::new(HttpTransport::new(&etcd.authority)?);
-    // Each client begins at another member, as the officers do.
+    // Each client starts at a different member, as the officers do.
     let client = |first: usize| {
         let urls = (0..MEMBERS).cycle().skip(first).take(MEMBERS).map(|member| etcd.url(member));
         HttpClient::new(Arc::clone(&transport), settings_of(urls.collect(), 30_000, ATTEMPT_MS))

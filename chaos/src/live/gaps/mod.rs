@@ -1,7 +1,7 @@
 //! The `gaps` scenario: measures how long writes stall during a leadership transfer or after the leader is killed.
 //!
-//! Invariant: a gap is the longest time between two acknowledged writes of any clients, from just before the event
-//! until writes resume. It is measured at the clients and checked against the limits below.
+//! Invariant: a gap is the longest time in which no client gets a write acknowledged, from just before the transfer or
+//! kill until writes resume. It is measured at the clients and checked against the limits below.
 
 mod etcd;
 
@@ -47,7 +47,7 @@ pub struct Plan {
 pub struct Gaps {
     pub handovers: Vec<Duration>,
     pub kills: Vec<Duration>,
-    /// Gaps of etcd leader kills, by heartbeat and election timeout in milliseconds.
+    /// The gaps after etcd's leader was killed, grouped by (heartbeat interval, election timeout) in milliseconds.
     pub etcd: Vec<((u32, u32), Vec<Duration>)>,
     /// Why etcd was skipped.
     pub skipped: Option<String>,

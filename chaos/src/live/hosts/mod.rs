@@ -18,7 +18,8 @@ use crate::doctor::run;
 /// Address prefix of the hosts. The hub has the last address.
 const NETWORK: &str = "10.213.78";
 const HUB: usize = 254;
-/// The nftables rules of a host: drop all packets from some peers, and a share of those from others.
+/// The nftables rules of a host: drop all packets from peers in the set `cut`, and 20 % of packets from peers in
+/// `lossy`.
 const RULES: &str = "add table inet chaos
 add set inet chaos cut { type ipv4_addr; }
 add set inet chaos lossy { type ipv4_addr; }
@@ -79,7 +80,7 @@ impl Hosts {
         run("ip", &["netns", "exec", &self.space(place), "nft", rule]).map(drop)
     }
 
-    /// Forwards one port of the hub to the same loopback port of each host.
+    /// Takes one port per host, and forwards that port from the hub to the host's loopback address.
     pub(super) fn forward_ports(&mut self, ports: impl IntoIterator<Item = u16>) -> Result<(), String> {
         let spaces = (0..self.count).map(|place| self.space(place));
         self.forwarders = Some(PortForwarders::open(spaces.zip(ports).collect())?);
@@ -94,7 +95,7 @@ impl Hosts {
         address(place + 1)
     }
 
-    /// Drops all packets, or one in five, in these directions.
+    /// Drops all packets, or one in five, for each (sender, receiver) in `pairs`.
     pub(super) fn set(&self, pairs: &[Pair], set: Drops) -> Result<(), String> {
         for place in 0..self.count {
             let from: Vec<String> =
@@ -128,9 +129,10 @@ pub(super) enum Drops {
 impl Drop for Hosts {
     fn drop(&mut self) {
         self.forwarders = None;
-        // Ignore a failure: the thread then stays in the hub's namespace after its name is deleted, which is harmless.
+        // A failure is harmless: the thread then stays in the hub's namespace, even after the namespace's name is
+        // deleted.
         move_into_link_name_space(self.home.as_fd(), Some(LinkNameSpaceType::Network)).ok();
-        // Deleting the namespaces deletes the interfaces. It fails only for a namespace that was never created.
+        // Deleting a namespace also deletes its interfaces. The deletion fails only if the namespace was never created.
         for space in (0..self.count).map(|place| self.space(place)).chain([self.hub()]) {
             drop(run("ip", &["netns", "delete", &space]));
         }

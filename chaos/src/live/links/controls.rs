@@ -33,7 +33,7 @@ impl LinkControls {
         self.ways.get(&pair).copied().unwrap_or_default()
     }
 
-    /// Resets of a link, counting both directions.
+    /// Number of times that a link was reset, summed over both directions.
     pub(super) fn resets(&self, pair: Pair) -> u64 {
         let of = |pair: Pair| self.resets.get(&pair).copied().unwrap_or_default();
         of(pair) + of((pair.1, pair.0))

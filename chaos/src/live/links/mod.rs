@@ -32,7 +32,7 @@ pub(super) struct Links {
 
 #[derive(Clone, Debug)]
 pub(super) struct LinkProxy {
-    /// Position of the node behind it.
+    /// Position of the node behind this proxy.
     pub(super) node: usize,
     /// Port on loopback.
     pub(super) port: u16,
@@ -89,7 +89,7 @@ impl Links {
 
 impl Drop for Links {
     fn drop(&mut self) {
-        // Dropping the sender ends the thread.
+        // Dropping the `watch` sender ends the proxy thread.
         self.orders = None;
         drop(self.thread.take().map(JoinHandle::join));
     }
@@ -159,7 +159,7 @@ mod tests {
 
     use super::*;
 
-    /// An echo server behind a proxy that knows this process as node 7.
+    /// Starts an echo server behind a proxy. The proxy identifies the test process as node 7.
     async fn answering() -> (Links, u16) {
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let target = node.local_addr().unwrap().to_string();

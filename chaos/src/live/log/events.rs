@@ -20,14 +20,14 @@ use crate::live::{RunError, harness, log_checks, operator, require, violation};
 
 const HOUR_MS: u64 = 3_600_000;
 
-/// Polls until `ask` returns a value. After the deadline, `detail` is the violation.
+/// Polls until `ask` returns a value. After the deadline, fails with a violation whose text is `detail`.
 async fn eventually<T>(ask: impl AsyncFnMut() -> Option<T>, detail: &str) -> Result<T, RunError> {
     poll_every(PACE, PATIENCE, ask).await.ok_or_else(|| violation(detail))
 }
 
 pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts {
     let (fleet, origin) = (&stage.fleet, &history.late.statement.origin);
-    // The thief has node 0's key. Until that key is replaced, it is valid, but only one of three.
+    // The thief has node 0's key. That key is valid until it is replaced, but one key of three is not a majority.
     let keys = [key_of(fleet, 0, origin)?, key_of(fleet, 1, origin)?];
     let [stolen, _] = &keys;
     let alone = history.late.forked().signed(std::slice::from_ref(stolen))?;
@@ -88,7 +88,7 @@ async fn page(fleet: &Fleet) -> Option<String> {
     String::from_utf8(file(&first(fleet).ok()?, "/periksa").await.ok()?.into()).ok()
 }
 
-/// The minute up to which a witness has cosigned, as the page shows it.
+/// The time, to the minute, up to which a witness has cosigned, according to the public page.
 async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
     Some(page(fleet).await?.split_once(&format!("{name}: sampai "))?.1.split_once('<')?.0.to_owned())
 }

@@ -15,7 +15,7 @@ use crate::live::fleet::Fleet;
 use crate::live::log_files::{CHECKPOINT, TOTALS, tiles};
 use crate::live::{RunError, harness};
 
-/// A checkpoint with totals, and its entries.
+/// A copy of the transparency log: a checkpoint with totals, and the entries that it covers.
 #[derive(Clone)]
 pub(super) struct LogCopy {
     pub(super) statement: Statement,
@@ -32,7 +32,7 @@ pub(super) fn key_of(fleet: &Fleet, place: usize, origin: &str) -> Result<Signin
 }
 
 impl LogCopy {
-    /// The same log with another photo in its last entry. All totals stay right.
+    /// A copy of this log with a different photo hash in its last entry. All totals stay correct.
     pub(super) fn forked(&self) -> Self {
         let mut fork = self.clone();
         if let Some(last) = fork.entries.last_mut() {

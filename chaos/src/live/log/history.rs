@@ -21,7 +21,7 @@ pub(super) struct History {
     pub(super) behind: Witness,
     /// A witness that has cosigned `late`.
     pub(super) current: Witness,
-    /// A backup with the entries of `early`, and its log index.
+    /// A backup that holds the entries of `early`, and the backup's log index.
     pub(super) backup: (String, u64),
 }
 
@@ -31,7 +31,8 @@ pub(super) async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, 
     copy(&stage.fleet, stage.record).await
 }
 
-/// Copies the first node's log once both checkpoints cover all writes and name the current key list.
+/// Copies the first node's log once `/log/checkpoint` and `/log/totals` both cover all writes and refer to the current
+/// key list.
 pub(super) async fn copy(fleet: &Fleet, record: &Record) -> Result<LogCopy, RunError> {
     let node = first(fleet)?;
     log_files::covering(&node, CHECKPOINT, record, record.index()).await.map_err(violation)?;

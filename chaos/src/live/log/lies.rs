@@ -1,6 +1,6 @@
-//! The injected bugs in which a site lies and the cluster stays honest.
+//! The injected bugs in which a mirror site serves false files while the cluster stays honest.
 //!
-//! Invariant: none of them changes the cluster or the state of a witness.
+//! Invariant: none of these bugs changes the cluster or the state of a witness.
 
 use serde_json::Value;
 use tlog::key::SigningKey;
@@ -27,7 +27,7 @@ pub(super) fn majority(fleet: &Fleet, log: &LogCopy) -> Result<[SigningKey; 2], 
     Ok([key_of(fleet, 0, &log.statement.origin)?, key_of(fleet, 1, &log.statement.origin)?])
 }
 
-/// Hides the witnesses, whose true checkpoints would expose a forged one.
+/// Serves an empty list of witnesses, because their true checkpoints would expose a forged checkpoint.
 fn without_witnesses(mut files: Files) -> Files {
     files.insert("/log/witnesses".to_owned(), br#"{"witnesses":[]}"#.into());
     files
@@ -51,7 +51,7 @@ pub(super) async fn replaced_form(fleet: &Fleet, history: &History) -> Verdicts 
     let bundle = log_files::tiles(TileKind::Entries, history.late.statement.head.size).last();
     let path = format!("/log/{}", transparency::forms::path(bundle.ok_or_else(|| harness("an empty log"))?));
     let mut forms = file(&first(fleet)?, &path).await.map_err(violation)?.to_vec();
-    // The last byte is the last option's votes.
+    // The last byte belongs to the vote count of the last option.
     *forms.last_mut().ok_or_else(|| violation("an empty bundle of forms"))? ^= 1;
     both_detect(fleet, history, Files::from([(path, forms)]), "form").await
 }

@@ -21,12 +21,12 @@ use super::fleet::Blueprint;
 use super::runner::{self, Stage};
 use super::{CommonArguments, RunError, operator};
 
-/// An injected bug. They are injected in this order.
+/// A bug to inject. A run injects the bugs in the order listed here.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum LogBug {
     /// A node serves the tiles of another tree under the true checkpoint.
     OtherTree,
-    /// A number of a logged form is changed in place.
+    /// One figure in a logged form is changed in place.
     ReplacedForm,
     /// A published total is not the sum of the forms, or a majority signs wrong totals.
     WrongTotal,
@@ -55,7 +55,7 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Writes before the first cosignature: more than one tile.
+/// Number of writes before the first cosignature. They fill more than one tile.
 const WRITES_EARLY: u64 = 260;
 
 /// Runs the plan. Reports each step to `say`, and returns one line for each verdict of a witness or the verifier.

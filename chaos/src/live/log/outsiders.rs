@@ -34,7 +34,7 @@ async fn fault(command: &mut Command, who: &str, kind: &str) -> Result<String, R
     let mut faults = report.get("faults").and_then(Value::as_array).into_iter().flatten();
     let text = faults.find(|fault| fault.get("kind").is_some_and(|found| found == kind));
     let text = text.and_then(|fault| fault.get("text")?.as_str()).map(str::to_owned);
-    // The verifier lists wrong totals apart from other faults.
+    // The verifier lists wrong totals under `differences` instead of `faults`.
     let difference = report.pointer("/differences/0").filter(|_| kind == "total").map(Value::to_string);
     let text = text.or(difference).filter(|_| output.code == FAULT);
     let missed = || violation(format!("{who} must report `{kind}` and exit with {FAULT}: {output:?}"));

@@ -11,14 +11,15 @@ use tokio::time::{Instant, sleep};
 use super::run::{MembersRun, Plan, remove, voter};
 use crate::live::{RunError, violation};
 
-/// When the leader is killed, in percent of a command's duration. Most of that duration is the command's start-up.
+/// Delays before the leader is killed, as percentages of a command's duration. Most of that duration is the command's
+/// start-up.
 const SHARES: [u32; 8] = [85, 60, 95, 70, 75, 90, 50, 80];
 
 /// Duration of a command on an idle machine.
 const USUAL: Duration = Duration::from_millis(25);
 
-/// Runs two promotions at once, then two removals. Each succeeds or is refused with a reason, and both succeed when
-/// repeated.
+/// Runs two promotions concurrently, then two removals. Each command must succeed or be refused with a reason. A
+/// refused command must succeed when repeated.
 pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let (first, one) = stage.fleet.join_and_start(&Guest::default()).await?;
     let (second, two) = stage.fleet.join_and_start(&Guest::default()).await?;

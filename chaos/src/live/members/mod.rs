@@ -20,7 +20,7 @@ use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 pub use report::Report;
 
-/// Number of nodes that join later (guests) whose addresses the officers know from the start.
+/// Number of nodes that join later (guests) and whose addresses the officers know from the start.
 const GUESTS: usize = 8;
 
 /// Runs the plan and reports each step to `say`.

@@ -16,7 +16,7 @@ pub struct Report {
     pub interrupted: u32,
     /// Interrupted changes that had to be repeated.
     pub repeated: u32,
-    /// Writes acknowledged in all, each found at every member.
+    /// Total number of acknowledged writes. Each was found on every member.
     pub acknowledged: u64,
 }
 

@@ -22,7 +22,8 @@ pub struct Plan {
     /// Rounds that kill the leader during a change; each has a promotion and a removal
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u32).range(..=11))]
     pub interruptions: u32,
-    /// Skip slow cases: commands refused only after a deadline, a removed node that returns, concurrent changes
+    /// Skip the slow cases: commands that are refused only after a deadline, restarting a removed node, and concurrent
+    /// changes
     #[arg(long)]
     pub short: bool,
     #[command(flatten)]
@@ -103,7 +104,8 @@ impl MembersRun<'_> {
         }
     }
 
-    /// Checks that a command was refused: an exit code, a line with the reason, and unchanged membership.
+    /// Checks that a command was refused: it failed, its last line gives the reason `why`, and the membership is
+    /// unchanged.
     pub(super) async fn refused(
         &mut self,
         what: &str,

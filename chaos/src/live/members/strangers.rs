@@ -18,7 +18,7 @@ use crate::live::{RunError, harness, require, violation};
 
 /// Deadline for a rejected node to exit.
 const END_MAX: Duration = Duration::from_secs(30);
-/// Writes to wait for while a removed node tries to reconnect.
+/// Number of writes to wait for while a removed node tries to reconnect.
 const REJOIN_WRITES: u64 = 300;
 /// Exit code of a node with the wrong data or certificates.
 const PRECONDITION: &str = "exit status: 5";
@@ -69,7 +69,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
     set(&mut forged, "secret", "never-invited-never-invited-never-invited-")?;
     let mut forgeries = vec![("a forged invitation", forged, "unauthenticated")];
     if !short {
-        // The new node itself rejects this invitation, after its deadline.
+        // The joining node itself rejects this invitation, but only after its deadline, so a short run skips it.
         forgeries.push(("an invitation of another cluster", doctored, "is not of the authority"));
     }
     for (name, invitation, why) in forgeries {
@@ -101,7 +101,7 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
         return Err(violation(format!("a repeated join did not end as the first: {}", ended.reason())));
     }
 
-    // Certificates of this cluster, data of another.
+    // Start a node that has this cluster's certificates but another cluster's data.
     let data = stage.fleet.data_of(place)?;
     fs::remove_dir_all(&data).map_err(harness)?;
     let other = foreign.join("made/node-1/data");
@@ -116,7 +116,8 @@ fn set(invitation: &mut Value, key: &str, text: &str) -> Result<(), RunError> {
     Ok(())
 }
 
-/// A voter loses its data. It cannot return under its old ID, so it joins under a new ID that replaces the old one.
+/// Deletes a voter's data. The node cannot return under its old ID, so it joins under a new ID that replaces the old
+/// one.
 pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
     // Pick a node that joined later, because the initial nodes keep their certificates in another directory.

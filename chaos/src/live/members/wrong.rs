@@ -12,7 +12,7 @@ use crate::live::{RunError, harness, violation};
 /// A node ID that was never assigned.
 const NEVER: &str = "999";
 
-/// The members' IDs, the leader's last.
+/// The members' IDs. The leader's ID comes last.
 async fn numbers(stage: &MembersRun<'_>) -> Result<Vec<String>, RunError> {
     let leader = stage.fleet.require_leader().await?;
     let mut places = stage.fleet.members();
@@ -20,7 +20,7 @@ async fn numbers(stage: &MembersRun<'_>) -> Result<Vec<String>, RunError> {
     Ok(places.into_iter().map(|place| stage.fleet.id(place).to_string()).collect())
 }
 
-/// Tries the invalid commands for five running nodes.
+/// Tries invalid commands on a cluster of five running nodes.
 pub(super) async fn with_five(stage: &mut MembersRun<'_>, short: bool) -> Result<(), RunError> {
     let numbers = numbers(stage).await?;
     let [one, two, ..] = numbers.as_slice() else { return Err(harness("too few nodes")) };
@@ -56,7 +56,8 @@ async fn never_started(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> 
     stage.order(&["node", "remove", &id]).await
 }
 
-/// With two of five nodes dead, removing a running node and transferring leadership to a dead one must be refused.
+/// Kills two of five nodes. Two commands must then be refused: removing a running node, and transferring leadership to
+/// a dead node.
 pub(super) async fn with_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
     let others: Vec<usize> = stage.fleet.members().into_iter().filter(|place| *place != leader).collect();

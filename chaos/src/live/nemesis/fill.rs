@@ -15,8 +15,9 @@ const FULL: Duration = Duration::from_secs(5);
 /// What a node logs when a write to a database finds no space.
 const FAILED_WRITE: [&str; 2] = ["the database failed", "No space left on device"];
 
-/// Fills the targets' disks, waits, and frees the space. Kills a node whose database failed meanwhile: it may exit
-/// seconds later, and `docs/operating/full-disk.md` asks for a restart. Every other node must continue by itself.
+/// Fills the targets' disks, waits, and frees the space. A node whose database failed meanwhile is killed, because it
+/// may otherwise exit seconds later and `docs/operating/full-disk.md` requires a restart. Every other node must
+/// continue without help.
 pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<(), RunError> {
     let mut failed_before = Vec::new();
     for target in targets {

@@ -1,7 +1,7 @@
-//! The faults of the `crash` scenario. Live scenarios use them too.
+//! The faults of the `crash` scenario. Other live scenarios reuse the pause.
 //!
-//! Invariant: after a fault, its targets have exited and write nothing more. The exceptions are a pause and a
-//! full disk, which a process may survive.
+//! Invariant: after a fault, its targets have exited and write nothing more. The exceptions are a pause and a full
+//! disk, which a process may survive.
 
 mod fill;
 mod hang;
@@ -33,7 +33,8 @@ pub enum Fault {
     PauseLeader,
     /// One node's disk is completely full for a while.
     FillOne,
-    /// A follower's flush fails. It restarts on the same mount, then on a new one, and then loses power.
+    /// A follower's flush fails. The follower restarts on the same mount, restarts again after a remount, and then
+    /// loses power.
     FailFlush,
 }
 
@@ -73,7 +74,8 @@ impl Fault {
     }
 
     /// Injects the fault into the targets. With `disk_first` the disk fails before the process dies, and the node must
-    /// not acknowledge writes that it cannot flush. Returns the failover time, if the fault requires a failover.
+    /// not acknowledge writes that it cannot flush. Returns the failover time for `HangLeader`, and `None` for other
+    /// faults.
     pub(super) async fn inject(
         self,
         fleet: &mut Fleet,

@@ -29,7 +29,7 @@ pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize], disk_first: boo
         signal(fleet, targets, Signal::CONT)?;
         wait_until_halted(fleet, targets, WITHOUT_DISK_MAX).await;
     } else {
-        // A flush may still be under way at the cut, but a killed thread never returns from it.
+        // A flush may still be running when the power is cut, but a killed thread never sees its result.
         signal(fleet, targets, Signal::KILL)?;
         cut(fleet, targets)?;
     }

@@ -47,7 +47,7 @@ impl AdminClient<'_> {
         let line = content(ADMIN, "account_created", username, &defined(role));
         match self.issue_code(call, line).await? {
             CodeIssued { code: Some(code), .. } => Some(code),
-            // The first response was lost, and a replay does not repeat the code. Issue a new one.
+            // The first response was lost, and the response to a retry omits the one-time code. Issue a new code.
             CodeIssued { code: None, .. } => self.reset(username, role).await,
         }
     }
@@ -162,8 +162,8 @@ pub(super) async fn sign_out(
             Answer::None => perhaps = true,
             Answer::Accepted | Answer::Unauthenticated => {
                 if answer == Answer::Accepted || perhaps {
-                    // Record a 401 after an unanswered try as unknown. That try may have ended the session, or
-                    // another client may have.
+                    // After an unanswered try, a 401 is recorded as an unknown outcome. Either that try or another
+                    // client may have ended the session.
                     record.acted(signed_out(username), called_us, answer == Answer::Accepted);
                 }
                 return if perhaps { Answer::Accepted } else { answer };
@@ -180,7 +180,7 @@ pub(super) fn answer_to<V>(result: &Result<V, ClientError>) -> Answer {
     result.as_ref().map_or_else(answer_of, |_| Answer::Accepted)
 }
 
-/// Classifies an error as an answer about a token or credential.
+/// Classifies an error by what it shows about the token or credential that was sent.
 fn answer_of(error: &ClientError) -> Answer {
     match error {
         ClientError::Unavailable { .. } => Answer::None,

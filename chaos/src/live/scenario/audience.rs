@@ -43,9 +43,9 @@ pub(super) struct AudienceClients {
     codes: Vec<HttpClient>,
     /// An officer client for each node, for the auditor.
     archive: Vec<HttpClient>,
-    /// The client that uploads photos, then the administrator's client.
+    /// Two clients: the first uploads photos, the second is the administrator's.
     signed_in: [HttpClient; 2],
-    /// Clients of the staff, who stay signed in. The auditor's is last.
+    /// One client for each staff member, who stays signed in. The last client is the auditor's.
     staff: Vec<HttpClient>,
     /// Raw public clients, for everything except pages.
     visitors: Vec<Visitor>,

@@ -25,9 +25,9 @@ const PACE: Duration = Duration::from_millis(300);
 const LIMIT: (u64, u64) = (1, 80);
 /// Maximum page size in the final read.
 const LIMIT_MAX: u64 = 1_000;
-/// Failed sign-ins sent to each node after all faults. The log must count every one.
+/// Number of failed sign-ins that each node receives after the last fault. The audit log must count every one.
 const WRONG: u64 = 2;
-/// Deadline for those failed sign-ins to appear in the log.
+/// Deadline for the failed sign-ins of `STRANGER` to appear in the audit log.
 const COUNTED_MAX: Duration = Duration::from_secs(10);
 /// A user name without an account.
 const STRANGER: &str = "orang-asing";
@@ -116,8 +116,8 @@ pub(super) async fn finish(context: AuditorContext<'_>, read: &AuditProgress, mu
         inject_bug(context.injected, place, &names, &mut lines);
         let ours: Vec<Line> = lines.iter().filter(|line| is_ours(line, &names)).cloned().collect();
         let sightings = record.refusals().into_iter().map(|(name, (least, most))| {
-            // A killed node loses the failed sign-ins of its last seconds. Only those of `STRANGER` are sent after the
-            // last fault, so only their count has a lower bound.
+            // A killed node loses the failed sign-ins from its last few seconds. So only the count for `STRANGER` has a
+            // lower bound: no other user's failed sign-ins are sent after the last fault.
             let least = if name == STRANGER { least } else { 0 };
             let seen: Vec<Line> =
                 lines.iter().filter(|line| line.content.event == SIGHTING).cloned().collect();

@@ -9,7 +9,7 @@ pub enum ScenarioBug {
     BlindScanner,
     /// A photo's file is deleted from every node.
     LostPhoto,
-    /// Two users of one code pretend to be the same attempt.
+    /// Two sign-in attempts with the same one-time code send the same attempt key.
     SharedAttempt,
     /// A retried sign-in forgets its attempt key.
     ForgottenAttempt,
@@ -25,7 +25,7 @@ pub enum ScenarioBug {
     DoubleLine,
     /// A client that reconnects to an event stream receives an older event.
     OldEvent,
-    /// An event carries the numbers of the previous event.
+    /// An event carries the results from the previous event instead of its own.
     OtherEvent,
     /// A search returns the second-best match first.
     WrongFind,

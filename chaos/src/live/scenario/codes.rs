@@ -1,8 +1,10 @@
-//! Users who sign in with one-time codes: alone, two at once, retrying after a lost answer, or with a revoked code.
-//! Their tokens are tried on every node. The user or an administrator ends each session.
+//! Users who sign in with one-time codes. The cases are two attempts in sequence, two concurrent attempts, a retry
+//! after a lost answer, and a revoked code. Each token is tried on every node. The user or an administrator ends each
+//! session.
 //!
-//! Invariant: each account and code is used in one round only. A read with a closed token is checked only after the
-//! same process has answered a linearizable read with it; until then the node may lag.
+//! Invariant: each account and code is used in one round only. A lagging node may still accept the token of a closed
+//! session. So a read with such a token is checked only after the same node process has answered a linearizable read
+//! with that token.
 
 use std::cell::{Cell, RefCell};
 use std::sync::atomic::Ordering;
@@ -29,7 +31,7 @@ const ROLE: &str = "officer";
 const PATIENCE: usize = 5;
 /// Limit of failed sign-ins per run. A node allows 100 per address in ten minutes.
 const WRONG_MAX: u32 = 80;
-/// Closed tokens kept for the final check.
+/// Maximum number of tokens of closed sessions to keep for the final check.
 const KEPT_MAX: usize = 30;
 /// Number of sessions to close after the cluster has settled, to measure how long their tokens keep working.
 const LAST_ROUNDS: u64 = 2;
@@ -43,7 +45,7 @@ pub(super) struct CodesContext<'r> {
     pub(super) admin: AdminClient<'r>,
     /// An officer client for each node.
     pub(super) nodes: &'r [HttpClient],
-    /// The same nodes, for detecting restarts.
+    /// Probes of the same nodes as in `nodes`, used to detect restarts.
     pub(super) probes: &'r [NodeProbe],
     pub(super) injected: BugSet<'r>,
     pub(super) state: &'r CodesState,
@@ -65,7 +67,7 @@ struct CodeInUse {
     username: String,
     code: String,
     since_us: u64,
-    /// Some attempt was not answered.
+    /// Whether any sign-in attempt with this code got no answer.
     unanswered: Cell<bool>,
 }
 
@@ -152,7 +154,7 @@ impl CodesContext<'_> {
         if self.state.may_fail()
             && let Ok(second) = self.attempt(issued_code, (other.0, key), rng.index(self.nodes.len())).await
         {
-            // The second sign-in is a violation. Its session replaces the first.
+            // Accepting the second sign-in is a violation. The second session replaces the first.
             self.state.tokens.borrow_mut().closing(session.0);
             return Some(second);
         }
@@ -204,7 +206,7 @@ impl CodesContext<'_> {
         self.retry(&next, (3, Uuid::new_v4()), rng).await
     }
 
-    /// Sends one attempt to one node after another until a node answers.
+    /// Sends the same sign-in attempt to the nodes in turn, until one answers.
     async fn retry(
         &self,
         issued_code: &CodeInUse,
@@ -265,7 +267,7 @@ impl CodesContext<'_> {
         accounts::answer_to(&node.me().await)
     }
 
-    /// Checks that an open token works on every node at once.
+    /// Checks that every node accepts the token of an open session immediately.
     async fn try_open(&self, (number, token): &SessionHandle) {
         for place in 0..self.nodes.len() {
             let answer = self.me(place, token).await;
@@ -282,8 +284,9 @@ impl CodesContext<'_> {
         }
     }
 
-    /// Reads with a token. A lagging node may accept a closed token, but that read makes it catch up. So if the first
-    /// read is accepted, a second one decides. Returns `None` if the node restarted in between.
+    /// Sends a read with a token. A lagging node may accept a closed token, but serving that read makes the node catch
+    /// up. So if the first read is accepted, this returns the answer to a second read, or `None` if the node restarted
+    /// in between.
     async fn read(&self, place: usize, token: &str) -> Option<Answer> {
         let process = || self.probes.get(place).map(|node| node.process.load(Ordering::Relaxed));
         let before = process();
@@ -296,7 +299,7 @@ impl CodesContext<'_> {
         }
     }
 
-    /// Ends a session in one of several ways. Returns whether that was acknowledged.
+    /// Ends a session by the method that `way` selects. Returns whether the request was acknowledged.
     async fn close(
         &self,
         issued_code: &CodeInUse,

@@ -101,7 +101,7 @@ impl Conductor<'_> {
         Ok(())
     }
 
-    /// Checks the failed requests during planned maintenance, and summarises them by step.
+    /// Checks the requests that failed during planned maintenance, and summarises them by rollout step.
     fn check_maintenance(
         &self,
         missed: &[(Instant, RequestFailure)],

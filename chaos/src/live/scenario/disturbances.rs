@@ -24,7 +24,8 @@ const READERS: usize = 48;
 /// Longest wait for the flood's first answer.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Maximum attempts at a backup, which a dying node can interrupt. By the last attempt every node is back.
+/// Maximum number of attempts at a backup. A node failure can interrupt an attempt, but every node is back before the
+/// last one.
 const BACKUP_ATTEMPTS: u32 = 6;
 const BACKUP_PAUSE: Duration = Duration::from_secs(2);
 /// Exit code of `rakit` when the cluster is unavailable.
@@ -33,7 +34,7 @@ const UNAVAILABLE: i32 = 4;
 /// A disturbance that overlaps a fault.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Disturbance {
-    /// Readers of the public pages at all nodes.
+    /// Many clients read the public pages from all nodes.
     Flood,
     /// `rakit backup`.
     Backup,
@@ -145,7 +146,7 @@ impl Backup {
         let violation = (!verified.done())
             .then(|| format!("a backup that was taken does not verify: {}", verified.reason()));
         record.checked("backup", violation);
-        // Delete it, or repeated backups would fill the disk.
+        // Delete the backup, or repeated backups would fill the disk.
         std::fs::remove_dir_all(&directory).map_err(harness)
     }
 }

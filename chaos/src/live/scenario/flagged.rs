@@ -12,7 +12,7 @@ use crate::live::record::Record;
 use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, harness};
 
-/// Number of flagged forms. Their stations come after all others, a few in each village.
+/// Number of flagged forms. Their stations are numbered after all other stations, and each village has a few of them.
 pub(super) const FLAGGED: u64 = 24;
 
 /// The flagged forms of a run.
@@ -29,7 +29,7 @@ pub(super) async fn report(client: &HttpClient, record: &Record) -> Result<Flagg
     let stations: Vec<String> = stations.collect();
     let reported = stations.iter().map(|station| async {
         let mut body = country::body(record.next_form())?;
-        // Make the ballot counts differ by one, and confirm that the paper says so (R13).
+        // Make the ballot counts inconsistent by one (rule R13), and confirm that the paper says so.
         if let Some(ballots) = &mut body.form.ballots {
             ballots.unused -= 1;
         }

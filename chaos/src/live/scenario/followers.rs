@@ -80,7 +80,8 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
     for change in &page.changes {
         let named =
             country::number_of_station(&change.station).filter(|_| change.contest == country::CONTEST);
-        // For stations with second readings, only the index is tracked here. The `readings` checker does the rest.
+        // For a station whose forms get second readings, only the change's log index is tracked here. The `readings`
+        // checker checks the rest.
         if let Some(station) = named.filter(|station| *station >= READ_FIRST) {
             steps.push((station, change.index));
             continue;
@@ -95,7 +96,7 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
     feed.saw(&changes, page.next_after).or(stepped)
 }
 
-/// Lets each reader catch up, each starting at its own node, and then runs the final checks of its feed.
+/// Lets each reader catch up, then runs the final checks on that reader's feed. Each reader starts at its own node.
 pub(super) async fn finish(nodes: &[HttpClient], record: &Record, feeds: &mut [Feed]) {
     let (acknowledged_writes, sent, index) = (record.acknowledged(), record.sent(), record.index());
     for (reader, feed) in (0..).zip(feeds.iter_mut()) {

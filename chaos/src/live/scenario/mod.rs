@@ -93,7 +93,7 @@ fn repeat(plan: &Plan) -> String {
     args
 }
 
-/// Fails if a promise was broken or the run had too few events.
+/// Fails if a promise was broken, or if the run had too few checks, faults or writes.
 fn enough(plan: &Plan, report: &RunReport) -> Result<(), RunError> {
     let broken = report.verdicts.iter().find(|verdict| verdict.kept == Some(false));
     if let Some(verdict) = broken {
@@ -152,7 +152,8 @@ async fn play(
     report: &mut RunReport,
     say: &mut dyn FnMut(&str),
 ) -> Result<(), RunError> {
-    // The scanner needs at least one signature to start. So `BlindScanner` gives it one that matches no upload.
+    // The scanner needs at least one signature to start. So with `BlindScanner` it gets a signature that matches no
+    // upload.
     let virus =
         if plan.bugs.contains(&ScenarioBug::BlindScanner) { "in no upload" } else { photographers::VIRUS };
     let parent = plan.common.parent_dir();

@@ -1,7 +1,8 @@
-//! Officers who upload photos, name them in their forms and read them back from any node. Some uploads are infected and
-//! must be refused.
+//! Officers who upload photos, attach them to their forms and read them back from any node. Some uploads are infected
+//! and must be refused.
 //!
-//! Invariant: every upload is unique, so its hash identifies it. A photo counts as named once its form is acknowledged.
+//! Invariant: every upload is unique, so its hash identifies it. A photo counts as attached once its form is
+//! acknowledged.
 
 use std::time::Duration;
 
@@ -102,7 +103,7 @@ async fn upload_infected(
     context.record.checked("photos", violation);
 }
 
-/// Uploads a photo, names it in a form, and reads it back.
+/// Uploads a photo, attaches it to a form, and reads the photo back.
 async fn upload(
     client: &HttpClient,
     context: ReaderContext<'_>,
@@ -140,7 +141,8 @@ async fn upload(
     Ok(())
 }
 
-/// Requests a photo with `index` as `min_index`. The index must cover the form that names the photo.
+/// Requests a photo with `index` as `min_index`. `index` must be at least the log index of the form that has the photo
+/// attached.
 async fn fetch(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     match node.attachment(&format!("{name}?min_index={index}")).await {
         Ok(answer) => PhotoAnswer::Bytes(name_of(&answer.value)),
@@ -172,7 +174,7 @@ async fn settled(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     }
 }
 
-/// Injects a bug: deletes one named photo from every node's disk.
+/// Injects a bug: deletes one attached photo from every node's disk.
 pub(super) fn lose_one(fleet: &Fleet, photos: &Photos) -> Result<(), RunError> {
     let name = photos.all_named().next().ok_or_else(|| harness("no photo to lose"))?;
     let shard = name.get(..3).unwrap_or_default();

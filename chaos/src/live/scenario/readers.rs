@@ -71,7 +71,7 @@ pub(super) async fn session(context: ReaderContext<'_>, mut rng: Rng, wait: Dura
     }
 }
 
-/// Reads regions and checks, within each answer, that the children add up.
+/// Reads the results of regions, and checks that in each answer the children add up to the region's total.
 pub(super) async fn sums(context: ReaderContext<'_>, mut rng: Rng) {
     let regions = country::region_codes();
     while !context.stop.get() {

@@ -1,8 +1,8 @@
-//! Second readings and certification: staff take steps on a few forms, two at a time. Most steps are valid; some have
-//! the wrong role or do not fit the form's state.
+//! Second readings and certification: staff perform workflow steps on a few forms, two steps concurrently. Most steps
+//! are valid; some come from the wrong role or do not fit the form's state.
 //!
-//! Invariant: an unanswered step is retried with its key, and counts as unknown once given up. Forms are checked at the
-//! end, from each node's history.
+//! Invariant: an unanswered step is retried with the same idempotency key. If the retries run out, its outcome is
+//! unknown. Forms are checked at the end, against their history on each node.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -56,7 +56,7 @@ pub(super) struct ReadingsContext<'r> {
     pub(super) injected: BugSet<'r>,
 }
 
-/// Takes steps, two at a time, until stopped.
+/// Runs two concurrent workers that take steps on forms until stopped.
 pub(super) async fn work(context: ReadingsContext<'_>, mut seed: Rng, stop: &Cell<bool>) -> StepLog {
     let step_log = StepLog::default();
     let (one, other) = (Rng::new(seed.next()), Rng::new(seed.next()));
@@ -127,7 +127,7 @@ impl ReadingsContext<'_> {
 }
 
 impl StepLog {
-    /// Updates the view of the form after an accepted step. Returns whether the step was accepted.
+    /// Updates the local snapshot of the form after an accepted step. Returns whether the step was accepted.
     fn learn(&self, station: u64, asked: &FormStepRequest, outcome: &StepOutcome) -> bool {
         let StepOutcome::Done { state, revision, .. } = outcome else { return false };
         self.snapshots.borrow_mut().entry(station).or_default().learn(asked, state, *revision);

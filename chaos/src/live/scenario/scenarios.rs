@@ -9,7 +9,7 @@ use clap::ValueEnum;
 use super::faults::Kind;
 use super::verdicts;
 
-/// Forms of the busiest hour of an election night: 23 stations a second (docs/operating/capacity.md).
+/// Number of forms in the busiest hour of an election night, at 23 stations a second (docs/operating/capacity.md).
 pub(super) const HOUR_FORMS: u64 = 23 * 3_600;
 /// Time that a side-by-side run gets to write `HOUR_FORMS`.
 const HOUR_SECONDS: u64 = 600;
@@ -127,7 +127,7 @@ impl Scenario {
                 Kind::FillInRollOut,
                 Kind::FillStateFile,
             ],
-            // Each release must lead, and must apply entries that the other proposed.
+            // Each release must take a turn as leader, and must apply entries that the other release proposed.
             Self::SideBySide => vec![Kind::HandOver, Kind::HandOver, Kind::KillOne],
             Self::Mixed => {
                 // A fleet uses either namespaces or proxies, not both.
@@ -170,7 +170,7 @@ impl Scenario {
         names
     }
 
-    /// Whether its faults go through all nodes, one after the other.
+    /// Whether the scenario's faults are rollouts, which visit all nodes one after the other.
     const fn rolls_through_nodes(self) -> bool {
         matches!(self, Self::Upgrades | Self::Interruptions)
     }
@@ -206,9 +206,10 @@ impl Scenario {
         }
     }
 
-    /// Minimum faults and acknowledged writes for a run of `seconds` to count.
+    /// The minimum numbers of faults and of acknowledged writes that a valid run of `seconds` seconds needs.
     pub fn least(self, seconds: u64) -> (usize, u64) {
-        // Hung disks, rollouts, CA changes and the checks of a survivor are slow.
+        // Faults take longer in these scenarios: hung disks, rollouts, CA changes and the checks of a survivor are
+        // slow.
         let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);
         // A rollout is slower still, because it waits for each node twice.
         let seconds_each = if self.rolls_through_nodes() {

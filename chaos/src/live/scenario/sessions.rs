@@ -1,7 +1,7 @@
 //! An officer who signs in on one node, writes on another and signs out on a third. The token is tried on all nodes.
 //!
-//! Invariant: calls with one token never overlap. A write sent after its session closed must have no effect, answered
-//! or not.
+//! Invariant: calls with the same token never overlap. A write that is sent after its session has closed must have no
+//! effect, whether or not it gets an answer.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -26,7 +26,7 @@ const PACE: Duration = Duration::from_millis(1_500);
 const WRITES: u64 = 2;
 /// Tries per sign-out.
 const PATIENCE: usize = 5;
-/// Closed tokens kept for the final check.
+/// Maximum number of tokens of closed sessions to keep for the final check.
 const KEPT_MAX: usize = 40;
 
 /// The state kept across sessions.

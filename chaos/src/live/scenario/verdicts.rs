@@ -11,7 +11,7 @@ use crate::live::fleet::Fleet;
 use crate::live::record::Record;
 use crate::report::{FaultSpan, Verdict};
 
-/// Checks the nodes' whole logs against the faults of the run.
+/// Checks each node's whole log file for panics, and for errors that no fault of the run explains.
 pub(super) fn node_logs(fleet: &Fleet, record: &Record, faults: &[FaultSpan]) -> Result<(), RunError> {
     let names: Vec<&str> = faults.iter().map(|fault| fault.name.as_str()).collect();
     for place in fleet.members() {
@@ -33,7 +33,7 @@ struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 /// The minimum number of checks for a verdict.
 #[derive(Clone, Copy)]
 enum MinimumChecks {
-    /// Per run, whatever its length.
+    /// A fixed number of checks, whatever the length of the run.
     Run(u64),
     Minute(u64),
     /// Faults per minute. A rollout through more than three nodes takes longer, so the minimum is then scaled down.

@@ -11,13 +11,13 @@ use crate::live::record::Record;
 use crate::live::window::percentile;
 use crate::report::{Gap, RunReport, Waits};
 
-/// The longest gap of each injected fault, grouped by the fault's name.
+/// The longest write gap of each injected fault, grouped by the fault's name.
 fn gaps_by_name(report: &RunReport) -> BTreeMap<String, Vec<Gap>> {
     let gaps = report.availability();
     let mut by_name: BTreeMap<String, Vec<Gap>> = BTreeMap::new();
     let next = report.faults.iter().skip(1).map(|fault| fault.from_us).chain([u64::MAX]);
     for (fault, next_us) in report.faults.iter().zip(next) {
-        // A gap that overlaps the next fault does not count for this one.
+        // A gap that lasts into the next fault does not count for the current fault.
         let longest = gaps.longest_within(fault.from_us, next_us);
         let longest = longest.unwrap_or(Gap { from_us: fault.from_us, to_us: fault.from_us });
         by_name.entry(fault.name.clone()).or_default().push(longest);
@@ -52,7 +52,7 @@ pub(super) fn of(report: &RunReport) -> Vec<Waits> {
     all
 }
 
-/// Reports each wait above its limit.
+/// Reports a violation for each kind of fault whose longest write gap exceeds its limit.
 pub(super) fn check(waits: &[Waits], record: &Record) {
     for Waits { fault, worst_ms, worst_from_us, must_ms, .. } in waits {
         let Some(must_ms) = must_ms else { continue };

@@ -23,7 +23,7 @@ use crate::report::{Role, Stretch};
 
 /// Polling interval.
 const PACE: Duration = Duration::from_millis(50);
-/// Polls between two samples of state hash and memory.
+/// Number of polls between two samples of a node's state hash and memory use.
 const POLLS_PER_HASH: u32 = 10;
 /// Allowance for messages in flight when a link is cut.
 const IN_FLIGHT_MS: u64 = 50;
@@ -37,7 +37,7 @@ pub(super) struct Silence {
     visits: Cell<u64>,
 }
 
-/// The only running node: its position, and since when.
+/// The position of the only running node, and the time since which it has been alone.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct LoneNode {
     pub(super) place: usize,
@@ -80,7 +80,7 @@ impl Silence {
     }
 }
 
-/// A node to poll: its ID, its public and operator clients with a short deadline, and its PID.
+/// A node to poll: its ID, its PID, and a public and an operator client. Both clients have a short deadline.
 pub(in crate::live) struct NodeProbe {
     pub(in crate::live) id: u64,
     pub(in crate::live) public: HttpClient,
@@ -104,7 +104,8 @@ fn resident_kib(status: &str) -> Option<u64> {
     value("VmRSS:")?.strip_suffix("kB")?.trim().parse().ok()
 }
 
-/// A node's current state hash, and its hashes at the hash points: the log indexes at which every node records one.
+/// A node's current state hash, and its hash at each hash point. A hash point is a log index at which every node
+/// records its hash.
 async fn hashes(node: &NodeProbe) -> Option<Vec<(u64, u128)>> {
     let hashes = node.ops.read::<HashPoints>("/api/v1/state-hash/points").await.ok()?.value;
     let all = hashes.points.iter().chain([&hashes.now]);

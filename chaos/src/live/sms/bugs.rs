@@ -6,11 +6,11 @@ use clap::ValueEnum;
 pub enum SmsBug {
     /// A gateway loses its directory at each kill.
     WipedDirectory,
-    /// A phone repeats a stored form online under a new key, as a correction.
+    /// A phone sends an already stored form again over HTTP, as a correction with a new idempotency key.
     NewKey,
     /// Typed messages have their votes in reverse order. A message's check number cannot detect that.
     SwappedNumbers,
-    /// The modem does not remove the first answers that it sends, and sends them again.
+    /// The modem leaves its first answers in the outbox after sending them, so it sends them again.
     KeptOutbox,
     /// The forgers have the officers' secrets and codes.
     StolenSecret,

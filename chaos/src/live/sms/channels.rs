@@ -40,8 +40,8 @@ impl Spool {
         ["--gammu".into(), self.0.clone().into()]
     }
 
-    /// Writes a message as `gammu-smsd` does: in place, under the first free serial number. A file name can therefore
-    /// recur.
+    /// Writes an incoming message as `gammu-smsd` does: directly to its final file name, with the first free serial
+    /// number. A file name can therefore be reused.
     pub(super) fn receive(&self, arrival: &Arrival, sent_at: Timestamp) -> Result<(), RunError> {
         let time = sent_at.to_zoned(TimeZone::system()).strftime("%Y%m%d_%H%M%S").to_string();
         let sender = phone_number(arrival.delivery.sender);
@@ -69,7 +69,8 @@ impl Spool {
         Ok(self.names("inbox", "IN")?.len())
     }
 
-    /// Sends the outbox, and returns each recipient and text. With `keep` the files stay, and are sent again.
+    /// Sends the answers in the outbox, and returns the recipient and text of each. With `keep`, the files stay in the
+    /// outbox and are sent again.
     pub(super) fn send(&self, keep: bool) -> Result<Vec<(u64, String)>, RunError> {
         let send = |name: String| {
             let path = self.0.join("outbox").join(&name);
@@ -77,7 +78,7 @@ impl Spool {
                 name.split(['_', '.']).find_map(|field| field.strip_prefix(PHONE_PREFIX)?.parse().ok());
             let phone =
                 phone.ok_or_else(|| violation(format!("the answer {name} has no known recipient")))?;
-            // Answers are ASCII, so this reads UTF-16 too.
+            // Answers contain only ASCII characters, so dropping zero and non-ASCII bytes also decodes a UTF-16 file.
             let bytes = std::fs::read(&path).map_err(harness)?;
             let text =
                 bytes.into_iter().filter(|byte| byte.is_ascii() && *byte != 0).map(char::from).collect();

@@ -1,6 +1,6 @@
 //! Encodes the entry app's SMS and the officers' printed codes, as `docs/reference/sms.md` defines them.
 //!
-//! Invariant: it shares no code with the product, so a run also checks the reference.
+//! Invariant: the encoder shares no code with the product, so a run also checks that document.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::{Digest as _, Sha256};
@@ -39,9 +39,9 @@ pub(in crate::live) struct AppWrite<'a> {
     /// The revision that it replaces.
     pub(in crate::live) replaces: u32,
     pub(in crate::live) observed_at_ms: u64,
-    /// The numbers of the confirmed rules.
+    /// The numbers of the broken rules that the officer has confirmed.
     pub(in crate::live) confirm: &'a [u32],
-    /// All boxes but the votes, in the order of the paper.
+    /// All boxes except the votes, in the order in which they appear on the paper form.
     pub(in crate::live) boxes: [u32; 25],
     /// Option identifiers with their votes, in any order.
     pub(in crate::live) votes: Vec<(String, u32)>,
@@ -99,7 +99,8 @@ impl AppWrite<'_> {
         let largest = self.boxes.iter().max().copied().unwrap_or(0);
         let width = format!("{largest:b}").trim_start_matches('0').len();
         let votes = |order| self.votes.iter().map(|(_, votes)| golomb(*votes, order)).collect::<String>();
-        // A Golomb order above the bit width of the largest box only makes the message longer.
+        // Try Golomb orders up to the bit width of the largest box value. A higher order would only make the message
+        // longer.
         let order = (0..=width).min_by_key(|order| votes(*order).len()).unwrap_or(0);
         let fields = [
             golomb(key.account, 20),

@@ -1,6 +1,7 @@
 //! A `rakit sms` process that can be killed and restarted.
 //!
-//! Invariant: the process ends with this program's thread, and only its directory survives a restart.
+//! Invariant: the process is killed when the harness thread that started it ends. Only the gateway's directory survives
+//! a restart.
 
 use std::ffi::OsString;
 use std::fs::File;

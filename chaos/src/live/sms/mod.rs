@@ -1,4 +1,5 @@
-//! The `sms` scenario: forms pass a faulty mobile network and two gateways that are killed on the way (P12).
+//! The `sms` scenario: forms travel through a faulty mobile network and two gateways, which are killed during the run
+//! (P12).
 //!
 //! Invariant: the seed determines the forms, the network's faults and the kills. Only the secrets and the timing of the
 //! processes differ between runs.
@@ -46,7 +47,7 @@ const MODEM_PAUSE: Duration = Duration::from_millis(20);
 /// The arguments of `sms`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Messages that reach the gateways, at least
+    /// Minimum number of messages that reach the gateways
     #[arg(long, value_name = "N", default_value_t = 100_000)]
     #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(500..=1_000_000))]
     pub messages: usize,
@@ -72,7 +73,7 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, R
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
     let (Stage { fleet, officers: admin, say, .. }, began) = (stage, Instant::now());
-    // A station sends more than 5/3 messages on average.
+    // A station sends more than 5/3 messages on average, so 3 stations for every 5 messages are enough.
     let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
     let mut traffic = Traffic::draw(&register, plan.messages, plan.seed, &plan.bugs)?;
@@ -137,8 +138,8 @@ async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError
 
 /// Runs the modem. Returns only on an error.
 async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), RunError> {
-    // `KeptOutbox` repeats about 500 answers, because a few repeats could go unnoticed. The checker allows one answer
-    // for each message that a phone sent, and another injected bug may lose answers.
+    // `KeptOutbox` repeats about 500 answers. Just a few repeats could go unnoticed, because the checker allows one
+    // answer for each message that a phone sent, and another injected bug may lose answers.
     let mut kept = 0_usize;
     loop {
         kept += courier.run_modem(keep_files)?;

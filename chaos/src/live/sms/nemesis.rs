@@ -17,7 +17,7 @@ use crate::rng::Rng;
 const EVENTS_PER_KILL: usize = 2_000;
 const KILLS_MIN: usize = 6;
 const PROGRESS_POLL: Duration = Duration::from_millis(2);
-/// Longest wait for the next fault. The deliveries have shorter deadlines.
+/// Longest wait for the traffic to reach the next fault. Message deliveries have their own, shorter deadlines.
 const PROGRESS_MAX: Duration = Duration::from_hours(1);
 const PAUSED_TRAFFIC_MAX: Duration = Duration::from_secs(1);
 
@@ -95,12 +95,12 @@ async fn wipe_with_waiting_messages(
     gateway: &mut Gateway,
     courier: &Courier<'_>,
 ) -> Result<(), RunError> {
-    // A killed node cannot be paused, and need not be.
+    // Skip a node that has been killed: it cannot be paused, and does not need to be.
     let paused: Vec<usize> =
         fleet.members().into_iter().filter(|node| fleet.signal(*node, Signal::STOP).is_ok()).collect();
     let progress = courier.progress.get();
     courier.progress_max.set(progress + CONCURRENT_MAX);
-    // Ignore a timeout: the traffic may end early, or stall on posts that wait for the paused nodes.
+    // Ignore a timeout: the traffic may end early, or stall because HTTP posts are waiting for the paused nodes.
     let _ = poll_every(PROGRESS_POLL, PAUSED_TRAFFIC_MAX, async || {
         (courier.progress.get() >= courier.progress_max.get()).then_some(())
     })

@@ -12,7 +12,7 @@ pub(super) const HOUR_S: u64 = 60 * MINUTE_S;
 /// The longest delay of a message.
 pub(super) const DELAY_S_MAX: u64 = 6 * HOUR_S;
 const LOST_PERCENT: u64 = 5;
-/// The chance of each further copy.
+/// Probability, in percent, that the network delivers one more copy of a message.
 const COPY_PERCENT: u64 = 20;
 const COPIES_MAX: usize = 3;
 /// Percentage of duplicates that reach the other gateway instead of the intended one.
@@ -27,7 +27,7 @@ const NOISE: &[u8] = b"0123456789012345678901234567890123456789AEIKLORXZaeiloxz-
 pub(super) struct Arrival {
     pub(super) delivery: Delivery,
     pub(super) text: String,
-    /// The network's time stamp, in seconds since the count began.
+    /// The network's time stamp, in seconds since vote counting began.
     pub(super) sent_s: u64,
 }
 
@@ -40,7 +40,7 @@ pub(super) struct NetworkFaults {
     pub(super) damaged: usize,
 }
 
-/// Returns true with a chance of `percent`, and then increments `count`.
+/// Returns true with a probability of `percent`. Increments `count` if it returns true.
 fn happens(count: &mut usize, percent: u64, rng: &mut Rng) -> bool {
     let happens = rng.percent(percent);
     *count += usize::from(happens);
@@ -63,7 +63,8 @@ fn damaged(message: &Message, rng: &mut Rng) -> String {
 }
 
 impl NetworkFaults {
-    /// The copies of a message that arrive, each with its time of arrival. `intended` is its delivery without a fault.
+    /// Returns the copies of a message that arrive, each with its arrival time. `intended` describes how the message
+    /// would be delivered without a fault.
     pub(super) fn carry(
         &mut self,
         message: &Message,

@@ -37,7 +37,7 @@ async fn feed(fleet: &Fleet, last_index: u64) -> Result<Vec<StoredForm>, RunErro
     Ok(stored)
 }
 
-/// Adds the feed to the history, and each node's totals of the nation and the provinces.
+/// Adds the change feed to `history`, along with the national and provincial totals that each node reports.
 pub(super) async fn read(fleet: &Fleet, history: &mut SmsHistory) -> Result<(), RunError> {
     checks::equal_states(fleet).await?;
     let index = fleet.operator(0)?.state_hash(None).await.map_err(violation)?.value.index;

@@ -19,7 +19,7 @@ const BALLOTS_RECEIVED: u32 = 255;
 pub(super) enum Ballot {
     /// The three candidate pairs of the sample country.
     President,
-    /// 160 candidates, whose form needs several messages.
+    /// A contest with 160 candidates. Its form needs several messages.
     Council,
 }
 
@@ -33,7 +33,8 @@ impl Ballot {
         }
     }
 
-    /// The option identifiers in ballot order. For the council, that is not their byte order.
+    /// The option identifiers in ballot order. For the council, this order differs from sorting the identifiers as
+    /// bytes.
     pub(super) fn options(self) -> Vec<String> {
         match self {
             Self::President => kit::form::OPTIONS.map(str::to_owned).into(),
@@ -104,7 +105,7 @@ impl Paper {
         self.ballot.options().into_iter().zip(self.votes.iter().copied()).collect()
     }
 
-    /// The boxes of [`Self::whole_form`] but the votes, in the order of the paper.
+    /// All boxes of [`Self::whole_form`] except the votes, in the order in which they appear on the paper form.
     pub(super) fn boxes(&self) -> Result<[u32; 25], RunError> {
         let row = |total| [people(total).male, people(total).female, total];
         let total = self.total();

@@ -45,7 +45,7 @@ pub(super) struct VillageOfficer {
 /// A station, and the officers who may report for it.
 pub(super) struct Station {
     pub(super) code: String,
-    /// The position of its village's officer.
+    /// The position of this station's village officer in `Register::officers`.
     pub(super) village: usize,
     /// The printed code of its own account, if it has one.
     pub(super) own_code: Option<String>,

@@ -23,11 +23,11 @@ use crate::live::{RunError, harness, violation};
 /// The positions of the gateways in [`GATEWAYS`].
 pub(super) const MODEM: usize = 0;
 const PROVIDER: usize = 1;
-/// Events in progress at once.
+/// Maximum number of events in progress at the same time.
 pub(super) const CONCURRENT_MAX: usize = 64;
 /// The modem pauses while the inbox has this many files.
 const BACKLOG_MAX: usize = 2_000;
-/// Longest wait for the gateways' queues after a round.
+/// Longest wait for the gateways to empty their queues after a round.
 const DRAIN_MAX: Duration = Duration::from_mins(10);
 const REPORT_POLL: Duration = Duration::from_millis(100);
 /// Number of distinct gateway reports to wait for. The first two may describe the time before the wait began.
@@ -41,7 +41,7 @@ pub(super) struct Courier<'r> {
     pub(super) spool: Spool,
     pub(super) provider: Provider,
     pub(super) history: RefCell<SmsHistory>,
-    /// Events begun in all rounds.
+    /// Number of events started so far, across all rounds.
     pub(super) progress: Cell<usize>,
     /// No event starts once `progress` reaches this limit, so that each kill happens during traffic.
     pub(super) progress_max: Cell<usize>,
@@ -56,7 +56,7 @@ impl Courier<'_> {
         self.history.borrow_mut().answers.push(SmsAnswer { gateway, recipient, text });
     }
 
-    /// Sends the modem's outbox once. Returns the number of answers sent.
+    /// Sends the answers that are currently in the modem's outbox. Returns how many were sent.
     pub(super) fn run_modem(&self, keep_files: bool) -> Result<usize, RunError> {
         self.backlog.set(self.spool.backlog()?);
         let answers = self.spool.send(keep_files)?;
@@ -158,7 +158,8 @@ impl Courier<'_> {
         let drains = GATEWAYS.into_iter().enumerate().map(|(gateway, name)| self.drain(gateway, name));
         futures_util::future::try_join_all(drains).await?;
         self.run_modem(false)?;
-        // Repeat the posts that got no answer in time. The response to a repeated post carries the answer.
+        // Repeat the HTTP posts whose response came without an SMS answer. The response to the repeated post contains
+        // that answer.
         let posts = stream::iter(self.unanswered.take()).map(|post| self.post(post));
         posts.buffer_unordered(CONCURRENT_MAX).map_ok(drop).try_collect().await
     }

@@ -19,14 +19,14 @@ use crate::checkers::sms::{Delivery, RevisionId, SentForm, SmsHistory, receipt_c
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// All forms of revision 1 are sent within this time after the count begins.
+/// All forms of revision 1 are sent within this time after vote counting begins.
 const COUNTING_S: u64 = 4 * HOUR_S;
 /// All messages of the first round have arrived by this time.
 const END_S: u64 = COUNTING_S + HOUR_S + DELAY_S_MAX;
 const UNKNOWN_TEXTS: [&str; 4] =
     ["Halo, ini nomor KPU?", "Selamat! Anda menang hadiah 100 juta.", "INFO", "Sisa pulsa Anda Rp 5.000"];
 
-/// How a form is written.
+/// How an officer enters a form: in the entry app, or as a typed SMS.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Source {
     App,
@@ -45,7 +45,7 @@ pub(super) enum Event {
 pub(super) struct PhoneForm {
     paper: Paper,
     source: Source,
-    /// The position of the village's officer.
+    /// The position of the village's officer in `Register::officers`.
     pub(super) village: usize,
     pub(super) key: Uuid,
     reason: Option<String>,
@@ -56,16 +56,16 @@ pub(super) struct PhoneForm {
 
 /// The forms and messages of a run.
 pub(super) struct Traffic {
-    /// The time at which the count began, in seconds since 1970.
+    /// The time at which vote counting began, in seconds since 1970.
     began_s: u64,
-    /// The forms as the checker sees them. `forms` has the same forms, in the same order, as the phones hold them.
+    /// The forms as the checker sees them. `forms` lists the phones' copies of the same forms, in the same order.
     pub(super) sent: Vec<SentForm>,
     pub(super) forms: Vec<PhoneForm>,
-    /// The first round, by time of arrival.
+    /// The events of the first round, each with its arrival time.
     events: Vec<(u64, Event)>,
     /// Forms that are sent online in the last round.
     pub(super) online_later: Vec<usize>,
-    /// Arriving messages, by kind.
+    /// Number of messages of each kind that arrive at a gateway.
     pub(super) kinds: BTreeMap<&'static str, usize>,
     pub(super) faults: NetworkFaults,
     phones: u64,
@@ -74,7 +74,7 @@ pub(super) struct Traffic {
 }
 
 impl Traffic {
-    /// Draws forms until at least `messages` arrive.
+    /// Generates random forms until the number of arriving messages is at least `messages`.
     pub(super) fn draw(
         register: &Register,
         messages: usize,
@@ -112,7 +112,7 @@ impl Traffic {
         Ok(traffic)
     }
 
-    /// Converts seconds since the count began into a time stamp.
+    /// Converts seconds since vote counting began into a time stamp.
     pub(super) fn timestamp(&self, at_s: u64) -> Result<Timestamp, RunError> {
         Timestamp::from_second((self.began_s + at_s).try_into().map_err(harness)?).map_err(harness)
     }
@@ -156,7 +156,7 @@ impl Traffic {
             self.online_later.push(position);
         }
         if self.rng.percent(15) {
-            // A whole form may replace a typed one, but not the other way round.
+            // A whole form from the app may replace a typed, partial form, but not the other way round.
             let source = if self.rng.percent(30) { Source::App } else { source };
             let recounted = paper.recounted(&mut self.rng);
             let mut correction = self.new_form(station, recounted, source);
@@ -172,7 +172,7 @@ impl Traffic {
 
     fn forger(&mut self, register: &Register, station: &Station) -> Result<(), RunError> {
         let source = if self.rng.coin() { Source::App } else { Source::Typed };
-        // No officer has this number of invalid votes, so the checker can tell the forms apart.
+        // No officer's form has this number of invalid votes, so the checker can recognise forged forms.
         let paper = Paper { invalid: 12, ..Paper::random(Ballot::President, &mut self.rng) };
         let (form, sender) = (self.new_form(station, paper, source), self.new_phone());
         self.send(register, station, form, (1, sender, true)).map(drop)
@@ -277,7 +277,7 @@ impl Traffic {
         Ok(has_arrived)
     }
 
-    /// Takes the first round, in the order of arrival.
+    /// Removes and returns the events of the first round, in order of arrival.
     pub(super) fn first_round(&mut self) -> Vec<Event> {
         self.events.sort_by_key(|(at_s, _)| *at_s);
         self.events.drain(..).map(|(_, event)| event).collect()

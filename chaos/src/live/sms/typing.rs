@@ -11,7 +11,8 @@ const SEPARATORS: [&str; 10] = [" ", " ", " ", ",", ", ", "\n", "#", ".", "  ", 
 #[derive(Clone, Debug)]
 pub(super) struct Message {
     pub(super) text: String,
-    /// The bytes that name the station and the revision of a typed form. Damage there would go undetected.
+    /// Byte range of the words that identify the station and the revision in a typed form. Damage in this range would
+    /// go undetected.
     pub(super) unchecked: Range<usize>,
 }
 
@@ -30,7 +31,7 @@ fn spelled(count: u32, rng: &mut Rng) -> String {
         (0, 0..5) => one_of(&["nol", "NIHIL", "O", "xxx"], rng).to_owned(),
         (_, 0) => format!("{count:03}"),
         (_, 1) => format!("{count:X>3}"),
-        // The gateway reads O and l as digits only in a word that has a real digit.
+        // The gateway reads the letters `O` and `l` as digits only in a word that also contains a real digit.
         (_, 2) if count.to_string().contains(|digit| digit > '1') => {
             count.to_string().replace('0', "O").replace('1', "l")
         }
@@ -50,7 +51,8 @@ fn station_words(station: &str, is_own: bool, rng: &mut Rng) -> String {
     }
 }
 
-/// The SMS for a first form, or for a correction of revision 1. Set `is_own` if `code` is of the station's own account.
+/// Builds the SMS for a first form, or for a correction of revision 1. Set `is_own` if `code` belongs to the station's
+/// own account.
 pub(super) fn typed(
     code: &str,
     station: &str,

@@ -1,4 +1,5 @@
-//! Grows the state to a target size through the officer API, with batches of corrections that carry long reasons.
+//! Grows the state to a target size through the officer API, with batches of corrections that have a long `reason`
+//! text.
 //!
 //! Invariant: the size is measured on the leader's snapshot, not on the bytes sent.
 
@@ -20,7 +21,8 @@ use crate::rng::Rng;
 
 /// Concurrent batches.
 const FILLERS: u64 = 6;
-/// Forms per batch and bytes per reason. Together they stay just below the limit for one proposal.
+/// Number of forms per batch, and length of each form's `reason` in bytes. A full batch stays just below the limit for
+/// one proposal.
 const FORMS: usize = 100;
 const REASON_BYTES: usize = 1_900;
 /// Approximate size of a form with its reason.
@@ -132,7 +134,7 @@ async fn send(
     Ok(())
 }
 
-/// Resends a batch until all its forms are accepted. A busy node defers forms individually.
+/// Sends a batch until all its forms are accepted. A busy node can defer single forms, and only those are resent.
 async fn batched(officers: &HttpClient, mut items: Vec<BatchItem>) -> Result<(), RunError> {
     for _ in 0..ATTEMPTS_MAX {
         let answer = officers.batch(Uuid::new_v4(), &BatchBody { items: items.clone() }).await;
@@ -162,7 +164,7 @@ fn item(number: u64, revision: u32, rng: &mut Rng) -> Result<BatchItem, RunError
         if_revision: revision,
         form: body.form,
         confirm: Vec::new(),
-        // Random letters compress poorly.
+        // Use random text, because it compresses poorly.
         reason: Some(rng.text(REASON_BYTES)),
         attachments: Vec::new(),
         observed_at: None,

@@ -1,7 +1,7 @@
 //! The `snapshot` scenario: an empty node receives a large snapshot under write load, and the transfer is interrupted.
 //!
 //! Invariant: bytes received before an interruption are not sent again. The leader changes only when it is killed, and
-//! writes barely slow down. A proxy counts the bytes, not the receiver.
+//! writes barely slow down. The byte count comes from a proxy, not from the receiver.
 
 mod fill;
 mod plan;
@@ -19,7 +19,7 @@ use super::runner::{self, Load, Stage};
 use super::{RunError, country};
 pub use report::Report;
 
-/// From this snapshot size on, the nodes use their default log retention.
+/// For snapshots of at least this size, the nodes use their default log retention.
 const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 
 /// Runs the plan and reports each step to `say`.

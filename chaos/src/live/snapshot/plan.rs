@@ -2,7 +2,7 @@
 
 use crate::live::CommonArguments;
 
-/// Extra stations that are filled with history, in addition to those of the writers.
+/// Number of extra stations that are preloaded with revisions. The writers use other stations.
 pub(super) const FILLED: u64 = 4_000;
 
 /// The arguments of `snapshot`.

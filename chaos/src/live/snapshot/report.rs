@@ -20,21 +20,23 @@ const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// Size of the snapshot, and figures about building it.
+    /// Size of the snapshot. The next two fields give the number of forms written to reach that size, and the time
+    /// taken.
     pub(super) snapshot_bytes: u64,
     pub(super) forms: u64,
     pub(super) filled_in: Duration,
-    /// Writes before and during the transfer.
+    /// Write statistics before and during the transfer.
     pub(super) before: WriteFigures,
     pub(super) during: WriteFigures,
     /// Longest observed time that a voter had not heard from a leader.
     pub(super) age_before_ms: u64,
     pub(super) age_during_ms: u64,
     pub(super) cuts: u32,
-    /// Leader kills, and observed leader changes.
+    /// Number of times the leader was killed, and number of observed leader changes.
     pub(super) leader_kills: u64,
     pub(super) leader_changes: u64,
-    /// Time from the start of the empty node until the last byte arrived. `ready_in` runs until the node was ready.
+    /// Time from the start of the empty node until the last byte arrived. `ready_in` is the time until the node was
+    /// ready.
     pub(super) transferred_in: Duration,
     pub(super) ready_in: Duration,
     /// Bytes that the proxy counted (`passed`), that the nodes reported as sent (`sent`), and that the receiver already
@@ -42,7 +44,7 @@ pub struct Report {
     pub(super) passed_bytes: u64,
     pub(super) sent_bytes: u64,
     pub(super) resumed_bytes: u64,
-    /// Writes acknowledged in all, each found at every node.
+    /// Total number of acknowledged writes. Each one is checked on every node.
     pub(super) acknowledged: u64,
 }
 

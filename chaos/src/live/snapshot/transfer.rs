@@ -23,7 +23,7 @@ use crate::live::transport::HttpClient;
 use crate::live::window::{Window, progress};
 use crate::live::{RunError, harness, require, violation};
 
-/// Writes before the transfer that set the latency baseline.
+/// Number of writes before the transfer. They give the latency baseline.
 const USUAL_WRITES: u64 = 2_000;
 /// Deadlines for the log purge, for each part of the transfer, and for the new node to become ready.
 const PURGE_MAX: Duration = Duration::from_mins(1);
@@ -144,7 +144,8 @@ async fn term(fleet: &Fleet) -> Result<u64, RunError> {
     fleet.operator(leader)?.cluster().await.map(|cluster| cluster.value.term).map_err(harness)
 }
 
-/// Runs a future while polling each voter's reported age. Returns the highest age in milliseconds.
+/// Runs `work` while polling how long ago each voter heard from a leader. Returns the longest such time in
+/// milliseconds.
 async fn oldest<T>(
     voters: &[HttpClient],
     work: impl Future<Output = Result<T, RunError>>,
@@ -152,7 +153,8 @@ async fn oldest<T>(
     let stop = Cell::new(false);
     let poll = async {
         let (mut oldest, mut pace) = (0, interval(AGE_PACE));
-        // Each voter's last age and its time. A voter that does not answer keeps ageing.
+        // The leader age that each voter last reported, and when. While a voter does not answer, its leader age keeps
+        // growing.
         let mut last = vec![(0, Instant::now()); voters.len()];
         while !stop.get() {
             pace.tick().await;

@@ -26,7 +26,7 @@ record!(impl Pulse { age_ms: u32, stamp: u64, held_ms: u32, applied: u64 });
 const ENTRY_BYTES_MIN: usize = 17;
 const FIXED_BYTES: usize = 96;
 
-/// The encoded size of an entry. An estimate for memberships, which are rare.
+/// The encoded size of an entry. For membership entries, which are rare, it is only an estimate.
 fn size_of(entry: &RaftEntry) -> usize {
     let payload = match &entry.payload {
         openraft::EntryPayload::Blank => 0,

@@ -1,4 +1,4 @@
-//! Frames for holding, checking and reading attachments.
+//! Frames that ask a peer to store, check for or read attachments.
 //!
 //! Invariant: decoding yields the encoded value or a [`WireError`]. Ids are fixed-length bytes, never text, which rules
 //! out path traversal.
@@ -29,7 +29,7 @@ record! {
     struct Part {
         id: AttachmentId,
         offset: u64,
-        /// Most bytes to return.
+        /// Maximum number of bytes to return.
         length: u32,
     }
 }

@@ -1,6 +1,6 @@
 //! Frames for items forwarded to the leader, and their results.
 //!
-//! Invariant: time and node of a forwarded proposal are zero. Only the leader stamps them.
+//! Invariant: the timestamp and node id in a forwarded proposal's header are zero. Only the leader sets them.
 
 use bytes::Bytes;
 use tally::command::{Item, Principal, Proposal};
@@ -14,7 +14,7 @@ use crate::error::ProposeError;
 /// One answer or error per item.
 pub(crate) type Results = Vec<Result<Answer, ProposeError>>;
 
-/// Clears the proposal's stamp and encodes it.
+/// Clears the proposal's timestamp and node id, and encodes the proposal.
 pub(crate) fn encode_request(proposal: &mut Proposal) -> Bytes {
     proposal.header.node = NodeId(0);
     proposal.header.proposed_at = LogTime(0);

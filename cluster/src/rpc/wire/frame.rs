@@ -28,7 +28,7 @@ pub(crate) enum Kind {
     AppendResponse = 4,
     TransferRequest = 5,
     TransferResponse = 6,
-    /// A linearizable read asks for an index.
+    /// A request for the read index of a linearizable read.
     ReadIndexRequest = 7,
     ReadIndexResponse = 8,
     /// Items for the leader.

@@ -8,7 +8,7 @@ use super::fields::{Reader, WireError, Writer};
 use super::frame::{Codec, Kind};
 use super::record::{Field, record};
 
-/// Most hash points in one response. It equals the number that a node keeps.
+/// Maximum number of hash points in one response. It equals the number that a node keeps.
 pub(crate) const POINTS_MAX: usize = 64;
 
 pub(crate) const POINTS_REQUEST: Codec<()> = Codec::new(Kind::PointsRequest);

@@ -26,7 +26,7 @@ record! {
         levels: Levels,
         /// Whether it runs with an edge certificate.
         edge: bool,
-        /// Its obstacles to leading, one bit each.
+        /// The reasons why the peer must not lead, one bit each.
         obstacles: u8,
         pressure: DiskLevel,
         applied: u64,

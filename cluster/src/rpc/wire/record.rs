@@ -128,7 +128,7 @@ impl<A: Field, B: Field> Field for (A, B) {
     }
 }
 
-/// A flag, and the value if there is one.
+/// Encoded as a presence flag, followed by the value if there is one.
 impl<T: Field> Field for Option<T> {
     fn write(&self, writer: &mut Writer) {
         writer.flag(self.is_some());
@@ -142,7 +142,8 @@ impl<T: Field> Field for Option<T> {
     }
 }
 
-/// A length, and the elements. The list grows only as elements are read, so a false length reserves no memory.
+/// Encoded as a length, followed by the elements. The list grows only as elements are read, so a false length reserves
+/// no memory.
 impl<T: Field> Field for Vec<T> {
     fn write(&self, writer: &mut Writer) {
         writer.length(self.len());

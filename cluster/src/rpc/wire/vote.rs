@@ -38,7 +38,7 @@ impl VoteFrame {
         Self { vote: request.vote, last_log_id: request.last_log_id, transfer }
     }
 
-    /// The request of an ordinary election, which a leader's lease blocks.
+    /// Builds the request as one of an ordinary election, which voters refuse during a leader's lease.
     pub(crate) fn request(self) -> VoteRequest<TypeConfig> {
         VoteRequest::new(self.vote, self.last_log_id)
     }

@@ -35,8 +35,8 @@ pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Fa
     }
 }
 
-/// The new code of a moved scope. `None` for a merged station: its officers keep their scope, because the target
-/// station has its own officers.
+/// The new code of a station or region that has moved. `None` for a merged station: its officers keep their old scope,
+/// because the target station already has officers.
 async fn successor(amender: &Amender<'_>, scope: &str) -> Result<Option<String>, Failure> {
     let closure = if StationCode::parse(scope).is_some() {
         let page = amender.find::<StationPage>(&format!("stations/{scope}")).await?;

@@ -18,7 +18,7 @@ use tally::station::SPECIAL_NUMBER_MIN;
 
 use super::Amender;
 
-/// Whether the new code must name an existing region or a new one.
+/// Whether the target of a move must be an existing region or a new one.
 #[derive(Clone, Copy, Debug)]
 pub enum Target<'a> {
     Existing,
@@ -26,7 +26,7 @@ pub enum Target<'a> {
     New(Option<&'a str>),
 }
 
-/// One region and where it goes.
+/// The move of one region and its stations to new codes.
 #[derive(Debug)]
 struct Step {
     from: RegionCode,
@@ -141,8 +141,8 @@ impl Plan {
     }
 }
 
-/// The name of the target region. A target that should be new may already exist if it has the expected name, because an
-/// interrupted run may have created it.
+/// Returns the name of the target region. With `Target::New`, an existing region is accepted if it has the expected
+/// name, because an interrupted run may have created it.
 fn target_name(
     source: &RegionPage,
     to: RegionCode,

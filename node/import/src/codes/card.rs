@@ -39,7 +39,7 @@ pub(super) struct SmsSection {
 }
 
 impl SmsSection {
-    /// `None` if the account has no SMS code.
+    /// Builds the SMS section of an account's card. `None` if the account has no SMS code.
     pub(super) fn of(row: &AccountRow, sms: &SmsCodes) -> Option<Self> {
         let code = sms.codes.get(&row.username)?.clone();
         let mut numbers = sms.numbers.clone();

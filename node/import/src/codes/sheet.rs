@@ -18,17 +18,17 @@ const PAGE_HEIGHT: f32 = 842.0;
 const MARGIN: f32 = 28.0;
 const COLUMNS: usize = 2;
 const CARD_WIDTH: f32 = 269.5;
-/// Rows on a page and their height: without SMS, and with it.
+/// Number of card rows per page, and the row height: first for cards without SMS, then for cards with SMS.
 const ROWS: (usize, f32) = (4, 196.5);
 const SMS_ROWS: (usize, f32) = (3, 262.0);
 /// Where the section for SMS begins, from a card's top.
 const SMS_TOP: f32 = 172.0;
-/// Phone numbers on one line.
+/// Number of phone numbers printed on one line.
 const NUMBERS_IN_LINE: usize = 2;
 /// Side of the QR code, without its quiet zone.
 const QR_SIDE: f32 = 112.0;
 const PADDING: f32 = 12.0;
-/// Characters of a name that fit next to the QR code.
+/// Number of characters of a region name that fit next to the QR code.
 const NAME_CHARS_MAX: usize = 26;
 
 const PLAIN: Name<'static> = Name(b"P");

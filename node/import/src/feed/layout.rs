@@ -17,10 +17,12 @@ use super::super::mapping::{JOINT, Mapping};
 use super::marks;
 use super::numbering::{self, Numbering};
 
-/// The box positions of each part: registered, turnout, ballots, disabled. A part is known completely or not at all.
+/// The range of box positions for each part of a form: registered voters, turnout, ballots and disabled voters. A form
+/// gives either all boxes of a part or none.
 const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOXES];
 
-/// Maps a table's columns to a form's boxes. Columns are positions in `shape`; the station is column 0.
+/// Maps a table's columns to a form's boxes. A column is identified by its position in `shape`; column 0 holds the
+/// station.
 #[derive(Debug)]
 pub struct Layout {
     pub shape: Shape,
@@ -51,7 +53,7 @@ fn join_cells(row: &Row, columns: &[usize], joint: &str) -> String {
 }
 
 impl Layout {
-    /// Rakit's own columns.
+    /// The layout of a table that uses Rakit's own column names.
     pub fn own(contest: &Contest) -> Self {
         let boxes = boxes::boxes(&contest.options);
         let mut shape = boxes::shape(&contest.options);
@@ -70,7 +72,8 @@ impl Layout {
         }
     }
 
-    /// Rakit's own columns. `numbering` says whether the N of `suara_pN` is a position or a ballot number.
+    /// The layout of a table that uses Rakit's own column names. `numbering` says whether the N of `suara_pN` is a
+    /// position or a ballot number.
     pub fn numbered(contest: &Contest, numbering: Option<Numbering>) -> Result<Self, Failure> {
         let mut layout = Self::own(contest);
         if numbering.is_some() {
@@ -184,7 +187,8 @@ impl Layout {
         header.spelling(*self.sources.get(position)?.first()?)
     }
 
-    /// Refuses a header with a vote column for an unknown option, or with an incomplete part: counts would be lost.
+    /// Refuses a header that has a vote column for an unknown option, or only some of the columns of a form part. In
+    /// both cases, counts would be lost.
     pub(super) fn check(&self, header: &Header) -> Result<(), Fault> {
         let is_vote = |name: &&str| {
             numbering::is_numbered(name) || normalised(name).trim_start_matches("form_").starts_with("votes_")
@@ -216,7 +220,7 @@ impl Layout {
         self.spelling(header, LEADING_BOXES).is_some_and(numbering::is_numbered)
     }
 
-    /// Whether no vote cell of a row holds a number. Such a row may be the header of another table.
+    /// Whether none of the row's vote cells holds a number. Such a row may be the header of another table.
     pub(super) fn has_text_for_votes(&self, row: &Row) -> bool {
         let sources = self.sources.get(self.votes()).unwrap_or_default();
         sources.iter().all(|columns| columns.first().is_some_and(|column| self.count(row, *column).is_err()))
@@ -232,7 +236,8 @@ impl Layout {
             && self.village.iter().chain(&[0]).all(|column| row.cell(*column) == next.cell(*column))
     }
 
-    /// The station of a row. The outer error means that the code has lost digits, the inner one that it is invalid.
+    /// The station of a row. The outer error means that the station code has lost digits. The inner error means that
+    /// the code is invalid.
     pub(super) fn station(&self, row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
         let Some(first) = self.village.first() else { return station_code(row) };
         let key = join_cells(row, &self.village, JOINT);
@@ -256,7 +261,7 @@ impl Layout {
         if marked { Ok(None) } else { row.count(column, COUNT_MAX) }
     }
 
-    /// The number in each box. A sum is unknown if one of its terms is.
+    /// The number in each box. A box that sums several cells is unknown if any of those cells is unknown.
     pub(super) fn counts(&self, rows: &[Row]) -> Result<Vec<Option<u32>>, Fault> {
         let add = |sum: Option<u32>, row: &Row, column: usize| -> Result<Option<u32>, Fault> {
             let Some((sum, term)) = sum.zip(self.count(row, column)?) else { return Ok(None) };
@@ -301,12 +306,12 @@ impl Layout {
         Ok((0..self.boxes.len()).map(|position| sums.get(&position).copied().flatten()).collect())
     }
 
-    /// The name of each box in a form's JSON, with dots.
+    /// The name of each box, as a dotted path into the form's JSON.
     pub fn box_names(&self) -> impl Iterator<Item = &str> {
         self.boxes.iter().map(|column| column.name.as_str())
     }
 
-    /// The file's name for a box.
+    /// The name of a box's column, as the input file spells it.
     pub fn column_name<'l>(&'l self, row: &'l Row, position: usize) -> &'l str {
         let own = || self.boxes.get(position).map(|column| column.feed_name.as_str());
         self.spelling(row.header(), position).or_else(own).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! The columns that describe a form: its state, its kind of count and its contest.
+//! The columns with a form's metadata: its state, its kind of count and its contest.
 
 use api_contract::words;
 use table::{Column, Fault, Row, cause, normalised};
@@ -24,7 +24,8 @@ pub(super) fn columns() -> [Column; 3] {
     [Column::optional(&[STATE, "status"]), kind_column(), Column::optional(&[CONTEST, "kode_pemilihan"])]
 }
 
-/// Refuses a form that is held at its source, because importing it could make it count here.
+/// Refuses a form that has the state `held` in the exporting cluster, because this cluster might count it after the
+/// import.
 pub(super) fn check_state(row: &Row) -> Result<(), Fault> {
     if !["held", "ditahan"].contains(&normalised(row.cell(STATE)).as_str()) {
         return Ok(());

@@ -45,7 +45,7 @@ pub enum Content {
 
 /// One form with its rows.
 pub struct Entry {
-    /// One row, or one for each box.
+    /// The form's rows: either a single row, or one row per box.
     pub rows: Vec<Row>,
     pub content: Content,
 }

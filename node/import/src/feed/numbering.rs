@@ -25,7 +25,8 @@ pub(super) fn is_in_ballot_order(options: &[ContestOption]) -> bool {
     ballot(options).is_sorted_by_key(|choice| choice.position)
 }
 
-/// Each option's column name, by ballot number. `None` if two options share a number, as on party lists.
+/// The column name `suara_pN` of each option, where N is its ballot number. `None` if two options share a number, as on
+/// party lists.
 pub(super) fn by_number(options: &[ContestOption]) -> Option<Vec<String>> {
     let numbers: std::collections::BTreeSet<u32> = options.iter().map(|option| option.order).collect();
     let names = options.iter().map(|option| format!("suara_p{}", option.order));

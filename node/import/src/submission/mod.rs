@@ -99,8 +99,8 @@ fn report_full_disks(patience: Duration) {
 }
 
 impl Submission {
-    /// The digest to compare with the stored form's. Empty for an irregular count, such as a revote, so that it never
-    /// matches: digests do not cover the kind of count.
+    /// The digest to compare with that of the stored form. Digests do not cover the kind of count. So for an irregular
+    /// count, such as a revote, this returns an empty string, which never matches.
     fn comparable_digest(&self) -> &str {
         if self.irregular_kind().is_some() { "" } else { &self.digest }
     }
@@ -302,8 +302,8 @@ impl Sender<'_> {
         Ok(Step::Done(submission.refused(&code, rules, |row| self.refusal(row, &form, result))))
     }
 
-    /// With `--confirm`, releases a form that this cluster holds but the exporting cluster counts. The idempotency key
-    /// is derived from the receipt, so a later run does not release the form again.
+    /// With `--confirm`, releases a form that is `held` in this cluster but was counted in the exporting cluster. The
+    /// idempotency key is derived from the receipt, so a later run does not release the form again.
     async fn release(&self, submission: &Submission, result: &BatchResult) -> Result<bool, Failure> {
         let wanted = self.plan.confirm
             && result.state.as_deref() == Some("held")
@@ -321,13 +321,15 @@ impl Sender<'_> {
             .map_err(CallError::from)?;
         match self.client.call::<Moved>(&call).await {
             Ok(_) => Ok(true),
-            // The account may not release, or the form has changed: it stays held, and the summary says so.
+            // The account lacks permission to release, or the form has changed. The form stays held, and the summary
+            // reports it as held.
             Err(CallError::Problem(_)) => Ok(false),
             Err(error) => Err(error.into()),
         }
     }
 
-    /// The cluster's refusal message, attached to the first box that it names.
+    /// Turns the cluster's refusal into a fault of the row. The fault points to the first box that the refusal
+    /// mentions.
     fn refusal(&self, row: &Row, form: &serde_json::Value, result: &BatchResult) -> Fault {
         let problem = result.problem.as_ref();
         let flags = problem.iter().flat_map(|problem| problem.extra.flags.iter().flatten());

@@ -1,7 +1,7 @@
-//! Compares a form of a file with the stored one.
+//! Compares a form from the input file with the stored form.
 //!
-//! Invariant: a correction names the revision that was compared, and keeps the parts of the stored form that the file
-//! lacks. The form of a new revote or recount keeps no stored part.
+//! Invariant: a correction refers to the revision that was compared, and keeps the parts of the stored form that the
+//! file lacks. A new revote or recount takes no part from the stored form.
 
 use api_contract::dto::batch::BatchItem;
 use api_contract::dto::form::Form;
@@ -70,8 +70,8 @@ impl Sender<'_> {
         }
         let mut completed = submission.item.form.clone();
         complete(&mut completed, stored);
-        // Fill the row's missing parts from the stored form only if both are the same count. An incomplete row with
-        // different votes may be a second revote or recount.
+        // Fill the row's missing parts from the stored form only if both come from the same counting of the ballots. An
+        // incomplete row with different votes may be a second revote or recount.
         let is_same_count =
             kind.is_none() || (kind == stored_kind && (same_votes || completed == submission.item.form));
         if is_same_count {
@@ -79,7 +79,8 @@ impl Sender<'_> {
         }
         submission.changes = self.differences(&submission, stored);
         if is_same_count && kind.is_some() {
-            // Send a plain correction of the stored count, which keeps that count's photos.
+            // Send an ordinary correction rather than a new revote or recount, so that the stored count keeps its
+            // photos.
             submission.item.count_kind = None;
         } else if let Some(kind) = kind {
             let names = [stored_kind.unwrap_or_default().name(), kind.name()];

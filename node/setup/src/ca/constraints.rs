@@ -1,7 +1,9 @@
-//! Name constraints (RFC 5280, 4.2.1.10): a phone that trusts `ca.pem` trusts it only for the hosts that it lists.
+//! Name constraints (RFC 5280, 4.2.1.10): a phone that trusts `ca.pem` trusts it only for the hosts listed in that
+//! certificate.
 //!
 //! Invariant: adding a host reissues the authority's certificate with the same key and subject. Copies installed on
-//! phones keep their constraints, so those phones refuse a stolen key's certificate for another site.
+//! phones keep their constraints. So even if the authority's key is stolen, those phones refuse a certificate that it
+//! signs for another site.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
@@ -30,7 +32,7 @@ const PRIVATE_NETWORKS: [(IpAddr, u8); 6] = [
     (IpAddr::V6(Ipv6Addr::new(0xfc00, 0, 0, 0, 0, 0, 0, 0)), 7),
 ];
 
-/// The subtrees that every constrained authority permits.
+/// The name ranges that every constrained authority permits: `localhost`, loopback and private networks.
 pub(super) fn local() -> Vec<GeneralSubtree> {
     let networks = PRIVATE_NETWORKS
         .map(|(address, bits)| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits)));

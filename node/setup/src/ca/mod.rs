@@ -33,7 +33,7 @@ pub const AUTHORITY_KEY: &str = "ca-key.pem";
 /// File name of a node's peer certificate.
 pub const PEER_CERTIFICATE: &str = "peer.pem";
 pub const PEER_KEY: &str = "peer-key.pem";
-/// File name of a node's certificate for officers and operators.
+/// File name of a node's server certificate, which it presents to officers and operators.
 pub const SERVER_CERTIFICATE: &str = "server.pem";
 pub const SERVER_KEY: &str = "server-key.pem";
 
@@ -153,14 +153,15 @@ impl Authority {
         hosts: &[String],
     ) -> Result<(CertificateParams, CertificateParams), Failure> {
         let uri = node.to_string().try_into().map_err(|error| certificate_error(&error))?;
-        // Under name constraints, a peer certificate lists no hosts. Peers do not need them, and releases before 0.3.0
-        // would refuse a host that their copy of `ca.pem` does not permit.
+        // Under name constraints, a peer certificate lists no hosts. Peers do not need the hosts, and a peer on a
+        // release before 0.3.0 would refuse a host that its copy of `ca.pem` does not permit.
         let peer_hosts = if self.is_constrained() { &[] } else { hosts };
         let mut peer = leaf(&format!("rakit node {}", node.node.0), peer_hosts)?;
         peer.subject_alt_names.push(SanType::URI(uri));
         peer.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        // The subject must not be an IP address: OpenSSL would treat an IPv4 address as a DNS name in the constraints.
+        // The subject must not be an IP address: OpenSSL would check an IPv4 address against the name constraints as if
+        // it were a DNS name.
         let name = hosts.first().filter(|host| host.parse::<std::net::IpAddr>().is_err());
         let mut server = leaf(name.map_or("rakit server", String::as_str), hosts)?;
         server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
@@ -243,7 +244,7 @@ fn date_in(span: jiff::Span) -> Result<(i32, u8, u8), Failure> {
     Ok((i32::from(date.year()), month, u8::try_from(date.day()).unwrap_or(1)))
 }
 
-/// The first certificate of a bundle: the one that signs.
+/// The first certificate of a PEM bundle. It belongs to the authority that signs new certificates.
 fn first_certificate(bundle: &str) -> &str {
     const END: &str = "-----END CERTIFICATE-----";
     bundle.find(END).and_then(|place| bundle.get(..place + END.len())).unwrap_or(bundle)

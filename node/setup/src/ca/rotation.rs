@@ -1,7 +1,8 @@
 //! Rotation of the authority while nodes run, and revocation of certificates.
 //!
-//! Invariant: both authorities belong to one cluster. Between `rotate` and `finish_rotation` the bundle holds both, the
-//! new one first. A node with the bundle trusts certificates of either, so any two nodes can connect throughout.
+//! Invariant: the old and the new authority belong to the same cluster. Between `rotate` and `finish_rotation`, the
+//! bundle `ca.pem` holds both, the new one first. A node with this bundle trusts certificates from either authority, so
+//! any two nodes can connect throughout the rotation.
 
 use std::path::Path;
 
@@ -149,7 +150,7 @@ fn undo_interrupted(directory: &Path) -> Result<bool, Failure> {
     if let Some(key) = read(directory, OLD_KEY)? {
         save(directory, AUTHORITY_KEY, &key, Access::Owner)?;
     }
-    // Remove the certificate first: its presence marks a rotation.
+    // Remove the old certificate before the old key, because its presence means that a rotation is under way.
     for name in [OLD_CERTIFICATE, OLD_KEY] {
         durable::remove(&directory.join(name)).map_err(|error| Failure::failed(error.to_string()))?;
     }

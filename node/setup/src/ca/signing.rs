@@ -27,7 +27,7 @@ pub struct NodeKeys {
     server: String,
     /// Certificate request for the connections between nodes (PEM).
     pub peer_request: String,
-    /// Certificate request for officers and operators (PEM).
+    /// Request for the server certificate, which the node presents to officers and operators (PEM).
     pub server_request: String,
 }
 

@@ -4,7 +4,8 @@
 
 use crate::text;
 
-/// Every settings key, in the order of the file. Its variable is `RAKIT_` and the name in capitals with `_` for `.`.
+/// Every settings key, in file order. A key's environment variable is `RAKIT_` followed by the key in upper case, with
+/// each `.` replaced by `_`.
 pub const KEYS: [&str; 57] = [
     "node.name",
     "node.data",

@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::settings::scanner_address::ScannerAddress;
 use crate::text;
 
-/// An override of a key with one of these prefixes may be an integer.
+/// Prefixes of the keys whose override values are parsed as integers if possible.
 const INTEGER_PREFIXES: [&str; 7] =
     ["limits.", "log.", "scrub.", "attachments.", "scanner.", "bucket.keep_", "telemetry.otlp_percent"];
 const BOOLEAN_KEYS: [&str; 6] = [
@@ -90,7 +90,7 @@ pub fn load(path: &Path, flags: &[String]) -> Result<Settings, Failure> {
     Ok(settings)
 }
 
-/// Reads settings from text; `name` stands for the file in errors.
+/// Parses settings from text. `name` is the file name shown in errors.
 pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settings, Failure> {
     let mut table: Table = toml::from_str(content).map_err(|error| error_with_line(&error, content, name))?;
     for change in overrides {
@@ -112,7 +112,7 @@ pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settin
     Ok(settings)
 }
 
-/// The section `bucket` from variables alone, for commands that have no settings file.
+/// Builds the `[bucket]` section from environment variables alone, for commands that have no settings file.
 pub(crate) fn bucket_from(variable_of: impl Fn(&str) -> Option<String>) -> Result<super::Bucket, Failure> {
     const NAME: &str = "RAKIT_BUCKET_*";
     let mut table = Table::new();
@@ -340,7 +340,7 @@ fn check_proxies(name: &str, which: &str, listener: &ProxiedListener) -> Result<
 }
 
 impl ProxiedListener {
-    /// The trusted proxies. The error is the entry that is not an address.
+    /// Parses the list of trusted proxies. On failure, returns the entry that is not an address.
     pub fn trusted_proxies(&self) -> Result<Proxies, &str> {
         let texts = self.proxies.split(',').map(str::trim).filter(|text| !text.is_empty());
         Proxies::parse(texts, self.proxy_protocol)

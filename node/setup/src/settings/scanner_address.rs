@@ -12,7 +12,8 @@ pub enum ScannerAddress {
 }
 
 impl ScannerAddress {
-    /// Parses the comma-separated list. A socket's path may itself contain commas. The error is the invalid entry.
+    /// Parses the comma-separated list. A socket's path may itself contain commas. On failure, returns the invalid
+    /// entry.
     pub fn parse_list(text: &str) -> Result<Vec<Self>, String> {
         let mut addresses: Vec<String> = Vec::new();
         for part in text.split(',').filter(|_| !text.is_empty()) {

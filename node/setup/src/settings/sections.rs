@@ -27,13 +27,13 @@ pub struct Settings {
     pub attachments: Attachments,
     #[serde(default)]
     pub scanner: Scanner,
-    /// Not written while unset, because earlier releases refuse this section.
+    /// Omitted from the file if unset, because earlier releases refuse this section.
     #[serde(default, skip_serializing_if = "Sms::is_unset")]
     pub sms: Sms,
-    /// Not written while it has its defaults, because earlier releases refuse this section.
+    /// Omitted from the file if all values are defaults, because earlier releases refuse this section.
     #[serde(default, skip_serializing_if = "Site::is_default")]
     pub site: Site,
-    /// Not written while it has its defaults, because earlier releases refuse this section.
+    /// Omitted from the file if all values are defaults, because earlier releases refuse this section.
     #[serde(default, skip_serializing_if = "Bucket::is_default")]
     pub bucket: Bucket,
     #[serde(default)]
@@ -44,7 +44,7 @@ pub struct Settings {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Node {
-    /// A name for people; the node's number is in its data directory.
+    /// A human-readable name. The node id is stored in the data directory.
     pub name: String,
     /// The data directory, made by `rakit init` or `rakit join`. Relative to the settings file.
     pub data: PathBuf,
@@ -53,14 +53,14 @@ pub struct Node {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listeners {
-    /// Read only, no account.
+    /// For the public: read-only, and needs no account.
     pub public: ProxiedListener,
     /// Officers, over TLS. An edge does not open this listener, even if it is configured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub officer: Option<ProxiedListener>,
     /// Other nodes, over mutual TLS.
     pub peer: Peer,
-    /// Operators: loopback, or mutual TLS.
+    /// For operators: on loopback, or over mutual TLS.
     pub ops: Listener,
 }
 
@@ -175,11 +175,11 @@ impl Default for Timers {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// Connections at once on `public`.
+    /// Maximum number of concurrent connections on `public`.
     pub public_connections: usize,
-    /// Connections at once on `officer`.
+    /// Maximum number of concurrent connections on `officer`.
     pub officer_connections: usize,
-    /// Connections at once on `ops`.
+    /// Maximum number of concurrent connections on `ops`.
     pub ops_connections: usize,
     /// Threads that serve the public.
     pub public_threads: usize,
@@ -228,9 +228,9 @@ impl Default for Limits {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Log {
-    /// Entries at most.
+    /// Maximum number of entries retained.
     pub entries_kept: u64,
-    /// Bytes at most.
+    /// Maximum number of bytes retained.
     pub bytes_kept: u64,
 }
 
@@ -247,7 +247,7 @@ impl Default for Log {
 pub struct Scrub {
     /// Seconds between the starts of two passes.
     pub interval_s: u64,
-    /// Rows read in a second at most.
+    /// Maximum number of rows read per second.
     pub rows_per_second: u64,
 }
 
@@ -281,7 +281,7 @@ impl Default for Attachments {
 pub struct Scanner {
     /// Where `clamd` listens: `unix:PATH` or `tcp:HOST:PORT`, or several with commas. If empty, uploads are refused.
     pub address: String,
-    /// Longest time one scan may take, waiting for its turn included, in milliseconds.
+    /// Timeout for one scan in milliseconds, including its time in the queue.
     pub deadline_ms: u64,
     /// Limit for concurrent scans on each scanner.
     pub scans_max: usize,
@@ -289,7 +289,7 @@ pub struct Scanner {
 
 impl Default for Scanner {
     fn default() -> Self {
-        // Where Debian's package listens.
+        // The socket of Debian's `clamd` package.
         Self { address: "unix:/run/clamav/clamd.ctl".to_owned(), deadline_ms: 30_000, scans_max: 4 }
     }
 }

@@ -9,7 +9,7 @@ use super::keys::KEYS;
 use super::sections::{Listeners, Node, Settings, Tls};
 use crate::failure::Failure;
 
-/// Removes a dotted key, and a table that is then empty.
+/// Removes a dotted key, and any table that becomes empty as a result.
 fn remove(table: &mut Table, key: &str) {
     let Some((section, rest)) = key.split_once('.') else { return drop(table.remove(key)) };
     if let Some(Value::Table(below)) = table.get_mut(section) {

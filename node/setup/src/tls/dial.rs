@@ -1,7 +1,7 @@
 //! Connections to other nodes.
 //!
-//! Invariant: a returned stream is connected to the requested node: the handshake checks the id in its certificate. TCP
-//! detects a peer that stops acknowledging after one second.
+//! Invariant: a returned stream is connected to the requested node: the handshake checks the node id in the peer's
+//! certificate. If a peer stops acknowledging data, TCP detects that after one second.
 
 use std::io;
 use std::sync::Arc;

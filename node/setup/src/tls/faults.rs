@@ -1,4 +1,4 @@
-//! Failed TLS handshakes in plain words, with what to do.
+//! Explains failed TLS handshakes in plain words, and suggests a remedy.
 
 use std::error::Error;
 use std::io;
@@ -27,7 +27,7 @@ enum Fault {
     OwnRefused,
 }
 
-/// The error of rustls among the causes of an error.
+/// Finds the rustls error in an error's chain of causes.
 fn cause<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e rustls::Error> {
     if let Some(found) = error.downcast_ref() {
         return Some(found);

@@ -305,7 +305,7 @@ fn expiry(name: &'static str, path: &Path, chain: &[CertificateDer<'_>]) -> Resu
     Ok(CertificateEnd { name, at_s, sha256 })
 }
 
-/// Whether the authority signed the first certificate of a chain, whatever the clock says.
+/// Checks that the authority signed the first certificate of a chain. The current time is ignored.
 fn verify_chain(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
     let (first, rest) = chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
     let parsed = ParsedCertificate::try_from(first)?;

@@ -1,7 +1,7 @@
 //! Chooses between the node's own certificate and the common one, which phones trust and all nodes share.
 //!
-//! Invariant: a client that asks for one of the node's own names gets the cluster's certificate. So `rakit` commands
-//! need no authority but the cluster's.
+//! Invariant: a client that asks for one of the node's own names gets the node's certificate, issued by the cluster's
+//! authority. So `rakit` commands need to trust only that authority.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -174,7 +174,8 @@ fn rotation_trusts_both_authorities_until_finished() {
     assert_eq!((new.cluster, new.name.as_str()), (old.cluster, "uji"));
     assert!(Authority::rotate(&ca_directory, &[]).is_err(), "one rotation at a time");
     let bundle = ca_directory.join(ca::AUTHORITY_CERTIFICATE);
-    // A node of the new authority is refused until the bundle is installed. Then both accept each other.
+    // A node certified by the new authority is refused until the old nodes have the CA bundle. Then old and new nodes
+    // accept each other.
     let three = node(&new, directory.path(), 3, false);
     assert!(handshake(&three, &one, 1).1.is_err());
     for files in [&one, &two] {

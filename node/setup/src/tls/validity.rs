@@ -58,7 +58,8 @@ pub fn date(at_s: i64) -> String {
     shown.unwrap_or_else(|_| at_s.to_string())
 }
 
-/// How the operator renews a certificate of this `kind`: a command, or advice for the `common` certificate.
+/// Tells the operator how to renew a certificate of this `kind`. Returns a command, except for `common`, which its
+/// issuer must renew.
 pub fn renewal(kind: &str, node: u64) -> String {
     match kind {
         "authority" => "rakit ca rotate --dir CA".to_owned(),

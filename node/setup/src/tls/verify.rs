@@ -1,6 +1,7 @@
-//! Verifies peers in the TLS handshake: the cluster's authority must have signed their certificate for this cluster.
+//! Verifies peers in the TLS handshake. A peer's certificate must be signed by the cluster's authority and name this
+//! cluster.
 //!
-//! Invariant: between nodes the certificate's URI is the identity, and host names are ignored. Both sides check it
+//! Invariant: between nodes the certificate's URI is the identity, and host names are ignored. Both sides check the URI
 //! during the handshake, so no frame is ever read from an unauthenticated peer.
 
 use std::sync::Arc;

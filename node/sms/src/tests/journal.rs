@@ -10,7 +10,7 @@ use crate::state::{Record, Route, State};
 
 const GOLDEN: &str = include_str!("journal-1.txt");
 
-/// Commits with every kind of record.
+/// Builds commits that contain every kind of record.
 fn commits() -> (Vec<Vec<Record>>, Messages) {
     let mut messages = Messages::new(State::default(), 10, false);
     let posted = Message { route: Route::Http, sent_at: Some(NOW - 5), ..message("b", OFFICER, TYPED) };

@@ -1,4 +1,4 @@
-//! The requests of providers, with the fields that their documentation names.
+//! Tests of providers' requests, using the fields from each provider's documentation.
 
 use http::request::Parts;
 use http::{Request, StatusCode};

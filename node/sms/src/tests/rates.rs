@@ -8,7 +8,7 @@ fn started(lanes: &mut Lanes, now: u64) -> Vec<u64> {
     std::iter::from_fn(|| lanes.start(now)).map(|(_, number)| number).collect()
 }
 
-/// Items 1 to 3 of the first sender, and item 4 of the second.
+/// Queues items 1 to 3 for the first sender, and item 4 for the second.
 fn filled(rate: usize, in_flight_max: usize) -> (Lanes, Sender, Sender) {
     let (mut lanes, one, other) = (Lanes::new(rate, in_flight_max), Sender::parse("a"), Sender::parse("b"));
     for (number, sender) in (1..).zip([&one, &one, &one, &other]) {

@@ -1,4 +1,4 @@
-//! Gammu's inbox and outbox, also after a crash.
+//! Tests of gammu's inbox and outbox, including recovery after a crash.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -53,7 +53,8 @@ fn inbox_yields_complete_messages_in_order() {
     }
     assert_eq!((names(&spool.path().join("inbox")).len(), inbox.backlog().count), (3, 3));
 
-    // A first part left by a crash keeps its identity. A reused file name with another text gets a new one.
+    // A message keeps its identity if a crash leaves only its first part. A file name that is reused with a different
+    // text gets a new identity.
     put(&spool, "153000_00_+6281234567890_00.txt", b"a1", 5_000);
     put(&spool, "153001_00_INFO_KU_00.txt", b"another", 5_000);
     let again = Inbox::open(spool.path()).unwrap().take();

@@ -25,7 +25,7 @@ use uuid::Uuid;
 
 /// The command gives up when no node has answered for this long.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Entries per page of the API, and the limit for the entries of all pages together.
+/// Number of entries per API page. `ROWS_MAX` limits the total over all pages.
 const PAGE: usize = 1_000;
 const ROWS_MAX: usize = 1_000_000;
 
@@ -94,7 +94,8 @@ pub(super) enum Verb {
     SignOut(OneAccount),
 }
 
-/// An account and the connection flags. `--username` names the account that the command signs in with.
+/// The account to act on, and the connection flags. The flag `--username` is separate: it gives the account that the
+/// command signs in with.
 #[derive(Debug, Args)]
 pub(super) struct OneAccount {
     /// Name of the account
@@ -110,13 +111,14 @@ impl OneAccount {
         self.connection.officer(PATIENCE)
     }
 
-    /// A call to the account's path, followed by `below`.
+    /// Builds an API call to the account's URL path, with `below` appended to the path.
     fn call(&self, method: Method, below: &str) -> Call {
         Call::new(method, format!("/api/v1/accounts/{}{below}", self.account))
     }
 }
 
-/// Validates a URL path segment. Names, roles and codes contain no other characters.
+/// Validates a URL path segment. Allows only the characters that occur in names, roles and codes: letters, digits, `.`,
+/// `-` and `_`.
 fn parse_segment(text: &str) -> Result<String, String> {
     let plain = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '.' | '-' | '_');
     let fits = !text.is_empty() && text.chars().all(plain);
@@ -210,7 +212,7 @@ async fn all_pages<P: DeserializeOwned, T>(
     }
 }
 
-/// A new one-time code, with an officer's SMS code while SMS is on.
+/// A new one-time code. While SMS is enabled, an officer without a second factor also gets an SMS code.
 #[derive(Serialize)]
 struct NewCodes<'a> {
     #[serde(flatten)]

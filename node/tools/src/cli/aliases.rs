@@ -1,8 +1,8 @@
-//! The commands that users of etcd and Consul type first, and Rakit's commands for them.
+//! Aliases that map familiar etcd and Consul commands to their Rakit equivalents.
 
 use std::ffi::OsString;
 
-/// The first entry whose words begin the command line wins.
+/// Pairs of alias and replacement. The first alias that matches the start of the command line wins.
 const ALIASES: [(&str, &str); 16] = [
     ("member add", "node invite"),
     ("member update", "node move"),

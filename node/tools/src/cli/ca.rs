@@ -193,7 +193,7 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Widens the name constraints for hosts that need it, and reports the change.
+/// Widens the authority's name constraints to cover `hosts`, and reports any names that it added.
 pub(super) fn permit(
     authority: &mut Authority,
     dir: &Path,

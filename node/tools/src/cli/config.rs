@@ -127,7 +127,8 @@ fn check_bucket(settings: &Settings) -> Result<(), Failure> {
     })
 }
 
-/// Peer addresses by node id. They come from the founding plan or, without one, from this node if it is running.
+/// Peer addresses by node id. They come from the founding plan. If there is no plan, they come from the local node, if
+/// it is running.
 fn members(settings: &Settings, name: NodeName) -> Option<BTreeMap<u64, String>> {
     if let Some(plan) = Founding::load(&settings.node.data).ok()? {
         return Some(plan.members.into_iter().map(|member| (member.id, member.peer_address)).collect());

@@ -1,8 +1,8 @@
 //! `rakit debug bundle`: collects diagnostics for remote support in one file.
 //!
 //! Invariant: the bundle holds no key, token, password, account, form or personal name. Its only sources are the ops
-//! listeners, the settings (which hold paths to secrets, not the secrets) and a node's log. The log names accounts at
-//! known positions, and those are redacted.
+//! listeners, the settings (which hold paths to secrets, not the secrets) and a node's log. Account names appear in the
+//! log at known positions, and are redacted there.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -162,7 +162,7 @@ fn without_accounts(line: &str) -> String {
     line
 }
 
-/// The machine this runs on: kernel, cores, memory, release of the command.
+/// Describes the local machine: its kernel, cores and memory, and the release of this program.
 fn machine() -> Vec<u8> {
     let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
     let memory = read("/proc/meminfo").lines().next().unwrap_or_default().to_owned();

@@ -23,7 +23,7 @@ struct NodeHealth {
     asked: bool,
     healthy: bool,
     reasons: Vec<String>,
-    /// The reasons in the operator's language.
+    /// The text of `reasons` in the operator's language.
     #[serde(skip)]
     shown: String,
 }

@@ -1,7 +1,8 @@
-//! `rakit init`: the data of a new cluster's first nodes.
+//! `rakit init`: creates the data of a new cluster's first nodes.
 //!
-//! `--cluster-dir` creates all nodes at once; each directory then stays or is moved to its machine. `--config` creates
-//! one node from existing settings and certificates; the others use `rakit join`. No node is started.
+//! `--cluster-dir` creates all nodes at once; each node's directory can then be used in place or moved to that node's
+//! machine. `--config` creates one node from existing settings and certificates; the other nodes are added with `rakit
+//! join`. No node is started.
 
 use std::path::{Path, PathBuf};
 

@@ -138,8 +138,8 @@ fn join(
     Ok((answer.id, moved_paths))
 }
 
-/// The non-empty directories, which must be moved away. Such a directory is an error if `replaces` is false or if it is
-/// a mount point.
+/// Returns those of `paths` that are not empty and so must be moved away. Fails on a non-empty directory if it is a
+/// mount point or if `replaces` is false.
 fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failure> {
     let mut occupied = Vec::new();
     for path in paths {

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use crate::rollout::{Answers, NodePoller};
 
-/// Timeout of a raise, which waits for a majority.
+/// Timeout of a request to raise the level. The request waits for a majority.
 const RAISE_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Args)]
@@ -53,7 +53,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     }
 }
 
-/// The active level, and each member's id and supported levels where known.
+/// The active level and the members. Each member has its id and, if known, the levels that it supports.
 struct Levels {
     active: u32,
     members: Vec<MemberLevels>,
@@ -105,8 +105,8 @@ pub(super) fn available(answers: &Answers) -> Option<u32> {
     Levels::of(answers).ok()?.available()
 }
 
-/// The line that `status` and `health` print about an available level. It is not an alarm, because operators delay the
-/// raise after an upgrade.
+/// The line that `status` and `health` print when a higher level is available. It is not an alarm, because operators
+/// normally wait a while after an upgrade before they raise the level.
 pub(super) fn notice(level: u32) -> String {
     text!(
         "tingkat fitur {level} tersedia; bila rilis lama tidak diperlukan lagi: rakit level raise --all",

@@ -36,7 +36,7 @@ pub fn completions(arguments: &CompletionsArguments, mut command: Command) -> Re
     Ok(())
 }
 
-/// Writes a page for each verb.
+/// Writes a manual page for each subcommand.
 pub fn man(arguments: &ManArguments, command: Command, output: &Output) -> Result<(), Failure> {
     let directory = &arguments.dir;
     let shown = directory.display();

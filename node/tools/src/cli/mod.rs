@@ -63,7 +63,7 @@ struct Cli {
 pub struct Program {
     /// Runs a node.
     pub serve: fn(&serve::Arguments) -> Result<(), Failure>,
-    /// For `rakit publish`.
+    /// The site's static files, which `rakit publish` needs.
     pub site: SiteFiles,
     /// Draws a filled form, for the photos of the demo.
     pub specimen: node_demo::Specimen,

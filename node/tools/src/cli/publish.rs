@@ -188,7 +188,7 @@ async fn publish_repeatedly(publisher: &mut Publisher, interval: Duration, outpu
     }
 }
 
-/// Prints the number of missing files, unless it is zero or equals the number `reported` before.
+/// Prints the number of missing files, unless it is zero or equals `reported`, the previous number.
 fn report_missing(report: &Report, reported: usize) {
     let Report { missing, why_missing, .. } = report;
     if *missing == 0 || *missing == reported {

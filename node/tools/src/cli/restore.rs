@@ -1,7 +1,7 @@
-//! `rakit restore`: the data of a new cluster's nodes, from a backup.
+//! `rakit restore`: creates the data for a new cluster's nodes from a backup.
 //!
 //! Invariant: nothing is created before every byte and row of the backup is verified. The new cluster has its own
-//! identifier, authority and epoch, so no node of the old one can join it.
+//! identifier, authority and epoch, so no node of the old cluster can join it.
 
 use std::path::{Path, PathBuf};
 

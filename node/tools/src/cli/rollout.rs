@@ -161,8 +161,8 @@ fn choose(
     }
 }
 
-/// Resumes or restarts an unfinished rollout. Prints the nodes that it skips as done, because only the operator knows
-/// whether they have the intended settings or certificates. The command can verify only their release.
+/// Resumes or restarts an unfinished rollout. Prints the nodes that are skipped because they are already done: only the
+/// operator knows whether they have the intended settings or certificates. The command can verify only their release.
 fn resume_or_restart(
     mut saved: Rollout,
     arguments: &Arguments,
@@ -205,8 +205,8 @@ fn target_release(arguments: &Arguments) -> String {
     arguments.release.clone().unwrap_or_else(|| env!("CARGO_PKG_VERSION").to_owned())
 }
 
-/// Refuses a release that does not support the active feature level. The command can check only its own release and
-/// those that the nodes ran before the last rollout; any other release passes.
+/// Refuses a release that does not support the active feature level. The command knows the supported levels only for
+/// its own release and for the releases that the nodes ran before the last rollout. Any other release is accepted.
 fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(), Failure> {
     let known = if release == env!("CARGO_PKG_VERSION") {
         Some(Levels::KNOWN)

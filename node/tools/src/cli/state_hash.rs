@@ -17,7 +17,7 @@ use node_setup::text;
 use serde_json::json;
 use tokio::time::Instant;
 
-/// A node that has not answered after this is shown as silent.
+/// A node that does not answer within this time is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 /// Timeout for finding a common index: slightly more than two intervals between state hashes.
 const COMMON_MAX: Duration = Duration::from_secs(25);

@@ -1,7 +1,7 @@
-//! `rakit status`: the cluster on one screen.
+//! `rakit status`: shows the cluster's status on one screen.
 //!
-//! Invariant: each line shows the node's own report. For a node that does not respond it shows what its peers last
-//! knew.
+//! Invariant: each node's line shows that node's own report. If a node does not respond, its line shows what its peers
+//! last knew.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::time::Duration;
@@ -73,7 +73,7 @@ struct Screen {
     pace_per_second: u64,
 }
 
-/// A member's entry (from itself or from its peers) and its own status response, if it answered.
+/// A member's details (as reported by the member or by its peers), and its own status response if it answered.
 type Line<'a> = (&'a Member, Option<&'a Cluster>);
 
 impl Screen {

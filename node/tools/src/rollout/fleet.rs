@@ -65,7 +65,7 @@ impl Remote {
             .stdin(self.lock.shared().map_err(|error| error.to_string())?)
             // Standard output is reserved for the command's result, which may be JSON.
             .stdout(Stdio::from(std::io::stderr()))
-            // Its own process group, so that its children can be killed with it.
+            // Give the hook its own process group, so that its children can be killed with it.
             .process_group(0);
         let mut hook = Hook(hook.spawn().map_err(|error| error.to_string())?);
         let deadline = Instant::now() + self.restarter.patience;
@@ -87,7 +87,8 @@ impl Remote {
     }
 }
 
-/// The hook's process. Dropping it kills the process group, also on Ctrl-C.
+/// The hook's process. Dropping this value, for example on Ctrl-C, kills the hook's process group if the hook is still
+/// running.
 struct Hook(Child);
 
 impl Drop for Hook {
@@ -123,7 +124,7 @@ impl Fleet for Remote {
 
     async fn notify(&mut self, rollout: &Rollout, waiting: &[NodeId], event: Event<'_>) {
         let line = messages::event(rollout, event);
-        // A halt is printed as the command's error instead.
+        // Do not print a halt here: it is printed as the command's error.
         if line != self.last_line && !matches!(event, Event::Halted(_)) {
             self.output.note(&line);
             self.last_line.clone_from(&line);

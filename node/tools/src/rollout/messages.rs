@@ -10,7 +10,7 @@ use tally::ids::NodeId;
 
 use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
 
-/// A short name of a concern for scripts; stable.
+/// A short, stable name for a concern, for use in scripts.
 pub const fn code(concern: &Concern) -> &'static str {
     match concern {
         Concern::Silent { .. } => "silent",
@@ -27,7 +27,7 @@ pub const fn code(concern: &Concern) -> &'static str {
     }
 }
 
-/// The node that a concern is about, where it is about one.
+/// The node that a concern is about, if any.
 pub const fn node(concern: &Concern) -> Option<u64> {
     match concern {
         Concern::Silent { node, .. }
@@ -81,7 +81,7 @@ pub fn concern(concern: &Concern) -> String {
     }
 }
 
-/// What to do about a node that answers and is not among the members; `None` for a member.
+/// Advice for the operator about a node that responds but is not a member; `None` for a member.
 pub fn outsider(id: u64, cluster: &Cluster) -> Option<String> {
     if cluster.nodes.is_empty() {
         return Some(text!(

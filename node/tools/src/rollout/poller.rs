@@ -21,11 +21,11 @@ use tally::ids::NodeId;
 
 use crate::upgrade::{Certificate, NodeReport, Peer, Survey};
 
-/// A node that has not answered after this is shown as silent.
+/// A node that does not answer within this time is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
-/// Timeout for sending a node the rollout's progress, which it only displays.
+/// Timeout for sending the rollout's progress to a node. The node uses it only for display.
 const NOTE_MAX: Duration = Duration::from_millis(300);
-/// Timeout for changing a node, which may wait several seconds for a leader.
+/// Timeout for a request that changes a node. The node may wait several seconds for a leader.
 const CHANGE_MAX: Duration = Duration::from_secs(15);
 
 /// A client of the ops listeners of all nodes.
@@ -144,8 +144,8 @@ impl NodePoller {
         }
     }
 
-    /// Sends all nodes the rollout's progress, or `None` to clear it. They only display it; a node that is starting
-    /// gets the next update.
+    /// Sends the rollout's progress to all nodes; `None` clears it. Nodes use it only for display. A node that is still
+    /// starting gets the next update instead.
     pub async fn note(&self, rollout: Option<&Rollout>) {
         let reported = self.notified.iter().map(async |client| client.note_rollout(rollout).await);
         drop(futures_util::future::join_all(reported).await);
@@ -174,7 +174,7 @@ impl Answers {
         members.map(|(member, _)| member.id).filter(|id| !silent(*id)).map(NodeId).collect()
     }
 
-    /// The failure for a node that was not named or does not respond.
+    /// The error for a node whose address the operator did not give, or that does not respond.
     fn missing_node(&self, id: u64) -> Failure {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
             let why = self.unknown_address_error();
@@ -212,7 +212,8 @@ impl Answers {
         self.nodes.values().max_by_key(|reported| reported.index)
     }
 
-    /// Advice for the operator about members that neither this command nor their peers reach, and about non-members.
+    /// Advice for the operator about members that are unreachable both for this command and for their peers, and about
+    /// nodes that are not members.
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };
         let silent = self.members().into_iter().filter(|(_, own)| own.is_none());
@@ -224,7 +225,7 @@ impl Answers {
             .collect()
     }
 
-    /// All members with their responses. A member that did not respond is described by its peers.
+    /// All members with their responses. For a member that did not respond, the details come from its peers.
     pub fn members(&self) -> Vec<(&Member, Option<&Cluster>)> {
         let known = self.newest().map(|reported| reported.nodes.as_slice()).unwrap_or_default();
         let mut members = Vec::new();

@@ -19,7 +19,7 @@ pub enum Concern {
     NoLeader,
     /// The remaining healthy voters would not be a majority.
     NoMajority {
-        /// Healthy voters, without the stopping node.
+        /// Number of healthy voters, excluding the node that would stop.
         sound: usize,
         needed: usize,
     },

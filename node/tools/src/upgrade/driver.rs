@@ -13,7 +13,7 @@ use super::check::{Concern, blockers, lag};
 use super::plan::Rollout;
 use super::survey::{NodeReport, Survey};
 
-/// Time limit for resuming the current node after the operator aborts a rollout.
+/// Time limit for ending the current node's drain after the operator aborts a rollout.
 const ABORT_MAX: Duration = Duration::from_secs(10);
 
 /// The operations that a rollout needs from its environment.
@@ -83,7 +83,7 @@ pub enum RolloutError {
     /// The other nodes did not become healthy in time.
     Unhealthy(NodeId, Vec<Concern>),
     NoResponse,
-    /// The next node does not answer, and this rollout did not cause that.
+    /// The next node does not answer, although this rollout has not touched it.
     Silent(NodeId, String),
     /// The drain failed, and the node was resumed.
     Drain(NodeId, String),
@@ -128,7 +128,7 @@ pub async fn run<F: Fleet>(
     }
 }
 
-/// Cleans up after [`run`] was cancelled: resumes the current node unless it has restarted.
+/// Cleans up after [`run`] was cancelled: ends the current node's drain, unless that node has restarted.
 pub async fn abort<F: Fleet>(fleet: &mut F, rollout: &mut Rollout) -> RolloutError {
     let in_progress = rollout.current.filter(|_| rollout.restarts());
     let cleanup = async {

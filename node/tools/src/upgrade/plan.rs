@@ -27,7 +27,7 @@ pub enum Goal {
 /// The state of a node at the start of its turn.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeBaseline {
-    /// Run id of the process to replace. A later attempt or a rollback updates it.
+    /// Run id of the process that the restart must replace. A later attempt or a rollback updates this id.
     pub run: String,
     pub release: String,
     /// Feature levels that the release supports.
@@ -117,19 +117,20 @@ impl Rollout {
         }
     }
 
-    /// Whether this rollout replaces an expired certificate. Members may then be unable to reach each other, so no
-    /// concern blocks the rollout. No node is drained for it.
+    /// Whether this rollout replaces an expired certificate. With an expired certificate, members may be unable to
+    /// reach each other, so no concern blocks such a rollout. It drains no node.
     pub fn replaces_expired(&self, survey: &Survey) -> bool {
         let ended = |report: &NodeReport| report.certificates.iter().any(|certificate| certificate.days < 0);
         self.goal == Goal::Certificates && survey.reports().any(ended)
     }
 
-    /// The feature levels that `release` supports, if a node ran it before its turn.
+    /// The feature levels that `release` supports. Known only if some node ran that release before the node's turn
+    /// began.
     pub fn levels_of(&self, release: &str) -> Option<Levels> {
         self.before.values().find(|before| before.release == release).map(|before| before.levels)
     }
 
-    /// Whether the node still runs the process to replace.
+    /// Whether the node still runs the old process, which the restart must replace.
     pub(super) fn runs_as_before(&self, report: &NodeReport) -> bool {
         self.before.get(&report.node).is_some_and(|before| before.run == report.run)
     }
@@ -194,8 +195,8 @@ impl Rollout {
         !matches!(survey.node(node), Some(Ok(report)) if self.has_reached_goal(report) && !report.draining)
     }
 
-    /// Begins or resumes a node's turn. The release to roll back to is recorded only at the node's first turn. The run
-    /// id of the process to replace is updated at each turn, until the node has reached the goal.
+    /// Begins or resumes a node's turn. The node's previous release, which a rollback needs, is recorded only at its
+    /// first turn. The run id of the old process is updated at each turn, until the node has reached the goal.
     pub(super) fn begin(&mut self, node: NodeId, report: Option<&NodeReport>) {
         if self.current.replace(node) != Some(node) {
             self.restarting = false;

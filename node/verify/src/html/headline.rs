@@ -1,4 +1,5 @@
-//! Compares the headline that names the leading candidate or party, and the reference line and scale of the vote bars.
+//! Checks the headline, which names the leading candidate or party. Also checks the scale and the reference line of the
+//! vote bars.
 
 use api_contract::dto::text::grouped;
 use tally::region::RegionCode;

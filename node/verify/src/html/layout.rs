@@ -90,7 +90,7 @@ pub(super) fn same(block: &str, shown: &[String], expected: &[String]) -> Result
     Err((FindingKind::Total, text))
 }
 
-/// A party's line and then its candidates, or an option that stands alone.
+/// One list on the ballot: a party's line followed by its candidates, or a single standalone option.
 #[derive(Clone, Copy)]
 pub(super) struct List<'l> {
     pub(super) head: &'l Line<'l>,
@@ -136,7 +136,7 @@ pub(super) struct Layout<'l> {
     pub(super) page: &'l PageText,
     pub(super) contest: &'l Contest,
     pub(super) election: Option<&'l Election>,
-    /// In ballot order.
+    /// The ballot's lines, in ballot order.
     pub(super) lines: &'l [Line<'l>],
     pub(super) lists: Vec<List<'l>>,
     pub(super) labels: Vec<OptionLabel>,
@@ -158,14 +158,14 @@ impl<'l> Layout<'l> {
         self.lists.iter().copied().filter(|list| list.votes(numbers) == votes).collect()
     }
 
-    /// The highest vote count, and the lists that have it. No lists before the first vote.
+    /// The highest vote count, and the lists that have it. Returns no lists if there are no votes yet.
     pub(super) fn leaders(&self, numbers: &Numbers) -> (u64, Vec<List<'l>>) {
         let most = self.lists.iter().map(|list| list.votes(numbers)).max().unwrap_or(0);
         (most, if most == 0 { Vec::new() } else { self.with_votes(numbers, most) })
     }
 }
 
-/// A region below the page's own.
+/// A child region of the page's region.
 pub(super) struct Child {
     pub(super) code: u64,
     pub(super) link: String,

@@ -45,7 +45,7 @@ impl Layout<'_> {
                 expected.extend(self.labels.get(only.head.position).map(|label| label.color.clone()));
             }
             expected.extend(with_leaders.then_some(mark));
-            // The rest is the province's name.
+            // The remaining texts are the province's name.
             let name = shown.iter().skip(expected.len()).take_while(|text| !text.contains(char::is_numeric));
             expected.extend(name.cloned());
             same("petak", shown, &expected)?;

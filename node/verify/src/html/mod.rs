@@ -25,7 +25,7 @@ use super::finding::Mismatch;
 use super::markup::{CELL, PageText, ROW};
 use super::pages::{Numbers, check_rows};
 
-/// Most options in a link preview.
+/// Maximum number of options shown in a link preview.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 
 /// Compares the page of a region above the villages. On an election's page, `election` is set and `contest` is that
@@ -61,7 +61,8 @@ pub(crate) fn compare(
 }
 
 impl Layout<'_> {
-    /// Compares the bars, the candidates of each party, and the current shares shown next to an earlier election's.
+    /// Compares the vote bars, the candidates of each party, and the current vote shares in the comparison with an
+    /// earlier election.
     fn options(&self, numbers: &Numbers, axis: Axis) -> Result<(), Mismatch> {
         let (mut bars, mut candidates) = (Vec::new(), Vec::new());
         for list in &self.lists {
@@ -142,7 +143,7 @@ impl Layout<'_> {
 
     fn sums(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let [reported, held, _, _, valid, invalid, total, registered, turnout] = numbers.fields;
-        // Pages of release 0.3.0 omit the number of forms behind a share. The share itself is still checked.
+        // Pages of release 0.3.0 do not say how many forms a share is based on. The share itself is still checked.
         let names_forms = self.page.block("jumlah").iter().any(|text| text.starts_with("dari "));
         let line = |name: &str, count, Ratio { forms, part, whole }| {
             let mut texts = strings![name, grouped(count)];

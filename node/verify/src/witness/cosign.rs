@@ -15,7 +15,7 @@ const COSIGNATURES: &str = "/log/cosignatures";
 const ATTEMPT_MS: u64 = 10_000;
 
 /// Cosigns the checkpoint and sends it to the officer listener at `url`. If the cluster does not know the checkpoint,
-/// the error is a split view. Other refusals are failed preconditions, except for a rate limit.
+/// returns a `split-view` fault. Any other refusal, except a rate limit, is returned as a failed precondition.
 pub(super) async fn send(
     url: &str,
     client: &Client<HttpTransport>,

@@ -1,5 +1,5 @@
-//! Checks that all checkpoints belong to one growing tree: those of every URL, of the other witnesses, and the last one
-//! that this witness verified.
+//! Checks that all checkpoints belong to one growing tree. This covers the checkpoints of every URL, those of the other
+//! witnesses, and the last one that this witness verified.
 //!
 //! Invariant: `fork` and `split-view` are reported only with two signed checkpoints that contradict each other.
 
@@ -28,7 +28,7 @@ pub(super) struct Heads<'s> {
     /// The signed files and tiles of the URL with the newest totals.
     pub(super) best: LogView,
     pub(super) tiles: Tiles<'s>,
-    /// The positions of all URLs that serve this log.
+    /// The URLs that serve this log, as positions in the list of sites.
     pub(super) positions: Vec<usize>,
     /// The key list to pin with `best`.
     pub(super) keys: KeyList,
@@ -50,7 +50,8 @@ async fn read<'s>(
     site: &'s Site,
     state: &State,
 ) -> Result<Option<SiteHead<'s>>, AuditError> {
-    // Read the witnesses first, so that none of their checkpoints is newer than the one read below.
+    // Read the list of witnesses first, so that no checkpoint they cosigned is newer than the site's checkpoint, which
+    // is read below.
     let witnesses = signed::witnesses(site).await?.unwrap_or_default();
     let accept = |view: LogView| {
         let is_before_key_change = state.last().is_some_and(|last| {
@@ -190,7 +191,8 @@ async fn is_consistent(
     Ok(larger.extends(&tiles.head).await.ok())
 }
 
-/// Compares the largest tree with the witnessed checkpoint, with each URL's, and with each other witness's.
+/// Compares the largest tree with the checkpoint that this witness last verified, and with the checkpoints of all URLs
+/// and all other witnesses.
 async fn one_tree(
     heads: &[SiteHead<'_>],
     largest: &SiteHead<'_>,

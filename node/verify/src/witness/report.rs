@@ -33,7 +33,7 @@ pub struct RoundReport {
     time: Option<String>,
     /// Whether the pinned keys derive from the list of `--keys`.
     pub(super) trusted_keys: bool,
-    /// JSON pages that were compared.
+    /// Number of JSON pages that were compared.
     pub(super) compared: usize,
     pub(super) html_pages: usize,
     pub(super) sirekap_files: usize,
@@ -41,7 +41,7 @@ pub struct RoundReport {
     pub(super) faults: Vec<Finding>,
     pub(super) notices: Vec<Finding>,
     pub(super) evidence: Option<PathBuf>,
-    /// Witnessed entries that a new log lacks.
+    /// Number of previously witnessed entries that a new log lacks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) missing: Option<u64>,
     /// The cause, if the outcome is `Unreachable` or `Refused`.

@@ -32,7 +32,7 @@ const DIFFERENCES_MAX: usize = 100;
 /// How long pages that are newer than the signed totals are kept for later rounds. The wait is limited, because a page
 /// may name an index that the log never reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
-/// An outdated page of the random sample restarts the recount at most once in this interval.
+/// Minimum interval between restarts of the recount that are caused by an outdated page in the random sample.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
 pub struct WitnessSettings {
@@ -53,7 +53,7 @@ pub struct Witness {
     /// The contests of each site.
     ballots: Vec<Ballots>,
     memory: Memory,
-    /// The seed of a sample with faults. The next check draws the same sample to confirm them.
+    /// The seed of a sample in which faults were found. The next check draws the same sample to confirm the faults.
     recheck: Option<RandomState>,
 }
 
@@ -67,7 +67,7 @@ struct Memory {
     /// Pages that the last round's signed totals did not cover, and their fetch time. The next round reuses them: if
     /// totals are signed less often than `patience`, freshly fetched pages would never be covered.
     uncovered: Option<(Instant, PagesByUrl)>,
-    /// When an old page last restarted the recount.
+    /// The last time that an outdated page caused a restart of the recount.
     restarted: Option<Instant>,
 }
 
@@ -248,9 +248,9 @@ impl Memory {
         notices
     }
 
-    /// Handles pages that are older than the recount, which cannot rewind. Such a page restarts the recount, unless it
-    /// was verified before. Pages of the sample cause at most one restart per `RESTART_PAUSE`, and are otherwise
-    /// dropped. Returns the old top pages that were verified before.
+    /// Handles outdated pages (older than the recount). The recount cannot rewind, so such a page restarts it, unless
+    /// the page was verified before. Outdated pages in the random sample cause at most one restart per `RESTART_PAUSE`;
+    /// between restarts they are dropped. Returns the outdated top pages that were verified before.
     fn prepare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> PagesByUrl {
         let totals = &heads.best.totals.statement;
         if self.origin != totals.origin || self.replay.size() > totals.head.size {

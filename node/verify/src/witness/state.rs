@@ -24,9 +24,9 @@ use crate::site::read_limited;
 
 const FORMAT: u32 = 1;
 const FILE_BYTES_MAX: usize = 1024 * 1024;
-/// Limit for the earlier origins that are remembered.
+/// Maximum number of former log origins that the state file keeps.
 const FORMER_ORIGINS_MAX: usize = 64;
-/// Limit for the evidence files of one process, so that a lasting fault cannot fill the disk.
+/// Maximum number of evidence files that one process writes, so that a lasting fault cannot fill the disk.
 const EVIDENCE_FILES_MAX: usize = 1_000;
 
 #[derive(Clone, Deserialize, Serialize)]
@@ -151,7 +151,8 @@ impl State {
         Ok(Self { path: path.to_owned(), document, key, keys, last, evidence_files: 0, _lock: lock })
     }
 
-    /// The witness's public key, also while the witness runs. Creates the file if there is none.
+    /// Returns the witness's public key. Works even while the witness is running. Creates the state file if there is
+    /// none.
     pub fn verifier(path: &Path, name: &str) -> Result<VerifierKey, Failure> {
         match Document::read(path, name)? {
             Some(document) => Ok(document.key().ok_or_else(|| damaged(path))?.verifier().clone()),
@@ -177,7 +178,8 @@ impl State {
         self.document.former_origins.iter().any(|former| former == origin)
     }
 
-    /// Pins the list of `--keys`, unless it was pinned before. The list is saved with the next verified checkpoint.
+    /// Pins the key list given with `--keys`, unless the same list was given last time. The list is saved with the next
+    /// verified checkpoint.
     pub fn pin(&mut self, keys: KeyList) {
         let hash = Some(hex(&keys.hash()));
         if self.document.given_keys != hash {
@@ -199,7 +201,8 @@ impl State {
         Ok(())
     }
 
-    /// Saves faults with their signed notes, and returns the file. The same faults give the same file.
+    /// Saves faults with their signed notes in an evidence file, and returns its path. Saving the same faults again
+    /// returns the same path.
     pub(super) fn save_evidence(&mut self, faults: &[Finding]) -> Result<Option<PathBuf>, Failure> {
         let item = |of: &Finding| json!({"kind": of.kind, "url": of.url, "text": of.text, "notes": of.notes});
         let evidence = json!({

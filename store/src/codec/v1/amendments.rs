@@ -1,4 +1,4 @@
-//! Stored shapes of feature level 4: amendments and the fields they add to rows.
+//! Stored types of feature level 4: amendments and the fields they add to rows.
 
 use tally::amendment::{
     Amendment, AmendmentRecord, ContestStatus, MasterData, Obstacle, Rehearsal, Subject, ValueChange,

@@ -1,7 +1,7 @@
-//! Stored shapes, version 1.
+//! Stored types, version 1.
 //!
-//! Invariant: these shapes never change. A record is its fields in the order listed here. A choice is one byte, the
-//! variant's number, followed by the variant's fields.
+//! Invariant: these types never change. A record (struct) is encoded as its fields, in the order listed here. A choice
+//! (enum) is encoded as one byte with the variant's number, followed by the variant's fields.
 
 mod amendments;
 mod audit;
@@ -41,8 +41,8 @@ use tally::station::{CountKind, EventKind, StationKind, TallyState};
 
 use super::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
-/// Defines a stored record and its conversions to and from a value. A field after `without` belongs to a later level:
-/// the record lacks it, and decoding gives its default.
+/// Defines a stored record and its conversions to and from a value. A field named after the keyword `without` belongs
+/// to a later feature level: the record lacks that field, and decoding sets it to its default.
 macro_rules! record {
     ($(#[$doc:meta])* $stored:ident for $value:path { $($field:ident: $kind:ty),* $(,)? } $(without $later:ident)?) => {
         $(#[$doc])*
@@ -104,7 +104,7 @@ macro_rules! choice {
             }
 
             fn encode_fields<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-                // Unused if no variant has fields.
+                // `encoder` would be unused if no variant had fields.
                 let _ = &encoder;
                 match self {
                     $(Self::$variant $({ $($field),* })? $(($inner))? => {

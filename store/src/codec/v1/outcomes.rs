@@ -93,7 +93,7 @@ record! {
     RequestRecordV1 for RequestRecord { fingerprint: [u8; 16], sequence: u64, answer: RememberedAnswerV1 }
 }
 
-/// Answers in the order of the items.
+/// The answers to a proposal's items, in the same order as the items.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(in crate::codec) struct AnswersV1 {
     pub(in crate::codec) answers: Vec<AnswerV1>,

@@ -16,12 +16,12 @@ use crate::engine::disk::DataFile;
 const SPARE_PREFIX: &str = "spare-";
 /// Maximum number of spare files. Further purged segments are deleted instead of recycled.
 const SPARES_MAX: usize = 16;
-/// Bytes in one write while prefilling. After larger writes, the page cache would use larger units, and each flush of
-/// the log would write more.
+/// Size of one write while prefilling, in bytes. Larger writes would make the page cache use larger units, so each
+/// later flush of the log would write more data.
 const FILL_BYTES: usize = 4_096;
 /// Bytes between two flushes while prefilling, so that a flush of the log never waits behind a large write.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
-/// With fewer free bytes, the log creates no optional files and keeps at most one spare.
+/// Minimum free disk space, in bytes. Below it, the log creates no optional files and keeps at most one spare.
 const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
 /// Whether the disk has space for spares and other optional files.
@@ -34,7 +34,7 @@ pub(super) fn segments<D: Disk>(disk: &D) -> io::Result<Vec<u64>> {
     Ok(disk.list(DIRECTORY)?.iter().filter_map(|name| name.strip_prefix("log-")?.parse().ok()).collect())
 }
 
-/// Allocated files that wait to become segments.
+/// The spares: preallocated files that will become segments.
 pub(in crate::log) struct Spares(Mutex<Vec<String>>);
 
 impl Spares {
@@ -58,7 +58,8 @@ impl Spares {
         Ok(())
     }
 
-    /// Creates a zero-filled spare if none is left. Failure is harmless: the next segment then grows, which is slower.
+    /// Creates a zero-filled spare if none is left. Failure is harmless: the next segment file then grows with each
+    /// write, which is slower.
     pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
         if !self.0.lock().is_empty() || !has_free_space(disk) {
             return;
@@ -73,9 +74,9 @@ impl Spares {
         }
     }
 
-    /// Durably gives a spare the name of a segment, or creates an empty file.
+    /// Durably renames a spare to `segment`. If there is no spare, creates an empty file.
     fn take<D: Disk>(&self, disk: &D, segment: &str) -> io::Result<()> {
-        // Held during the rename, so that `refill` cannot reuse the name before it is free.
+        // Hold the lock during the rename, so that `refill` cannot reuse the spare's name before it is free.
         let mut spares = self.0.lock();
         match spares.pop() {
             Some(spare) if disk.exists(&spare)? => disk.rename(&spare, segment),

@@ -12,7 +12,7 @@ use crate::engine::{Disk, Engine, Visit};
 use crate::error::StoreError;
 use crate::keys;
 
-/// Most bytes in one read from a segment, unless a single entry is larger.
+/// Maximum number of bytes in one read from a segment, unless a single entry is larger.
 const READ_BYTES_MAX: u64 = 1024 * 1024;
 
 /// A position in the segments.
@@ -27,8 +27,8 @@ impl Place {
         Self { offset: self.offset + units::to_u64(bytes), ..self }
     }
 
-    /// This position, or the start of the next segment if this segment is full. So a segment's last group may extend
-    /// beyond `segment_bytes`.
+    /// This position, or the start of the next segment if the offset has reached `segment_bytes`. Only a group's start
+    /// is checked, so a segment's last group may extend beyond `segment_bytes`.
     pub(super) const fn or_next_segment(self, segment_bytes: u64) -> Self {
         if self.offset < segment_bytes {
             self
@@ -71,7 +71,8 @@ impl SegmentIndex {
         self.locations.get(self.count_before(index)).filter(|_| index >= self.first).map(|found| found.place)
     }
 
-    /// Adds an entry whose value lies at `value` in the group at `group`. It replaces any entries from its index on.
+    /// Adds an entry, replacing any entries from `index` on. `group` is the position of its group, and `value` is the
+    /// byte range of its value within that group.
     pub(super) fn push(&mut self, index: u64, group: Place, value: Range<usize>) {
         self.cut_from(index);
         if self.locations.is_empty() || index != self.end() {
@@ -94,7 +95,7 @@ impl SegmentIndex {
     }
 }
 
-/// Entries that one read of the disk returns.
+/// A range of entries that is fetched with one disk read.
 pub(in crate::log) struct DiskRead {
     pub(in crate::log) entries: Range<u64>,
     /// The locations of the entries, all in one segment. Empty if the entries are in the log database.

@@ -32,7 +32,7 @@ pub(super) struct SealedGroup {
     pub(super) frees_database: bool,
 }
 
-/// The writing end of the segments. Never touches the disk.
+/// Collects appended entries into groups and assigns their positions in the segments. Does no disk I/O.
 pub(super) struct Appender {
     pub(super) index: SegmentIndex,
     group: OpenGroup,
@@ -46,7 +46,7 @@ pub(super) struct Appender {
 }
 
 impl Appender {
-    /// Continues recovered segments, or begins the first.
+    /// Continues after the recovered segments, or starts the first segment if there are none.
     pub(super) fn new(
         recovered: Option<RecoveredSegments>,
         incarnation: [u8; 16],

@@ -15,7 +15,7 @@ use crate::engine::Disk;
 use crate::entry::LogId;
 use crate::error::StoreError;
 
-/// The log after its last intact group.
+/// The state of the log as of its last intact group.
 pub(in crate::log) struct RecoveredSegments {
     pub(in crate::log) index: SegmentIndex,
     pub(in crate::log) positions: LogPositions,
@@ -35,7 +35,8 @@ impl RecoveredSegments {
     }
 
     /// Rewrites and flushes the last group, because Raft treats it as durable. After a kill or a failed flush the group
-    /// may be only in the page cache. [`Disk::evict`] does not rule that out, because a file system may ignore it.
+    /// may be only in the page cache. Calling [`Disk::evict`] is not enough, because a file system may ignore that
+    /// call.
     pub(in crate::log) fn make_durable<D: Disk>(&self, disk: &D) -> io::Result<()> {
         let (name, (Place { offset, .. }, bytes)) = (self.last_file(), self.last_group);
         let file = disk.open_file(&name)?;
@@ -81,7 +82,7 @@ pub(in crate::log) fn recover<D: Disk>(
             if let Some(before) =
                 found.as_ref().filter(|before| before.sequence.checked_add(1) != Some(group.sequence))
             {
-                // Either a whole segment is gone, or the end of the one before.
+                // Either a whole segment is missing, or the previous segment has lost its end.
                 let lacking = before.end.segment.saturating_add(1).min(segment.saturating_sub(1));
                 return Err(damaged(lacking.max(before.end.segment), CodecError::Short));
             }

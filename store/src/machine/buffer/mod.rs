@@ -91,8 +91,8 @@ impl Buffer {
         keys.filter_map(|key| self.get(key))
     }
 
-    /// A reader of the buffer on top of `stored`. That database must have all changes older than the buffer, and none
-    /// newer.
+    /// A reader that overlays the buffer on the database `stored`. The database must contain all changes older than the
+    /// buffer, and no change newer than the buffer.
     pub(super) const fn over<'a, R>(&'a self, stored: &'a R) -> BufferedReader<'a, R> {
         BufferedReader { buffer: self, stored }
     }

@@ -1,8 +1,8 @@
-//! The keys of a table in order. The first scan or flush after a round sorts that round's keys. Applying a form needs
-//! no scan.
+//! Keeps a table's keys in sorted runs. A round's keys are sorted lazily, by the first scan or flush after that round.
+//! Applying a form needs no scan.
 //!
-//! Invariant: each key of the sorted chunks is in exactly one run. No reader waits for another: two readers that need
-//! the same unsorted keys both sort them.
+//! Invariant: each key of the sorted chunks is in exactly one run. No reader waits for another: if two readers need the
+//! same unsorted keys, both sort them.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ fn prefix(key: &[u8]) -> Prefix {
 }
 
 impl Table {
-    /// Runs that have the keys of at least the first `chunks` chunks.
+    /// Returns sorted runs that cover at least the first `chunks` chunks.
     fn runs(&self, chunks: usize) -> Arc<Runs> {
         let known = self.order.load_full();
         if known.chunks >= chunks {
@@ -30,7 +30,7 @@ impl Table {
             (keys.map(|(place, key)| (prefix(key), place)).collect(), known.runs.clone());
         run.sort_unstable_by(compare);
         while let Some(last) = runs.pop_if(|last| last.len() <= 2 * run.len()) {
-            // The stable sort finds the two runs and merges them.
+            // Merge the two runs: a stable sort detects the two sorted parts and merges them.
             run.extend_from_slice(&last);
             run.sort_by(compare);
         }

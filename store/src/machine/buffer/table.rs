@@ -1,7 +1,7 @@
-//! The rows of many rounds, found by a hash of their key.
+//! A hash table with the rows of many apply rounds.
 //!
-//! Invariant: only one thread adds rows at a time, and a row never changes. A reader takes no lock. It passes the
-//! number of chunks that are visible to it, and skips row versions in later chunks.
+//! Invariant: only one thread adds rows at a time, and a row never changes. A reader takes no lock. It specifies how
+//! many chunks are visible to it, and row versions in later chunks are skipped.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -17,7 +17,8 @@ const DELETED: u32 = u32::MAX;
 const ROW_BYTES: usize = 160;
 /// A `Place` has 16 bits for the chunk number.
 const CHUNKS_MAX: usize = 0xffff;
-/// The bits of a slot that hold part of the key's hash, so that a probe seldom has to read a different key.
+/// The bits of a slot that hold part of the key's hash. They let a probe skip most non-matching keys without reading
+/// them.
 const TAG: u64 = 0xffff << 48;
 
 /// Changed rows, each key at most once.
@@ -31,7 +32,7 @@ impl Chunk {
         Self { bytes: Vec::with_capacity(rows * ROW_BYTES), rows: 0 }
     }
 
-    /// Adds a row, or its deletion. Returns its key and value in one piece.
+    /// Adds a row, or its deletion. Returns the key followed by the value, as one slice.
     pub(in crate::machine) fn add(&mut self, key: &[u8], value: Option<&[u8]>) -> &[u8] {
         let length = |bytes: &[u8]| u32::try_from(bytes.len()).unwrap_or(DELETED);
         self.bytes.extend(Place::NONE.0.to_le_bytes());
@@ -107,7 +108,7 @@ pub(super) type Run = Vec<(Prefix, Place)>;
 #[derive(Default)]
 pub(super) struct Runs {
     pub(super) chunks: usize,
-    /// Each is less than half as long as the one before it.
+    /// Each run is less than half as long as the previous run.
     pub(super) runs: Vec<Arc<Run>>,
 }
 
@@ -163,7 +164,8 @@ impl Table {
         })
     }
 
-    /// The row in the first `chunks` chunks: `None` if they lack it, `Some(None)` if they delete it.
+    /// Looks up a key in the first `chunks` chunks. Returns `None` if the key is not there, and `Some(None)` if its row
+    /// is deleted.
     #[expect(clippy::option_option, reason = "a deletion hides the stored row")]
     pub(super) fn get(&self, key: &[u8], chunks: usize) -> Option<Option<&[u8]>> {
         let (_, mut place) = self.probe(key, self.hash(key))?;
@@ -177,7 +179,8 @@ impl Table {
     pub(super) fn push(&self, number: usize, Chunk { mut bytes, rows }: Chunk) -> Option<usize> {
         let mut keys = Vec::with_capacity(rows);
         keys.extend(Version::all(&bytes).map(|(offset, version)| (offset, self.hash(version.key), None)));
-        // Prefetch the slots. Nearly every one misses the CPU cache, and in a separate loop those misses overlap.
+        // Prefetch the slots. Nearly every slot access misses the CPU cache, and a separate loop lets the CPU serve
+        // those misses in parallel.
         let first_slots = keys.iter().filter_map(|(_, hash, _)| self.split(*hash).1.first());
         std::hint::black_box(first_slots.fold(0, |all, slot| all ^ slot.load(Ordering::Relaxed)));
         for (offset, hash, own_slot) in &mut keys {

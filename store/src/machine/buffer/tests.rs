@@ -1,4 +1,4 @@
-//! The buffer over a database reads like an ordered map.
+//! Tests that a buffer on top of a database behaves like an ordered map.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

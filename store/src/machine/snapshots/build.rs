@@ -15,8 +15,8 @@ impl<E: Engine> Machine<E> {
         self.build_unless(|newest| newest == self.applied().id)
     }
 
-    /// Returns the newest snapshot if it includes `entry`, so that it can replace the log up to there. Otherwise builds
-    /// one, like [`Self::build_snapshot`].
+    /// Returns the newest snapshot if it includes `entry` and can therefore replace the log up to that entry. Otherwise
+    /// builds one, like [`Self::build_snapshot`].
     pub fn snapshot_through(&self, entry: LogId) -> Result<SnapshotHandle<E>, StoreError> {
         let reaches = |newest: Option<LogId>| newest >= Some(entry);
         let newest = self.current_snapshot().filter(|newest| reaches(newest.manifest().meta.applied));

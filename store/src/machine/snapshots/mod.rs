@@ -1,7 +1,8 @@
-//! Builds a snapshot of the state, and replaces the state with a received one. `snapshot` keeps the finished files.
+//! Builds a snapshot of the state, and replaces the state with a received one. The `snapshot` module manages the
+//! finished files.
 //!
-//! Invariant: a manifest's metadata is read from the checkpoint itself. A crash at any step of an installation leaves
-//! the old state or the new one.
+//! Invariant: a manifest's metadata is read from the database checkpoint itself. A crash at any step of an installation
+//! leaves the old state or the new one.
 
 mod build;
 mod install;

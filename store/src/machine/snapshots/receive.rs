@@ -105,7 +105,8 @@ impl<E: Engine> IncomingSnapshot<E> {
         Ok(disk.size(&path).map_err(failed())?.min(size))
     }
 
-    /// Writes a chunk of a file: at most [`CHUNK_BYTES_MAX`], without a hole before it.
+    /// Writes a chunk of a file. The chunk must be at most [`CHUNK_BYTES_MAX`] long, and must not leave a gap in the
+    /// file.
     pub fn write(&mut self, file: &str, offset: u64, bytes: &[u8]) -> Result<(), StoreError> {
         let (path, size) = self.file_path(file)?;
         let end = offset.saturating_add(units::to_u64(bytes.len()));
@@ -120,7 +121,8 @@ impl<E: Engine> IncomingSnapshot<E> {
         if due { self.flush(&path) } else { Ok(()) }
     }
 
-    /// Removes the file if its flush fails: a later flush could report success for bytes that the disk never got.
+    /// Flushes a file, and removes it if that fails. Otherwise a later flush could report success for bytes that never
+    /// reached the disk.
     fn flush(&self, path: &str) -> Result<(), StoreError> {
         let disk = self.machine.disk();
         match disk.sync_file(path) {

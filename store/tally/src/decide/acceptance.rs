@@ -23,13 +23,13 @@ use super::error::{CommandResult, Contradiction, DecideError};
 use super::sums::SumsChange;
 use super::tallying::{Remarks, Step, Target, TargetRows, write};
 
-/// Maximum of problems in one refusal. Refusals are stored, so they must stay small.
+/// Maximum number of problems listed in one refusal. Refusals are stored, so they must stay small.
 const PROBLEMS_MAX: usize = 32;
 /// From this feature level on, a form that is held for using another station's photo (R26) stays held until it gets
 /// another photo or is released.
 const ATTACHMENT_HOLD_LEVEL: u32 = 2;
 
-/// From this feature level on photos may follow their form.
+/// From this feature level on, photos may be sent later than their form.
 pub(super) const PHOTOS_FOLLOW_LEVEL: u32 = 5;
 
 /// The flag of a form that waits for its photos.
@@ -87,7 +87,7 @@ pub(super) fn accept(
     store(case, draft, found, by, before, accepted)
 }
 
-/// A second reading confirmed by a third.
+/// A second reading of a form that a third reading has confirmed.
 pub(super) struct Acceptance<'a> {
     pub(super) before: &'a Tally,
     pub(super) second: &'a Reading,
@@ -95,7 +95,8 @@ pub(super) struct Acceptance<'a> {
     pub(super) differences: Vec<Field>,
 }
 
-/// Replaces the form with a reading that two accounts agree on. Their agreement confirms any broken rules.
+/// Replaces the form with a reading that two accounts agree on. Their agreement counts as the confirmation for any
+/// broken rules.
 pub(super) fn accept_reading(
     case: &Case<'_>,
     draft: &mut Draft,
@@ -176,7 +177,8 @@ fn store(
     Ok(write(case, draft, target, step)?)
 }
 
-/// Whether a correction inherits the hold for using another station's photo (R26). It does if it has no photo itself.
+/// Whether a correction inherits the hold for using another station's photo (R26). It does so if the correction has no
+/// photo of its own.
 fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
     let held = |flag: &Flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold;
     level >= ATTACHMENT_HOLD_LEVEL
@@ -255,8 +257,8 @@ fn refuse_if_any(mut problems: Vec<FormProblem>) -> Result<(), Refusal> {
     if problems.is_empty() { Ok(()) } else { Err(Refusal::InvalidForm(problems)) }
 }
 
-/// Refuses broken rules that lack a required confirmation, reason or photo. The refusal lists all flags, so the officer
-/// sees every consequence at once.
+/// Refuses a form that breaks a rule without the required confirmation, reason or photo. The refusal lists all flags,
+/// so the officer sees every consequence at once.
 fn check_confirmations(
     contest: &Contest,
     submission: &Submission,

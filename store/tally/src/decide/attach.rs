@@ -40,8 +40,8 @@ pub(super) fn decide(
     }
     let flags = flags_with_attachments(case, &found, before, attachments)?;
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    // A certified form stays counted even if its photo is another station's (R26). It likewise stays counted when a
-    // change of the register makes it break R16.
+    // A certified form stays counted even if its photo belongs to another station (R26). The same exception applies
+    // when a change to the register makes a certified form break R16.
     let newly_held =
         before.certified.is_none() && flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && holds(flag));
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));

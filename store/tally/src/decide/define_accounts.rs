@@ -21,7 +21,7 @@ use super::rights::Caller;
 /// Longest password hash in PHC form, in bytes.
 pub(super) const PASSWORD_HASH_BYTES_MAX: usize = 512;
 
-/// The system may define accounts too: it creates the first super admin.
+/// The system itself is also an allowed caller, because it creates the first super admin.
 pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,
@@ -113,8 +113,8 @@ fn created(draft: &mut Draft, definition: &AccountDefinition) -> Result<Account,
     })
 }
 
-/// The account with `definition` applied. A new credential removes the second factor, because admins issue one to reset
-/// a locked-out user. Repeating the same credential changes nothing.
+/// The account with `definition` applied. A new credential removes the second factor, because admins issue new
+/// credentials to reset locked-out users. Repeating the same credential changes nothing.
 fn changed(before: &Account, definition: &AccountDefinition, now: LogTime) -> Account {
     let same = match &definition.credential {
         NewCredential::Kept => true,

@@ -16,7 +16,7 @@ use super::rights::Caller;
 
 /// Longest identifier of an option, in bytes.
 const OPTION_ID_BYTES_MAX: usize = 64;
-/// Most exemptions of a contest.
+/// Maximum number of exemptions in a contest.
 const EXEMPTIONS_MAX: usize = 1_000;
 
 /// Checks the caller's scope, the definition and its regions.
@@ -58,7 +58,8 @@ pub(super) fn decide(
     Ok(count.outcome())
 }
 
-/// Checks bounds and names. A malformed option is reported by its position, the contest itself as position 0.
+/// Checks bounds and names. A malformed option is reported with its position. A malformed contest name or kind is
+/// reported with position 0.
 pub fn contest_problem(contest: &Contest) -> Option<DefinitionProblem> {
     let bounded = (1..=OPTIONS_MAX).contains(&contest.options.len())
         && (1..=CONTEST_REGIONS_MAX).contains(&contest.regions.len())

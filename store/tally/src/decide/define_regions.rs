@@ -22,7 +22,7 @@ use super::error::{CommandResult, Stop};
 /// Default name of the nation.
 const NATION_NAME: &str = "INDONESIA";
 
-/// The implicitly created nation is not counted in the answer.
+/// If the nation is created implicitly, the answer does not count it as a created region.
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDefinition]) -> CommandResult {
     let Edit { case, caller, .. } = edit;
     caller.master_data(|scope| definitions.iter().all(|definition| scope.covers_region(definition.code)))?;
@@ -68,7 +68,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDef
     Ok(count.outcome())
 }
 
-/// The regions after the definitions processed so far.
+/// A view of the stored regions with the definitions processed so far applied.
 struct Regions<'a, 'case> {
     case: &'a Case<'case>,
     changed: BTreeMap<RegionCode, Region>,

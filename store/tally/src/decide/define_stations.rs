@@ -1,7 +1,7 @@
-//! `DefineStations`: stations are defined or changed, and every region above counts them.
+//! `DefineStations`: defines or changes stations, and updates the counts of every region above them.
 //!
-//! Invariant: a withdrawn station stays as it is. From feature level 4 on, a changed number of registered voters makes
-//! R16 run again on the station's stored forms.
+//! Invariant: a withdrawn station stays as it is. From feature level 4 on, if a station's number of registered voters
+//! changes, R16 is evaluated again on its stored forms.
 
 use alloc::collections::BTreeMap;
 use alloc::string::ToString as _;
@@ -96,7 +96,7 @@ fn propagate_change(
     Ok(())
 }
 
-/// Whether the name is within its limits and the kind fits the code.
+/// Whether the name is within its length limits, and a station of this kind can have this station code.
 fn well_formed(definition: &StationDefinition) -> bool {
     let named = definition.name.as_ref().is_none_or(|name| !name.is_empty() && name.len() <= NAME_BYTES_MAX);
     named && definition.kind.fits(definition.code)

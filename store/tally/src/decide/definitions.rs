@@ -44,7 +44,7 @@ impl Count {
         self.unchanged += 1;
     }
 
-    /// Rows created and changed, if there are any.
+    /// The numbers of created and changed rows; `None` if both are zero.
     pub(super) const fn touched(&self) -> Option<(u32, u32)> {
         if self.created == 0 && self.changed == 0 { None } else { Some((self.created, self.changed)) }
     }

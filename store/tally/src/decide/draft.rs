@@ -17,7 +17,8 @@ use super::error::DecideError;
 use super::read::Rows;
 use super::sums::SumsChange;
 
-/// Highest item number for an event of an amendment. Higher numbers stay free for the later items of the same entry.
+/// Highest item number that an amendment may give to one of its events. Higher numbers are reserved for later items of
+/// the same log entry.
 const EVENT_ITEM_MAX: u16 = 32_767;
 
 /// Initial capacity of a draft: the number of rows that a form without photos writes.
@@ -30,7 +31,8 @@ pub struct ItemPosition {
     pub index: u64,
     /// Raft term of the entry.
     pub term: u64,
-    /// Position of the item in the entry, from 0. Events of an earlier amendment in the entry count as items.
+    /// Position of the item in the entry, from 0. If an earlier item is an amendment, each of its events also takes up
+    /// a position.
     pub item: u16,
 }
 
@@ -60,12 +62,13 @@ impl Draft {
         Self { ledger, rows: row_map(FORM_ROWS), sums: Vec::new(), notes: Vec::new(), further_items: 0 }
     }
 
-    /// The rows with the pending changes applied, except those of [`Self::sums`].
+    /// A view of the rows with all pending changes applied, except the changes in [`Self::sums`].
     pub(super) const fn rows<'a>(&'a self, case: &Case<'a>) -> Rows<'a> {
         case.rows.with(&self.rows)
     }
 
-    /// Allocates a change feed position after the item's own, for a command that changes several forms.
+    /// Allocates an extra change feed position after the position of the current item. Used by commands that change
+    /// several forms.
     pub(super) fn further_item(&mut self, place: &ItemPosition) -> Result<u16, Refusal> {
         // Cannot overflow: the command ends as soon as `item` exceeds `EVENT_ITEM_MAX`.
         self.further_items += 1;

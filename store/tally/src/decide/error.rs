@@ -36,10 +36,10 @@ pub enum Contradiction {
     /// A form has no last event.
     #[error("the last event of a form is missing")]
     LastEvent,
-    /// A remembered request points to an event that is not there.
+    /// An idempotency record points to a missing event.
     #[error("the event of a stored request is missing")]
     RememberedEvent,
-    /// The queue of remembered requests has a gap.
+    /// The queue of idempotency records has a gap.
     #[error("the queue of remembered requests has a gap")]
     RequestQueueGap,
     /// The transparency log has fewer subtrees than its size needs.

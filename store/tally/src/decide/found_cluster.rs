@@ -1,4 +1,4 @@
-//! Found: names the cluster and sets the first feature level. This is the first entry of a new history.
+//! `Found`: founds the cluster by setting its name and first feature level. This is the first entry of a new cluster.
 
 use alloc::borrow::ToOwned;
 
@@ -11,7 +11,7 @@ use super::draft::Draft;
 use super::error::CommandResult;
 use super::rights::Caller;
 
-/// The feature level every history begins with.
+/// The feature level of a newly founded cluster.
 const LEVEL_FIRST: u32 = 1;
 
 pub(super) fn decide(

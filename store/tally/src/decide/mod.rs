@@ -1,8 +1,8 @@
-//! Dispatch: every command passes through [`decide()`], which calls the file that decides it.
+//! Dispatch: every command passes through [`decide()`], which calls the module for that command.
 //!
-//! Order of checks: level, request key, session (401), existence (404), role and scope (403), revision (412), state
-//! (409), form, rules and confirmations (422). A refusal changes only log time and the request record. A replay changes
-//! only log time.
+//! Order of checks: feature level, request key, session (401), existence (404), role and scope (403), revision (412),
+//! state (409), and last the form, rules and confirmations (422). A refusal changes only log time and the idempotency
+//! record. A replay changes only log time.
 
 mod acceptance;
 mod allocate_node;
@@ -88,7 +88,7 @@ fn draft_decision(
     let ledger = rows.ledger()?.unwrap_or(&unfounded);
     let case = Case { rows, ledger, place, header, now: log_time(ledger.log_time, header.proposed_at) };
     let mut draft = Draft::new(&case);
-    // Not stored under the request key: a retry may succeed after the level is raised.
+    // This refusal is not stored under the request key: a retry may succeed after the level is raised.
     if let Some(answer) = refusal_at_level(ledger.level, header, &item.command) {
         return Ok((draft, answer));
     }
@@ -117,7 +117,7 @@ fn draft_decision(
     Ok((draft, Answer { outcome, replay: false }))
 }
 
-/// The answer to a command that needs a higher feature level; `None` if this level knows it.
+/// The refusal for a command that needs a feature level above `level`; `None` if `level` is high enough.
 pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Option<Answer> {
     let is_unknown = level < level_required(command) || (level < SMS_LEVEL && needs_sms(header, command));
     is_unknown.then_some(Answer { outcome: Outcome::Refused(Refusal::LevelTooLow { level }), replay: false })

@@ -90,7 +90,7 @@ fn proof_is_valid(account: &Account, proof: &Proof, now: LogTime) -> bool {
     }
 }
 
-/// The second factor after use. Each time step's code is accepted once (RFC 6238, 5.2).
+/// Returns the second factor with `step` marked as used. Each time step's code is accepted only once (RFC 6238, 5.2).
 fn use_second_factor(
     factor: Option<&SecondFactor>,
     step: Option<u64>,

@@ -77,7 +77,7 @@ impl Source for Reader<'_> {
     }
 }
 
-/// The rows before a decision, or with its drafted changes.
+/// A view of the rows, either as they were before the decision or with the draft's changes applied.
 #[derive(Clone, Copy)]
 pub(super) struct Rows<'a> {
     source: &'a dyn Source,
@@ -108,7 +108,7 @@ impl<'a> Rows<'a> {
         drafted.map_or_else(|| self.source.get(key), |row| Ok(row.as_deref()))
     }
 
-    /// The contests that are held at a station, retired ones too.
+    /// The contests that are held at a station, including retired ones.
     pub(super) fn contests_at(self, station: StationCode) -> Vec<Arc<Contest>> {
         self.source.contests_at(station.village())
     }

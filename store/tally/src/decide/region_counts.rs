@@ -1,7 +1,7 @@
 //! Maintains each region's counts of stations and voters.
 //!
-//! Invariant: a region's counts are sums over the stations below it that are not withdrawn. Many stations share their
-//! regions, so the differences are gathered first and each region is written once.
+//! Invariant: a region's counts are sums over the stations below it that are not withdrawn. Many stations lie in the
+//! same regions, so the changes are collected first and each region is written once.
 #![warn(clippy::arithmetic_side_effects)]
 
 use alloc::collections::BTreeMap;
@@ -13,7 +13,7 @@ use crate::station::Station;
 use super::draft::{Case, Draft};
 use super::error::{Contradiction, Stop};
 
-/// Differences by village.
+/// Pending changes to the counts, by village.
 #[derive(Default)]
 pub(super) struct RegionCounts(BTreeMap<RegionCode, Difference>);
 

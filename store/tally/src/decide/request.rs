@@ -1,7 +1,8 @@
-//! Request deduplication: a retry has one effect and one answer (promise P2).
+//! Request deduplication: a request and its retries have one effect and one answer (promise P2).
 //!
-//! Invariant: an idempotency key is remembered from its first decision until it is past both `REQUEST_AGE_MS_MIN` and
-//! `REQUESTS_KEPT_MIN`. The queue holds exactly the remembered keys, in arrival order, without gaps.
+//! Invariant: an idempotency key is kept from its first decision until it is past both the age limit
+//! (`REQUEST_AGE_MS_MIN`) and the count limit (`REQUESTS_KEPT_MIN`). The queue holds exactly the kept keys, in arrival
+//! order, without gaps.
 
 use core::ops::Range;
 
@@ -16,12 +17,14 @@ use super::error::{Contradiction, DecideError};
 
 /// A key lives at least this long, in milliseconds of log time: 48 hours.
 pub const REQUEST_AGE_MS_MIN: u64 = 48 * 60 * 60 * 1000;
-/// A key lives until at least this many newer requests were remembered.
+/// An idempotency key is kept until at least this many newer keys have been stored.
 pub const REQUESTS_KEPT_MIN: u64 = 1_000_000;
-/// Most requests that one decision forgets. More than one, so that the queue shrinks back after a burst.
+/// Maximum number of idempotency records that one decision deletes. It is above 1 so that the queue shrinks after a
+/// burst.
 pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
-/// The sequence numbers of the oldest requests that `REQUESTS_KEPT_MIN` allows to expire. The caller checks their age.
+/// The sequence numbers of the oldest idempotency records that are past the count limit, `REQUESTS_KEPT_MIN`. The
+/// caller checks their age.
 fn expirable(ledger: &Ledger) -> Range<u64> {
     // Keep the newest `REQUESTS_KEPT_MIN` requests. The last of them has sequence `requests_next - 1`.
     let end = ledger.requests_next.saturating_sub(REQUESTS_KEPT_MIN);
@@ -93,7 +96,7 @@ pub(super) fn remember(
     Ok(())
 }
 
-/// Forgets a few requests that are past both the age limit and the count limit, oldest first.
+/// Deletes a few idempotency records that are past both the age limit and the count limit, oldest first.
 pub(super) fn expire(case: &Case<'_>, draft: &mut Draft) -> Result<(), DecideError> {
     for sequence in expirable(case.ledger) {
         let queued = case.rows.queued_request(sequence)?.ok_or(Contradiction::RequestQueueGap)?;

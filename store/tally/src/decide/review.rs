@@ -1,5 +1,6 @@
 //! Review: another account reads the form a second time (R18). If the readings differ, the form is disputed. A third
-//! reading that equals either one settles the dispute, as a correction if it equals the second.
+//! reading settles the dispute if it equals the first or the second. If it equals the second, it is stored as a
+//! correction.
 //!
 //! Invariant: no account is counted as two readers of one form.
 
@@ -23,12 +24,13 @@ use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, fin
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
 const READ_ONCE_LEVEL: u32 = 2;
-/// Most events scanned to find a revision's earlier reviewers: more than all its readings, holds and releases.
+/// Maximum number of events scanned to find a revision's earlier reviewers. It exceeds the number of readings, holds
+/// and releases of one revision.
 const EVENTS_MAX: u32 = 256;
-/// Most boxes listed as differences between two readings.
+/// Maximum number of boxes listed as differences between two readings.
 const DIFFERENCES_MAX: usize = 200;
 
-/// The events of a form's revision, the newest first.
+/// The numbers of a form's latest events, newest first, at most `EVENTS_MAX` of them.
 fn events_of(tally: &Tally) -> impl Iterator<Item = u32> + use<> {
     (1..=tally.events).rev().zip(0..EVENTS_MAX).map(|(event, _)| event)
 }
@@ -93,7 +95,7 @@ pub(super) fn decide(
     Ok(restate(case, draft, seen.target, by, change)?)
 }
 
-/// The flags of a form with R18 updated.
+/// Returns `flags` with the R18 flag set to `differences`, or removed if that is `None`.
 fn flags_with(flags: &[Flag], differences: Option<Vec<Field>>) -> Vec<Flag> {
     let mut flags: Vec<Flag> = flags.iter().filter(|flag| flag.rule != READINGS_DIFFER).cloned().collect();
     flags.extend(differences.map(|fields| Flag { rule: READINGS_DIFFER, severity: Severity::Note, fields }));
@@ -101,7 +103,8 @@ fn flags_with(flags: &[Flag], differences: Option<Vec<Field>>) -> Vec<Flag> {
     flags
 }
 
-/// The boxes in which two readings differ; a part that only one of them has differs in all its boxes.
+/// The boxes in which two readings differ. If only one reading includes a part of the form, all boxes of that part
+/// count as different.
 fn differences(one: &Form, other: &Form) -> Vec<Field> {
     let mut boxes: BTreeMap<Field, [Option<u32>; 2]> = BTreeMap::new();
     for (field, count) in one.boxes() {

@@ -53,7 +53,7 @@ pub(super) fn authenticate<'a>(case: &Case<'a>, command: &Command) -> Result<Cal
     Ok(Caller::Account { account, session: Some(session) })
 }
 
-/// Updates the last use of the caller's session, if that is due.
+/// Updates the last-use time of the caller's session, if an update is due.
 pub(super) fn touch_session(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Draft) -> Result<(), Stop> {
     let Caller::Account { session: Some(session), .. } = caller else { return Ok(()) };
     if let Some(row) = case.rows.session(*session)?.filter(|row| row.needs_touch(case.now)) {
@@ -110,7 +110,7 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// The right to complain: only anonymously, so that an officer's complaint weighs no more than a voter's.
+    /// Only anonymous callers may complain, so that an officer's complaint carries no more weight than a voter's.
     pub(super) const fn complains(&self) -> Result<(), Refusal> {
         match self {
             Self::Public => Ok(()),

@@ -10,7 +10,8 @@ use super::draft::{Case, Draft};
 use super::error::CommandResult;
 use super::rights::Caller;
 
-/// `before` is the hash that the old password was checked against. Refused if the current hash differs.
+/// `before` is the hash that the old password was checked against. The command is refused if the account's current hash
+/// differs.
 pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,

@@ -1,5 +1,5 @@
-//! Maintains the sums and the summaries of villages. Removing a form from the regions above its station is the exact
-//! inverse of adding it (P5).
+//! Maintains the regions' sums and the village summaries. Removing a form from the regions above its station is the
+//! exact inverse of adding it (P5).
 #![warn(clippy::arithmetic_side_effects)]
 
 use alloc::sync::Arc;
@@ -21,7 +21,7 @@ pub(super) struct Target {
     pub(super) station: StationCode,
 }
 
-/// A change of the rows above a station.
+/// A change to the sums of the regions above a station, or to its village's summary.
 pub(super) enum SumsChange {
     /// Subtracts `before` from the sums and adds `after`. `events` counts the new events in the station's history.
     Replace { target: Target, before: Option<Aggregate>, after: Option<Aggregate>, events: u32 },

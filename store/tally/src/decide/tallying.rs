@@ -79,7 +79,8 @@ pub(super) fn invalid_state(tally: &Tally) -> Stop {
     Refusal::InvalidState { state: tally.state, current_revision: tally.revision }.into()
 }
 
-/// Checks the reason for a hold or release. The API contract requires one, so an empty reason is refused.
+/// Checks the reason given for a command such as a hold or release. The API contract requires a reason, so an empty one
+/// is refused.
 pub(super) fn check_reason_text(reason: &str) -> Result<(), Refusal> {
     if reason.len() > REASON_BYTES_MAX {
         return Err(Refusal::InvalidForm([FormProblem::ReasonTooLong].into()));

@@ -1,4 +1,4 @@
-//! All contests by place, grouped into elections.
+//! An index of all contests by region, grouped into elections.
 //!
 //! Invariant: every contest that is not retired is either a constituency of one election or stands alone.
 
@@ -15,7 +15,8 @@ use crate::ids::ContestId;
 use crate::region::{Region, RegionCode};
 use crate::row::{Row, RowKey};
 
-/// Subtracting a row from an election's sums went below zero. The catalog is then wrong, and must be loaded again.
+/// One of an election's sums fell below zero when a row was subtracted. The catalog is then wrong, and must be loaded
+/// again.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("the sums of an election are smaller than one of their parts")]
 pub struct SumUnderflow;
@@ -57,7 +58,7 @@ impl Catalog {
         self.version
     }
 
-    /// All elections, by identifier.
+    /// All elections, sorted by identifier.
     pub fn elections(&self) -> impl Iterator<Item = &Election> {
         self.elections.values()
     }
@@ -72,12 +73,12 @@ impl Catalog {
         self.elections().find(|election| election.constituency(contest).is_some())
     }
 
-    /// The contests that are part of no election, by identifier.
+    /// The contests that belong to no election, sorted by identifier.
     pub fn singles(&self) -> impl Iterator<Item = &Arc<Contest>> {
         self.singles.values()
     }
 
-    /// The contests held in a region or a part of it, by identifier.
+    /// The contests held in all or part of a region, sorted by identifier.
     pub fn contests_in(&self, region: RegionCode) -> Vec<&Arc<Contest>> {
         let constituencies = self.elections().flat_map(|election| election.constituencies_in(region));
         let mut contests: Vec<_> = constituencies.map(|constituency| &constituency.contest).collect();

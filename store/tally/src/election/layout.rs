@@ -53,7 +53,7 @@ pub(super) struct Layout {
     pub(super) constituencies: BTreeMap<ContestId, Arc<Constituency>>,
     /// The constituency of each area (a region that a contest is defined for).
     pub(super) areas: BTreeMap<RegionCode, Arc<Constituency>>,
-    /// For each region above an area, the constituencies in it, by identifier.
+    /// For each region above an area, the constituencies in that region, sorted by identifier.
     above: BTreeMap<RegionCode, Vec<Arc<Constituency>>>,
 }
 
@@ -89,7 +89,8 @@ impl Layout {
         }
     }
 
-    /// Adds a contest. `None`, and no change, if it overlaps another one or has votes that belong to no party.
+    /// Adds a contest. Returns `None` and changes nothing if the contest overlaps another one or has votes that belong
+    /// to no party.
     pub(super) fn join(&mut self, contest: &Arc<Contest>) -> Option<()> {
         if contest.regions.iter().any(|region| !self.constituencies_in(*region).is_empty()) {
             return None;
@@ -124,8 +125,9 @@ impl Layout {
         parties
     }
 
-    /// The position of a party; adds the party if it is new. A known party must match in both ballot number and name.
-    /// This is the safer error: the public would notice a party listed twice, but not two parties merged by mistake.
+    /// The position of a party; adds the party if it is new. It matches a known party only if both ballot number and
+    /// name agree. A missed match is safer than a wrong one: the public would notice a party listed twice, but not two
+    /// parties merged by mistake.
     fn party(&mut self, line: &ContestOption) -> usize {
         let parties = &mut self.summary.options;
         let same = |party: &ContestOption| party.order == line.order && same_name(&party.name, &line.name);

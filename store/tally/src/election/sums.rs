@@ -12,14 +12,15 @@ use crate::region::{Level, Region, RegionCode};
 use super::kind::Kind;
 use super::layout::{Constituency, Layout};
 
-/// Sums are kept down to this region level. Smaller regions have few constituencies, so they are summed on demand.
+/// Sums are kept down to this region level. Smaller regions have few constituencies, so their sums are computed on
+/// demand.
 pub(super) const SUMMED_LEVEL: Level = Level::Regency;
 
-/// The stations of a region that take part in a contest or an election.
+/// Counts of a region's stations that take part in a contest or an election.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Coverage {
     pub stations: u64,
-    /// Their registered voters, as far as known.
+    /// Number of registered voters, summed over the stations where it is known.
     pub registered: u64,
     /// Stations whose number of voters is known.
     pub stations_registered: u64,
@@ -44,7 +45,7 @@ impl Coverage {
     }
 }
 
-/// Addition or subtraction. A sum of stored counts cannot overflow, because a box holds five digits.
+/// Addition or subtraction. A sum of stored counts cannot overflow, because each box on a form has at most five digits.
 pub(super) type Step<'a> = &'a dyn Fn(u64, u64) -> u64;
 
 /// One election at one log index. Cheap to clone.
@@ -69,7 +70,7 @@ impl Election {
         self.layout.kind
     }
 
-    /// The election in the shape of a national contest whose options are the parties. It takes no forms.
+    /// The election represented as a national contest whose options are the parties. This contest accepts no forms.
     pub fn summary(&self) -> &Contest {
         &self.layout.summary
     }
@@ -79,7 +80,7 @@ impl Election {
         self.layout.constituencies.get(contest)
     }
 
-    /// The constituencies that lie in a region or contain it, by identifier.
+    /// The constituencies that lie in a region or contain it, sorted by identifier.
     pub fn constituencies_in(&self, region: RegionCode) -> &[Arc<Constituency>] {
         self.layout.constituencies_in(region)
     }

@@ -104,7 +104,7 @@ fn report(script: &mut Script<'_>, contest: ContestId) -> Option<Command> {
     Some(FormStep::Report { submission }.on(contest, station(script.choose(&world::stations())?)))
 }
 
-/// A command that random steps seldom get right.
+/// A valid command of a kind that the random steps seldom produce.
 fn rare_command(world: &World) -> Option<(Principal, Command)> {
     let certifier = sample::signed_in(9);
     let mut waiting = world.model.rows().iter().filter_map(|row| match row {

@@ -64,13 +64,13 @@ pub fn commands(data: &[u8]) {
 /// Checks that a retry changes only log time, and that the same key with another fingerprint is refused.
 fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &Outcome) {
     let Some(item) = items.first() else { return };
-    // These two refusals are not stored under the key: a retry may succeed.
+    // These two refusals are not stored under the idempotency key, so a retry may succeed.
     let is_stored =
         !matches!(first, Outcome::Refused(Refusal::Unauthenticated | Refusal::LevelTooLow { .. }));
     let Some(request) = item.request.filter(|_| is_stored) else { return };
     let before = world.rows_but_ledger();
     let again = world.entry(principal, Vec::from([item.clone()]));
-    // A caller whose session has ended gets no replay.
+    // If the caller's session has ended, a retry gets `Unauthenticated` instead of the stored outcome.
     let same = |outcome: &Outcome, expected: &Outcome| outcome == expected || *outcome == UNAUTHENTICATED;
     assert!(again.iter().all(|answer| same(&answer.outcome, first)), "{item:?}: {first:?}, then {again:?}");
     // A fingerprint that no step can have.

@@ -25,7 +25,7 @@ impl<'a> Script<'a> {
         all.get(byte.checked_rem(all.len())?).cloned()
     }
 
-    /// A flag, seldom set.
+    /// Reads a boolean that is seldom true.
     pub(super) fn rare_flag(&mut self) -> Option<bool> {
         Some(self.byte()? >= 0xe0)
     }
@@ -72,7 +72,7 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// A realistic form of three options whose sums hold, or nearly.
+    /// A realistic form with three options. Its sums are correct or slightly off.
     pub(super) fn plausible_form(&mut self) -> Option<Form> {
         let votes = [self.byte()?, self.byte()?, self.byte()?].map(u32::from);
         let (invalid, off) = (u32::from(self.byte()? % 9), self.byte()?);

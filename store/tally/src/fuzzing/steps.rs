@@ -102,7 +102,7 @@ fn command(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> 
     })
 }
 
-/// A step on a form. The revision is the current one, or slightly off.
+/// A command on a form. It usually carries the current revision, and sometimes a revision from 0 to 3.
 fn on_form(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> {
     let (contest, station) = (ppwp(), sample::station(script.choose(&stations())?));
     let variant = script.byte()?;

@@ -24,7 +24,7 @@ pub(super) fn stations() -> Vec<&'static str> {
     STATIONS.into_iter().chain(["1301012001001"]).collect()
 }
 
-/// A station of any kind, with a known or unknown register.
+/// A station of any kind. Its number of registered voters may be unknown.
 pub(super) fn station_of(script: &mut Script<'_>) -> Station {
     let code = sample::station(STATIONS[0]);
     let kind = script.choose(&StationKind::ALL).unwrap_or(StationKind::Home);

@@ -12,7 +12,7 @@ use crate::region::StationCode;
 use crate::station::{EventKind, TallyState};
 
 const VERSION: u8 = 1;
-/// The length of an entry with the longest contest identifier and photos.
+/// Maximum length of an encoded entry: one with the longest contest identifier and a photo hash.
 const BYTES_MAX: usize = 132;
 
 /// One leaf of the log.

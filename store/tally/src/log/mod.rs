@@ -24,7 +24,7 @@ pub const LOG_LEVEL: u32 = 7;
 pub const AUDITED_LEVEL: u32 = 9;
 /// Maximum number of old events that one command backfills into the log. A larger batch would delay other writes.
 pub const BACKFILL_EVENTS_MAX: usize = 1_000;
-/// Most registered witnesses.
+/// Maximum number of registered witnesses.
 pub const WITNESSES_MAX: usize = 32;
 /// Longest name of a witness, in bytes.
 pub const WITNESS_NAME_BYTES_MAX: usize = 100;
@@ -61,7 +61,7 @@ pub struct LogName {
 }
 
 impl LogName {
-    /// The first line of its checkpoints.
+    /// The first line of every checkpoint of this log.
     pub fn origin(&self) -> String {
         let kind = if self.rehearsal.is_some() { "rehearsal/" } else { "" };
         format!("rakit/{kind}{}", hex(&self.id))
@@ -92,7 +92,8 @@ pub struct LogState {
     pub subtrees: Vec<Hash>,
     /// The event of the last leaf.
     pub last: FeedPosition,
-    /// Whether the log has caught up with the feed. If so, the decision that writes an event also appends it.
+    /// Whether the log has caught up with the change feed. If so, each new event is appended to the log by the decision
+    /// that writes the event.
     pub complete: bool,
 }
 
@@ -103,7 +104,8 @@ impl LogState {
     }
 }
 
-/// A complete subtree of 256 leaves, or of a higher power of 256: one hash of a tile above level 0.
+/// The root of a complete subtree with 256 leaves, or with a higher power of 256. It is one of the hashes in a tile
+/// above level 0.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct LogNode {
     /// Its root.

@@ -11,7 +11,7 @@ use crate::ids::{LogTime, NodeId};
 /// What a checkpoint covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointKind {
-    /// Only the tree. Such a checkpoint is cheap, so a receipt is covered within seconds.
+    /// Only the tree. Such a checkpoint is cheap, so the event of a new receipt is in a checkpoint within seconds.
     Tree,
     /// The tree and the totals of its entries. Witnesses cosign these.
     Totals,
@@ -29,7 +29,7 @@ pub struct Signer {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeSignature {
     pub node: NodeId,
-    /// The signature line of the note, without a line feed.
+    /// This voter's signature line in the signed note, without a line feed.
     pub line: String,
 }
 
@@ -38,9 +38,9 @@ pub struct NodeSignature {
 pub struct SignedText {
     /// The Raft log index that the checkpoint covers.
     pub index: u64,
-    /// The text of the note.
+    /// The checkpoint's text: the signed note without its signatures.
     pub text: String,
-    /// The key list that the text names.
+    /// The key list whose hash appears in `text`.
     pub keys: String,
     /// At most one signature per voter, sorted by node.
     pub signatures: Vec<NodeSignature>,
@@ -74,7 +74,7 @@ pub struct Cosigned {
     pub index: u64,
     /// The log time at that index.
     pub at: LogTime,
-    /// Its number of entries.
+    /// The number of transparency log entries that the checkpoint covers.
     pub size: u64,
     /// The note, with the signatures of the nodes and of the witness.
     pub note: String,
@@ -123,7 +123,7 @@ impl Signatures {
 /// A command about the log. Only nodes and operators send these. An outdated command changes nothing.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum LogCommand {
-    /// Starts a log if this history has none, and appends the oldest events that the log lacks.
+    /// Starts a log if the current epoch or rehearsal has none, and appends the oldest events that the log lacks.
     Extend,
     /// Sets the list of voters.
     SetSigners(Vec<NodeId>),
@@ -134,7 +134,8 @@ pub enum LogCommand {
         /// See [`Signatures::generation`].
         generation: u64,
         kind: CheckpointKind,
-        /// Whether the checkpoint becomes the draft if it is newer than the stored ones. Only the leader sets this.
+        /// If true, the checkpoint becomes the new draft, provided that it is newer than the stored checkpoints. Only
+        /// the leader sets this.
         opens: bool,
         /// The checkpoint with the new signatures.
         checkpoint: SignedText,
@@ -142,12 +143,12 @@ pub enum LogCommand {
     /// Registers a witness, replaces its key, or removes it.
     SetWitness {
         name: String,
-        /// Its verifier key; `None` removes it.
+        /// The witness's verifier key; `None` removes the witness.
         key: Option<String>,
     },
     /// Records a cosignature that the gateway has verified.
     Cosign {
-        /// The identifier of the log that it is about.
+        /// The identifier of the log that the cosigned checkpoint belongs to.
         log: [u8; 16],
         /// The witness's verifier key.
         key: String,

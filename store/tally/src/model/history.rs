@@ -7,7 +7,7 @@ use crate::station::{Event, EventKind, Tally};
 
 use super::source::Source;
 
-/// The revision and the number of events of a form, also for a withdrawn station.
+/// A form's revision and its number of events. This works even if the station is withdrawn.
 pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCode) -> Option<(u32, u32)> {
     let row = rows
         .row(&RowKey::Tally(contest, station))
@@ -60,7 +60,7 @@ pub(super) fn walk<S: Source>(
     (tally.events > 0).then_some(())
 }
 
-/// Whether an event accepts a form and so gives it a revision and a leaf.
+/// Whether an event of this kind accepts a form, which gives the form a new revision and a leaf index.
 pub(super) const fn accepts_form(kind: EventKind) -> bool {
     matches!(kind, EventKind::Report | EventKind::Correction)
 }

@@ -1,7 +1,8 @@
 //! Invariants of the whole state, checked over all rows.
 //!
-//! Invariant: each promise that rows can break has one [`Violation`], and a state without violations keeps
-//! them all: sums hold at every level (P5), history is complete (P7), requests are remembered once (P2).
+//! Invariant: there is one [`Violation`] for each promise that the rows can break. A state without violations keeps all
+//! these promises: sums hold at every level (P5), history is complete (P7), and no request has more than one
+//! idempotency record (P2).
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -32,13 +33,14 @@ pub fn violations(rows: &Rows) -> Vec<Violation> {
     check.finish()
 }
 
-/// Checks a whole state. The caller passes each row in key order, so sums come after their forms. To save memory, the
-/// check keeps only sums by contest and region, and the leaf index of each accepted form, never the rows.
+/// Checks a whole state. The caller passes the rows in key order, so forms come before the sums that include them. To
+/// save memory, the check keeps no rows. It keeps only the sums by contest and region, and the leaf index of each
+/// accepted form.
 pub struct Check<'a, S: Source> {
     rows: &'a S,
     ledger: Ledger,
     recount: Recount,
-    /// Stored sums of regions that have children, and the sums of those children.
+    /// For each region that has children: its stored sums, and the total of its children's sums.
     kept: BTreeMap<(ContestId, RegionCode), (Aggregate, Aggregate)>,
     /// Stored counts of regions.
     regions: BTreeMap<RegionCode, RegionCounts>,
@@ -124,7 +126,8 @@ impl<'a, S: Source> Check<'a, S> {
         self.rows.row(key).is_some()
     }
 
-    /// Compares sums. While a rehearsal is being cleared, ignores index and time: they may refer to a removed event.
+    /// Whether two aggregates are equal. While a rehearsal is being cleared, their log index and time are ignored,
+    /// because these may refer to a removed event.
     fn same_sums(&self, one: &Aggregate, other: &Aggregate) -> bool {
         let untimed = |sums: &Aggregate| Aggregate { index: 0, updated_at: LogTime(0), ..sums.clone() };
         one == other || (self.ledger.master_data.clearing() && untimed(one) == untimed(other))
@@ -276,7 +279,7 @@ impl<'a, S: Source> Check<'a, S> {
         }
     }
 
-    /// Checks that a request is in the queue, and that the event of its answer exists.
+    /// Checks that an idempotency record is in the expiry queue, and that any event that its answer refers to exists.
     fn request(&mut self, account: AccountId, key: RequestKey, record: &RequestRecord) {
         self.requests += 1;
         let queued = self.rows.row(&RowKey::RequestQueue(record.sequence));

@@ -1,4 +1,4 @@
-//! Checks the transparency log against the change feed, with a tree that is built from the start.
+//! Checks the transparency log by rebuilding its Merkle tree from all events of the change feed.
 
 use tlog::tree::{Frontier, leaf_hash};
 

@@ -119,7 +119,7 @@ impl Model {
         Ok(answer)
     }
 
-    /// The ledger, or the default for a new history.
+    /// The stored ledger, or the default ledger if none is stored yet.
     pub fn ledger(&self) -> Ledger {
         match self.rows.get(&RowKey::Ledger) {
             Some(Row::Ledger(ledger)) => ledger.clone(),

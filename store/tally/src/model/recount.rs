@@ -20,9 +20,9 @@ use super::source::Rows;
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RegionCounts {
     pub stations: u64,
-    /// Voters in the register.
+    /// Number of registered voters.
     pub registered: u64,
-    /// Stations with a known register.
+    /// Number of stations whose count of registered voters is known.
     pub stations_registered: u64,
 }
 
@@ -71,7 +71,7 @@ impl Recount {
     }
 }
 
-/// The five regions above a station, cut from its thirteen digits.
+/// The five regions above a station. The codes below the nation's are prefixes of the station's thirteen digits.
 fn regions_above(station: StationCode) -> Vec<RegionCode> {
     let digits = station.to_string();
     let cuts = [2, 4, 6, 10].into_iter().filter_map(|cut| RegionCode::parse(digits.get(..cut)?));

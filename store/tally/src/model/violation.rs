@@ -14,7 +14,7 @@ pub enum Violation {
     /// The stored sums differ from the sum of the regions below.
     #[error("sums of {0} in {1} are not those of the regions below")]
     Children(ContestId, RegionCode),
-    /// The counts of a region differ from its stations.
+    /// The stored counts of a region differ from a recount of its stations.
     #[error("counts of region {0} are not those of its stations")]
     Region(RegionCode),
     /// A region's parent or a station's village is not defined.
@@ -26,7 +26,7 @@ pub enum Violation {
     /// A form and its history differ, or history has a gap.
     #[error("history of {0} at {1} does not lead to its form")]
     History(ContestId, StationCode),
-    /// A digest is not that of the form.
+    /// A form's stored digest differs from the digest computed from the form.
     #[error("digest of {0} at {1} is not that of its form")]
     Digest(ContestId, StationCode),
     /// The change feed and the events differ.
@@ -38,25 +38,25 @@ pub enum Violation {
     /// A counter of the ledger is wrong.
     #[error("the ledger's {0} are wrong")]
     Ledger(&'static str),
-    /// Names and accounts differ.
+    /// An account and the index of user names disagree.
     #[error("account {0:?} and its name differ")]
     Account(AccountId),
     /// A session has no account.
     #[error("session {0:?} belongs to no account")]
     Session(SessionId),
-    /// The request queue and the remembered requests differ at this sequence number.
+    /// The request queue and the idempotency records disagree at this sequence number.
     #[error("remembered request {0} and its place in the queue differ")]
     Request(u64),
-    /// An attachment and the event that named it first differ.
+    /// An attachment's row and an event disagree on whether the event references that attachment.
     #[error("attachment {0:?} and the event that names it differ")]
     Attachment(AttachmentId),
-    /// A village's row and the forms of its stations differ.
+    /// A village's summary does not match the forms of its stations.
     #[error("the forms of {0} in {1} differ from their village's summary")]
     Neighbourhood(ContestId, RegionCode),
     /// The village summaries list more or fewer forms than exist.
     #[error("the village summaries do not list every form exactly once")]
     Neighbours,
-    /// Complaints and their count differ.
+    /// A form's complaints do not match its stored complaint counts.
     #[error("the complaints about {0} at {1} are not those that were counted")]
     Complaints(ContestId, StationCode),
     /// A row's kind does not match its key.

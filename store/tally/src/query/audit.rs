@@ -16,7 +16,7 @@ pub struct AuditPosition {
     pub index: u64,
     /// Position of the item in the log entry.
     pub item: u16,
-    /// Number of the record among those of the item.
+    /// The record's number among the audit records of that item.
     pub number: u32,
 }
 

@@ -44,7 +44,7 @@ macro_rules! of_kind {
     };
 }
 
-/// Collects what `pick` returns for the rows from one key to another, both included. Stops at `limit` values.
+/// Calls `pick` on each row from `first` to `last`, both included, and collects the results. Stops at `limit` values.
 fn collect<Q: StateQueries + ?Sized, T>(
     state: &Q,
     first: &RowKey,
@@ -63,7 +63,8 @@ fn collect<Q: StateQueries + ?Sized, T>(
     Ok(found)
 }
 
-/// The state at one log index. A store implements the first seven methods and gets all others.
+/// Queries on the state at one log index. A store implements the first seven methods; the others have default
+/// implementations.
 pub trait StateQueries {
     /// A row could not be read.
     type Error;
@@ -78,7 +79,7 @@ pub trait StateQueries {
     /// All contests that are not retired, by id.
     fn contests(&self) -> Result<Vec<Arc<Contest>>, Self::Error>;
     fn contest(&self, contest: &ContestId) -> Result<Option<Arc<Contest>>, Self::Error>;
-    /// The contests by place, and the sums of elections.
+    /// The catalog, which indexes the contests by place and holds the sums of each election.
     fn catalog(&self) -> &Catalog;
 
     /// Like [`Self::rows`] for many ranges, which must be in order and must not overlap.
@@ -128,12 +129,13 @@ pub trait StateQueries {
         collect(self, first, last, limit, |key, row| Some((key, row)))
     }
 
-    /// The ledger, or the default for a new history.
+    /// The stored ledger, or the default ledger if none is stored yet.
     fn ledger(&self) -> Result<Ledger, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Ledger)?, Ledger).unwrap_or_default())
     }
 
-    /// The transparency log, if it holds every event of this history; from level 7 on.
+    /// The transparency log, which exists from level 7 on. `None` unless it is for the current epoch or rehearsal and
+    /// holds every event.
     fn log(&self) -> Result<Option<LogState>, Self::Error> {
         let ledger = self.ledger()?;
         Ok(of_kind!(self.row(&RowKey::Log)?, Log).filter(|log| log.is_current(&ledger)))
@@ -182,7 +184,7 @@ pub trait StateQueries {
         collect(self, &key(0), &key(u32::MAX), NO_LIMIT, |_, row| of_kind!(Some(row), Event))
     }
 
-    /// One event of a form, from 1.
+    /// One event of a form's history, by its number. Numbers start at 1.
     fn event(
         &self,
         contest: &ContestId,
@@ -216,7 +218,7 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Storage)?, Storage).unwrap_or_default())
     }
 
-    /// The event that named an attachment first; `None` while no accepted form names it.
+    /// The first event that referenced an attachment; `None` while no accepted form references it.
     fn attachment(&self, id: AttachmentId) -> Result<Option<Change>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Attachment(id))?, Attachment))
     }

@@ -1,7 +1,7 @@
 //! How often each digit was misread as each other digit.
 //!
-//! The counts are measured: 625 numbers of the presidential count of February 2024 that differed in one digit from the
-//! value shown some weeks later.
+//! The counts come from the presidential election of February 2024. They cover 625 numbers that differed in one digit
+//! from the value shown for the same box some weeks later.
 
 /// Indexed first by the digit that was read, then by the digit on paper.
 const READ_FOR: [[u8; 10]; 10] = [

@@ -39,7 +39,8 @@ pub(super) struct Edit {
     pub(super) weight: u32,
 }
 
-/// The weight of an extra leading digit. Of 933 wrong numbers, 358 had one: about 40 for each of the digits 1 to 9.
+/// The weight of an extra leading digit. Of 933 wrong numbers, 358 had such a digit, which is about 40 for each of the
+/// digits 1 to 9.
 const EXTRA_FIRST_DIGIT: u32 = 40;
 /// The next three weights are estimates: these errors were seen occasionally but not counted.
 const EXTRA_DIGIT: u32 = 5;
@@ -104,7 +105,8 @@ impl Votes {
     }
 }
 
-/// One edit for each error in the `named` boxes that could have produced the form. Digit edits respect `count_max`.
+/// One edit for each copying error in the `named` boxes that could explain the form's numbers. Digit edits that exceed
+/// `count_max` are left out.
 pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec<Edit> {
     let votes = Votes { sum: form.votes_sum(), valid: form.valid.map(u64::from) };
     let one_digit = form.boxes().filter(|(field, _)| named.contains(field)).flat_map(|(field, count)| {

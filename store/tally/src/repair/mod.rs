@@ -19,7 +19,7 @@ use crate::station::Station;
 
 pub use edits::Slip;
 
-/// Maximum of proposed repairs. A longer list would not help the reader.
+/// Maximum number of proposed repairs. A longer list would not help the reader.
 pub const REPAIRS_MAX: usize = 20;
 /// The rules that a repair can fix: the sums R07 to R13.
 const SUMS: core::ops::RangeInclusive<u8> = 7..=13;
@@ -38,7 +38,7 @@ pub struct Repair {
 /// At most [`REPAIRS_MAX`] repairs of a form, likeliest first. They are sorted by the number of sums fixed, then by the
 /// frequency of the error, then by box. For a misread digit, the frequency is that of its pair of digits.
 pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair> {
-    // A mere note is no reason to doubt the numbers.
+    // A flag with severity `Note` is no reason to doubt the numbers.
     let is_serious = |flag: &&Flag| flag.severity > Severity::Note;
     let broken = |flags: &[Flag]| flags.iter().filter(is_serious).map(|flag| flag.rule).collect::<RuleSet>();
     let mut flags = rules::check(form, contest, station);
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use crate::tests::fixtures::{contest, station, whole_form};
 
-    /// A form of which only votes and valid votes are known.
+    /// A form in which only the options' votes and the number of valid votes are known.
     fn counted(votes: [u32; 3], valid: u32) -> Form {
         Form { votes: votes.into(), valid: Some(valid), ..Form::default() }
     }

@@ -5,7 +5,8 @@ use crate::form::{Field, Form, People};
 
 use super::input::{Finding, RuleInput, finding};
 
-/// R07 puts a form on hold if its options' votes and valid votes differ by this or more. Less needs a confirmation.
+/// R07 puts a form on hold if the sum of the options' votes differs from the valid votes by at least this number. A
+/// smaller difference needs a confirmation.
 const VOTES_DIFFERENCE_HELD: u64 = 50;
 
 /// The boxes with the votes of all options.

@@ -7,7 +7,7 @@ use crate::station::StationKind;
 use super::identities::{columns, vote_fields};
 use super::input::{Finding, RuleInput, finding};
 
-/// R14: in each column, turnout from the voter list does not exceed the voter list.
+/// R14: in each column, the number of listed voters who voted does not exceed the number on the voter list.
 pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding> {
     let voted = columns(input.form.turnout?.dpt);
     let voter_list = columns(input.form.registered?);
@@ -35,11 +35,11 @@ pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
 struct StationSize {
     /// The kind of contest that these limits apply to.
     contest_kind: &'static str,
-    /// Voters on the voter list.
+    /// Maximum number of voters on the voter list.
     registered_max: u32,
-    /// Votes of all options.
+    /// Maximum sum of the votes of all options.
     votes_max: u64,
-    /// Votes of one option: the number of tally marks that fit on the paper form.
+    /// Maximum votes for one option: the number of tally marks that fit on the paper form.
     option_votes_max: u32,
 }
 

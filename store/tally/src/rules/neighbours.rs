@@ -7,9 +7,9 @@ use crate::flag::Severity;
 use super::identities::vote_fields;
 use super::input::{Finding, RuleInput, finding};
 
-/// Fewest other forms that a village needs before R25 compares a form with them.
+/// R25 checks a form only if its village has at least this many other forms.
 const OTHERS_MIN: usize = 8;
-/// Fewest votes that a form needs for its shares to be compared.
+/// Minimum number of votes that a form needs for its vote shares to be compared.
 const VOTES_MIN: u64 = 20;
 /// Shares are counted in millionths.
 const WHOLE: u64 = 1_000_000;
@@ -45,7 +45,8 @@ fn sum(votes: &[u32]) -> Option<u64> {
     (sum >= VOTES_MIN).then_some(sum)
 }
 
-/// At most [`WHOLE`], because `sum` includes `votes`. `sum` is at least [`VOTES_MIN`].
+/// The share of `votes` in `sum`, in millionths. The result is at most [`WHOLE`], because `sum` includes `votes`. `sum`
+/// is at least [`VOTES_MIN`].
 fn share(votes: u32, sum: u64) -> u64 {
     u64::from(votes) * WHOLE / sum
 }
@@ -67,7 +68,7 @@ fn median(numbers: &mut [u64]) -> Option<u64> {
     numbers.get(numbers.len() / 2).copied()
 }
 
-/// R26: another station submitted the same photo, or a station of the same village the same numbers.
+/// R26: another station submitted the same photo, or another station in the village submitted the same numbers.
 pub(super) fn same_elsewhere(input: &RuleInput<'_>) -> Option<Finding> {
     if input.circumstances.attachment_elsewhere {
         // No box is wrong here, but a flag needs at least one. The vote boxes stand for the whole form.

@@ -11,7 +11,7 @@ use super::input::{Finding, RuleInput, finding};
 pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {
     let form = u64::from(input.form.registered?.total);
     let register = u64::from(input.station.registered?);
-    // A loaded register of 0 means "not known".
+    // From `AMENDMENTS_LEVEL` on, a voter count of 0 in the register means "not known".
     if form == register || (register == 0 && input.circumstances.level >= AMENDMENTS_LEVEL) {
         return None;
     }

@@ -7,7 +7,7 @@ use crate::form::Field;
 use super::identities::vote_fields;
 use super::input::{Finding, RuleInput, finding};
 
-/// Minimum of votes for which a unanimous result is unusual (R22).
+/// R22 flags a unanimous result only if the form has at least this many votes.
 const VOTES_MIN: u64 = 50;
 
 /// R22: all votes, at least fifty of them, are for one option.

@@ -14,7 +14,8 @@ use super::parts::{
     station_definition,
 };
 
-/// The default stations: two in one village, one in the next, one in another province, one special and one abroad.
+/// The default stations: two in one village, one in a second village, one in another province, one special station and
+/// one abroad.
 pub const STATIONS: [&str; 6] =
     ["1101012001001", "1101012001003", "1101012002001", "1201012001001", "1201012001901", "9949010001001"];
 
@@ -59,9 +60,10 @@ impl Default for Country {
 }
 
 impl Country {
-    /// A variant for tests of storage: the given stations with 250 voters each, partial forms, and only the admin.
+    /// A country for storage tests. It has the given stations with 250 voters each, a contest that accepts partial
+    /// forms, and only the admin account.
     ///
-    /// The golden files of `store` hold the bytes of its commands, so its values must not change.
+    /// The golden files of `store` hold the bytes of this country's commands, so these values must not change.
     pub fn with_stations(codes: impl IntoIterator<Item = StationCode>) -> Self {
         let station = |code: StationCode| StationDefinition {
             registered: Some(250),

@@ -43,7 +43,7 @@ pub fn station(code: &str) -> StationCode {
     literal(StationCode::parse, code)
 }
 
-/// The account with that number, in its first session.
+/// The principal for account `number`, signed in with its first session.
 pub const fn signed_in(number: u8) -> Principal {
     let account = AccountId(u64::from_le_bytes([number, 0, 0, 0, 0, 0, 0, 0]));
     Principal::Session { account, session: SessionId([number; 16]) }
@@ -84,7 +84,7 @@ pub fn region_definition(code: &str) -> RegionDefinition {
     RegionDefinition { code: region(code), name: format!("WILAYAH {code}") }
 }
 
-/// A station of the kind that its code implies, with an unknown register.
+/// A station of the kind that its code implies. Its number of registered voters is unknown.
 pub fn station_definition(code: &str) -> StationDefinition {
     let code = station(code);
     StationDefinition { code, kind: StationKind::usual_for(code), name: None, registered: None }

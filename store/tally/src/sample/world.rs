@@ -1,4 +1,4 @@
-//! A country running on the model.
+//! Runs the sample country on the in-memory model.
 
 use alloc::vec::Vec;
 
@@ -22,12 +22,12 @@ pub struct World {
 }
 
 impl World {
-    /// An empty history.
+    /// A world with no log entries applied.
     pub fn empty() -> Self {
         Self { model: Model::default(), index: 0, now: FOUNDED_AT }
     }
 
-    /// A history that has created the country and signed its accounts in, one command per entry.
+    /// A world in which the country is created and its accounts are signed in. Each command gets its own log entry.
     ///
     /// # Panics
     /// If a command is refused.

@@ -1,4 +1,4 @@
-//! The kinds of a count, such as a repeated vote.
+//! The kinds of vote count, such as a regular count, a recount or a repeated vote.
 //!
 //! Invariant: only events store a count kind. A form is marked with the kind of its last irregular count, so an
 //! ordinary correction keeps that mark.

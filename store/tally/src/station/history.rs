@@ -36,7 +36,7 @@ pub enum EventKind {
     Restoration,
     /// Stored under the station's new code after a move.
     Move,
-    /// R16 was evaluated again, because the register changed.
+    /// Rule R16 (voter list total) was evaluated again, because the register changed.
     Reevaluation,
     /// The form's late photos were attached. From level 5 on.
     Photos,
@@ -109,7 +109,7 @@ pub struct Event {
     pub state: TallyState,
     /// The account that caused it.
     pub account: AccountId,
-    /// Its role at that time.
+    /// The account's role at the time of the event.
     pub role: Role,
     pub at: LogTime,
     /// Raft log index.
@@ -118,7 +118,7 @@ pub struct Event {
     pub term: u64,
     /// Position within the log entry, from 0. Each item takes one position; an amendment's events can take more.
     pub item: u16,
-    /// Node that proposed it, as the receipt says.
+    /// The node that proposed the event, as shown on the receipt.
     pub node: NodeId,
     /// The position of the event's revision among all accepted revisions, from 0, in log order.
     pub leaf_index: u64,

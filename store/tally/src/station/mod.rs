@@ -67,7 +67,7 @@ impl StationKind {
         }
     }
 
-    /// The kind of a station whose register entry names none.
+    /// The default kind for a station code. Used when the register entry gives no kind.
     pub const fn usual_for(code: StationCode) -> Self {
         if code.abroad() {
             Self::Tpsln
@@ -88,7 +88,7 @@ impl StationKind {
         }
     }
 
-    /// Largest number one box of the form can hold there (rule R03).
+    /// The largest number allowed in one box of a form at this kind of station (rule R03).
     pub const fn count_max(self) -> u32 {
         match self {
             Self::Home | Self::Special => 999,
@@ -107,9 +107,9 @@ pub struct Station {
     pub name: Option<String>,
     /// Voters in the register, where known.
     pub registered: Option<u32>,
-    /// Log index that changed it last.
+    /// Log index of the last change to the station.
     pub index: u64,
-    /// Why it is out of the count, if it is.
+    /// Why the station was taken out of the count; `None` if it is in the count.
     pub withdrawal: Option<Withdrawal>,
 }
 
@@ -123,7 +123,7 @@ pub struct Submission {
     pub reason: Option<String>,
     /// Photos of the form.
     pub attachments: Vec<AttachmentId>,
-    /// Nodes that had all photos on disk before this was proposed. Checked when the proposal is admitted; the rules
+    /// The nodes that had all photos on disk before the submission was proposed. Admission checks this list; the rules
     /// ignore it.
     pub holders: Vec<NodeId>,
     /// When the form was read, by the officer's device clock.
@@ -142,10 +142,10 @@ pub struct Reading {
     pub digest: FormDigest,
 }
 
-/// How often a form was read, by different accounts.
+/// Whether a second account has read the form, and whether its reading agrees.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Readings {
-    /// By its author only.
+    /// Only the form's author has read it.
     One,
     /// Another account read the same values.
     Agreed,
@@ -167,7 +167,7 @@ impl Readings {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Tally {
     pub state: TallyState,
-    /// Whether it is held by hand; such a hold outlives a correction.
+    /// Whether the form was put on hold manually. A correction does not lift such a hold.
     pub held_by_hand: bool,
     /// Whether a broken rule put the form on hold and no official has released it since.
     pub held_by_rule: bool,
@@ -181,7 +181,7 @@ pub struct Tally {
     pub author: AccountId,
     /// 1 for the first report, one more with each correction.
     pub revision: u32,
-    /// Events in the history; the last has sequence `events`, the first 1.
+    /// The number of events in the form's history. They are numbered from 1 to `events`.
     pub events: u32,
     /// The form at this revision.
     pub form: Form,

@@ -17,7 +17,7 @@ use super::world::{
 };
 
 const CODE: [u8; 32] = [4; 32];
-/// The number that the first account of a test gets.
+/// The ID assigned to the first account that a test creates.
 const NEW: AccountId = AccountId(10);
 
 fn define(account: AccountDefinition) -> Command {

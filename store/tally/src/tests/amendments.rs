@@ -20,7 +20,7 @@ use super::world::{
     station, station_definition, whole,
 };
 
-/// A free code in the next village.
+/// An unused station code in the next village.
 const FREE: &str = "1101012002007";
 
 fn amend(amendment: Amendment) -> Command {

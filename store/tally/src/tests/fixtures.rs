@@ -21,9 +21,10 @@ pub(crate) fn station() -> Station {
     Station { code, kind: StationKind::Home, name: None, registered: None, index: 0, withdrawal: None }
 }
 
-/// Builds a form from a station's published result. `row` holds three vote counts; then total, male and female for the
-/// voter list and for each of the four turnout lines; then valid, invalid and total. Parts II and III were never
-/// published.
+/// Builds a form from a station's published result. Parts II and III were never published. `row` holds, in order:
+/// - three vote counts
+/// - total, male and female for the voter list, then for each of the four turnout lines
+/// - valid, invalid and total votes
 pub(crate) fn published(row: [u32; 21]) -> Form {
     let [registered, dpt, dptb, dpk, total] = [3, 6, 9, 12, 15].map(|first| {
         let [total, male, female]: [u32; 3] = row[first..].first_chunk().copied().unwrap();
@@ -41,7 +42,7 @@ pub(crate) fn published(row: [u32; 21]) -> Form {
     }
 }
 
-/// Station 1101012001003, completed with parts II and III so that no rule is broken.
+/// The form of station 1101012001003, with parts II and III filled in so that no rule is broken.
 pub(crate) fn whole_form() -> Form {
     let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
     Form {
@@ -63,7 +64,7 @@ pub(crate) fn flags(row: [u32; 21]) -> Vec<FlagSummary> {
     flags_of(&published(row))
 }
 
-/// The first report of a form.
+/// The `Tally` of a form right after its first report.
 pub(crate) fn tally(form: Form) -> Tally {
     Tally {
         state: TallyState::Reported,

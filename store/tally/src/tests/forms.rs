@@ -31,7 +31,7 @@ fn form(votes: u32) -> Submission {
     submission
 }
 
-/// A form that R07 holds, with `votes` for the first option.
+/// A form that rule R07 puts on hold, with `votes` for the first option.
 fn held(votes: u32) -> Submission {
     let mut submission = whole();
     submission.form.votes[0] = votes;

@@ -19,7 +19,7 @@ use super::world::{
     hold_of, ppwp, release_of, report_of, review_of,
 };
 
-/// The sample form with `votes` for the first option. Its sums hold only for 202.
+/// The sample form with `votes` for the first option. Its sums add up only if `votes` is 202.
 fn read(votes: u32) -> Form {
     Form { votes: [votes, 38, 7].into(), ..fixtures::whole_form() }
 }
@@ -219,7 +219,7 @@ fn only_large_correction_needs_approval() {
     assert!(matches!(refused, Refusal::InvalidState { .. }));
     world.accept(OFFICER, correction_of(HERE, 2, submission_of(142)));
     assert!(world.tally(HERE).approval_pending);
-    // R07 holds the form. After its release it is counted, although the approval is still pending.
+    // R07 puts the form on hold. Once released, the form is counted, although the approval is still pending.
     world.accept(CERTIFIER, release_of(HERE, 3));
     assert_eq!((state(&world), world.votes("0")), (TallyState::Reported, 142));
     // A further small correction does not clear the pending approval.

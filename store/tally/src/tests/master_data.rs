@@ -1,4 +1,5 @@
-//! Regions, stations, contests and accounts: defined whole or not at all, and counted upwards.
+//! Defining regions, stations, contests and accounts. Definitions are atomic, and stations are counted in all ancestor
+//! regions.
 
 use alloc::string::String;
 use alloc::vec::Vec;

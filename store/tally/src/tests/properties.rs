@@ -201,7 +201,7 @@ proptest! {
 
     #[test]
     fn idempotency_key_expires_only_past_both_age_and_count_limits(
-        // With a larger value, expiry would reach queue rows that this test never wrote.
+        // With a larger `since`, expiry would read request queue rows that this test never wrote.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
         marks in 0_usize..6,
@@ -219,13 +219,13 @@ proptest! {
             let key = RowKey::Request(AccountId::SYSTEM, RequestKey([place + 1; 16]));
             let kept = world.model.rows().contains_key(&key);
             prop_assert!(kept || may_go);
-            // Each `Mark` removes up to four expired requests, so four of them are enough for all ten requests.
+            // Each `Mark` removes up to four expired requests, so four marks are enough for all ten requests.
             prop_assert!(marks < 4 || !kept || !may_go);
         }
     }
 }
 
-/// Log time at which the operator's request with that key was remembered.
+/// The log time at which the operator's request with this key got its idempotency record.
 fn queued_at(world: &World, key: u8) -> u64 {
     let Some(Row::Request(record)) =
         world.model.rows().get(&RowKey::Request(AccountId::SYSTEM, RequestKey([key; 16])))

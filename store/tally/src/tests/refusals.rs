@@ -160,7 +160,7 @@ fn revision_is_checked_before_the_state_of_the_form() {
 fn certified_form_rejects_correction() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
-    // The certified row is written directly, so the sums do not count it as certified.
+    // The test writes the certified row directly, so the sums do not count the form as certified.
     let certified = Tally { state: TallyState::Certified, ..world.tally(HERE).clone() };
     world.model.put(RowKey::Tally(ppwp(), station(HERE)), Row::Tally(certified));
     let items = [item(correction_of(HERE, 1, missing(60)))];

@@ -1,5 +1,5 @@
-//! Request deduplication: a retried request has one effect and one answer. A key is forgotten only when it is past both
-//! the age limit and the count limit.
+//! Request deduplication: a retried request has one effect and one answer. An idempotency key expires only when it is
+//! past both the age limit and the count limit.
 
 use crate::command::{Command, Item};
 use crate::decide::request::{REQUEST_AGE_MS_MIN, REQUESTS_KEPT_MIN};
@@ -15,7 +15,7 @@ use super::world::{
     release_of, report_of, request, whole,
 };
 
-/// The state without its log time, which is all that a replay may change.
+/// A copy of the state with its log time zeroed. A replay may change only the log time.
 pub(super) fn without_log_time(model: &Model) -> Model {
     let mut model = model.clone();
     let ledger = Ledger { log_time: LogTime(0), ..model.ledger() };
@@ -147,7 +147,7 @@ fn old_idempotency_keys_expire_in_small_batches() {
     }
     let ledger = world.model.ledger();
     assert_eq!(ledger.requests_first, 10);
-    // A forgotten key is a new key.
+    // An expired key is treated as a new key.
     let again = world.entry(
         Principal::Operator,
         [Item { request: Some(request(1, 99)), command: Command::AllocateNode }].into(),

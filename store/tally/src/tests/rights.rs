@@ -1,4 +1,5 @@
-//! Every command by every role, in and out of scope. The decision must refuse what the API layer would have refused.
+//! Tries every command with every role, in and out of scope. The state machine must refuse any command that the API
+//! layer would refuse.
 
 use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
@@ -47,7 +48,7 @@ fn account(role: Role, scope: &str) -> Command {
     Command::DefineAccounts([account_definition("orang-baru", role, scope)].into())
 }
 
-/// Commands aimed at a station or its regions. Rights are checked before any other refusal.
+/// Commands aimed at a station or its regions. The rights check comes before all other checks.
 fn scoped_commands(code: &str) -> Vec<(&'static str, Command)> {
     let province = &code[..2];
     Vec::from([

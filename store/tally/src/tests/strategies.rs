@@ -55,7 +55,7 @@ fn form_of(count: BoxedStrategy<u32>, votes: impl Strategy<Value = Vec<u32>>) ->
     )
 }
 
-/// A form within bounds. In most forms the sums hold or nearly hold; the others have random numbers.
+/// A form within bounds. In most forms the sums add up or nearly do; the other forms have random numbers.
 pub(super) fn form() -> impl Strategy<Value = Form> {
     let votes = [(); 3].map(|()| 0_u32..90);
     let off = prop_oneof![3 => Just(0_u32), 1 => 0_u32..70];
@@ -152,7 +152,8 @@ fn master_data() -> impl Strategy<Value = Command> {
     prop_oneof![4 => regions, 4 => stations, 2 => accounts, 1 => Just(Command::CloseSession), 2 => Just(Command::AllocateNode)]
 }
 
-/// Principal, one of a few request keys, and command. Revisions are relative to the current one.
+/// A principal, an optional request key from a small set, and a command. The command's revision is relative to the
+/// form's current revision.
 pub(super) type Step = (Principal, Option<u8>, Command);
 
 /// Any step. Steps on forms mostly come from a caller who has the right.

@@ -134,7 +134,8 @@ impl World {
         self.model.tally(ppwp(), station(code)).unwrap()
     }
 
-    /// Adds the form's current revision to the command's. Turns a correction into a report if there is no form yet.
+    /// Makes the command's relative revision absolute by adding the form's current revision. Turns a correction into a
+    /// report if there is no form yet.
     pub(super) fn with_revision(&self, command: &Command) -> Command {
         let current = |contest, station| self.model.tally(contest, station).map(|tally| tally.revision);
         let mut command = command.clone();

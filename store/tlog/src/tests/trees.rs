@@ -14,7 +14,7 @@ use crate::proof::{consistency_ranges, extends, includes, inclusion_ranges};
 use crate::tile::{Tile, TileKind, append_entry, entries, subtree_hash};
 use crate::tree::{Frontier, Hash, TreeHead, leaf_hash};
 
-/// A log of the entries "0", "1" and so on, as files.
+/// A log stored as files. Its entries are "0", "1" and so on.
 struct Log {
     leaves: Vec<Hash>,
     files: BTreeMap<String, Vec<u8>>,

@@ -140,7 +140,8 @@ fn saved_tree_matches_golden_bytes_and_detects_damage() {
         assert!(SavedTree::decode(&bytes[..place]).is_none(), "cut at {place}");
         let mut changed = bytes.clone();
         changed[place] ^= 1;
-        // A changed log ID or index still decodes. It is detected later, by comparison with a signed checkpoint.
+        // A file with a changed log ID or index still decodes. A later comparison with a signed checkpoint detects the
+        // change.
         let passes = SavedTree::decode(&changed)
             .is_some_and(|read| (read.log, read.index) == (saved.log, saved.index));
         assert!(!passes, "byte {place}");

@@ -155,7 +155,8 @@ impl World {
         )
     }
 
-    /// The command with a node's signature. The key is seeded with the node's number, and node 1 is the leader.
+    /// The command that submits a node's signature of `statement`. The key is seeded with the node's number, and node 1
+    /// is the leader.
     pub(super) fn signature(&self, statement: &Statement, node: u8) -> LogCommand {
         let (text, keys) = (statement.to_string(), self.keys().to_string());
         let line = key(&statement.origin, node).sign(&text, 0).to_string();

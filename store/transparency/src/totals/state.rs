@@ -20,8 +20,8 @@ use crate::checkpoint::Statement;
 use crate::reader::form_at;
 use crate::witnesses::with_cosignatures;
 
-/// Changed villages to recompute in one step. A step never splits a district, so it may exceed this. Tests have only
-/// eight villages, so they use a lower number.
+/// The number of changed villages to recompute in one step. A step never splits a district, so it may exceed this
+/// number. Tests have only eight villages, so they use a lower number.
 const STEP_VILLAGES: usize = if cfg!(test) { 3 } else { 128 };
 
 type Village = (ContestId, RegionCode);
@@ -163,7 +163,8 @@ fn earlier_row<Q: StateQueries + ?Sized>(
         if event.index > index {
             continue;
         }
-        // After a move, the history also holds the former code's events. They did not count at this station.
+        // After a move, the history also holds the events from the station's former code. Those events did not count
+        // under the new code.
         let own = state.row(&RowKey::Change(event.index, event.item))? == Some(Row::Change(change));
         if !own || event.kind == EventKind::Withdrawal {
             return Ok(None);

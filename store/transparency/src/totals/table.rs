@@ -16,12 +16,12 @@ use crate::encoding::{put_varint, take, take_varint};
 /// The hash prefix of a commitment. It differs from RFC 6962's prefixes for leaves (0) and inner nodes (1).
 const COMMITMENT_PREFIX: [u8; 1] = [2];
 
-/// The numbers of a station or region that the log proves.
+/// The totals and form counts of a station or region. These are the figures that the log proves.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Sums {
     /// Stations with a form.
     pub reported: u64,
-    /// Reported forms that are held.
+    /// Number of reported forms that are held.
     pub held: u64,
     /// The sums of the forms that are not held.
     pub totals: Totals,

@@ -49,8 +49,8 @@ pub struct TotalsTree {
 }
 
 impl TotalsTree {
-    /// Recomputes these districts, which must be sorted, and the regions above them. `new_table` turns a district's old
-    /// table into its new one. After an error the tree is unusable.
+    /// Recomputes the tables of `districts`, which must be sorted, and of the regions above them. `new_table` turns a
+    /// district's old table into its new one. After an error the tree is unusable.
     pub(crate) fn update<E>(
         &mut self,
         districts: &[Place],

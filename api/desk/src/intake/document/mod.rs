@@ -81,8 +81,8 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
     let packed = scan_raw_names(bytes)?;
     let mut scan = TokenScan::default();
     scan.document(bytes)?;
-    // The raw scan and the token scan each count the object streams. If they disagree, an object stream is hidden in a
-    // comment, string or other stream, where some viewers would still find it.
+    // The raw scan and the token scan each count the object streams. If the counts differ, an object stream is hidden
+    // inside a comment, a string or another stream, where some PDF viewers would still find it.
     if scan.packed != packed {
         return Err(DocumentFault::Opaque);
     }

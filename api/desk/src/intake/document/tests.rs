@@ -20,7 +20,7 @@ fn stream(dictionary: &str, data: &[u8]) -> Vec<u8> {
     object
 }
 
-/// A document of objects numbered from 1, the first of which is its catalogue.
+/// Builds a PDF from `objects`, numbered from 1. The first object is the document catalogue.
 fn document(objects: &[Vec<u8>], trailer: &str) -> Vec<u8> {
     let mut bytes = b"%PDF-1.5\n%\xe2\xe3\xcf\xd3\n".to_vec();
     let mut offsets = Vec::new();
@@ -82,7 +82,8 @@ fn pdf_with_active_content_is_refused() {
 
 #[test]
 fn script_in_an_object_stream_is_refused() {
-    // Padded so that Flate compresses it. Short input is stored verbatim, and the raw scan would find it.
+    // The script is padded so that Flate compresses it. Flate stores short input verbatim, so the raw scan would find
+    // an unpadded script.
     let script = [&b"9 0 <</S /J#61vaScript /JS (app.alert(1))>>"[..], &[b' '; 500]].concat();
     let object = |dictionary: &str, data: &[u8]| with("", &[stream(dictionary, data)]);
     for (dictionary, data) in [

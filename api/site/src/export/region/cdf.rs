@@ -1,7 +1,8 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Votes equal those of `/results` for the same view. The two sides of a ratio, such as turnout and registered voters,
-//! are summed over the same forms or else omitted. Facts that the format lacks, such as held forms, go into `Notes`.
+//! Vote counts equal those of `/results` for the same view. The numerator and denominator of a ratio, such as turnout
+//! and registered voters, are either summed over the same forms or omitted. Facts for which the format has no field,
+//! such as held forms, go into `Notes`.
 
 use std::collections::BTreeMap;
 
@@ -122,14 +123,14 @@ pub(super) fn report(
     report
 }
 
-/// Whether the contest is the summary of an election whose options are all parties.
+/// Whether the contest is an election's summary contest and all its options are parties.
 fn is_by_party(contest: &Contest) -> bool {
     contest.id.as_str() == contest.kind
         && !contest.options.is_empty()
         && contest.options.iter().all(ContestOption::is_party)
 }
 
-/// Rakit does not store the round, so a second round is detected from the contest's name.
+/// Rakit does not store which round of voting a contest is, so a second round is detected from the contest's name.
 fn is_second_round(contest: &Contest) -> bool {
     let name = table::normalised(&contest.name);
     let words: Vec<&str> = name.split('_').collect();

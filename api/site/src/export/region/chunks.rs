@@ -1,4 +1,4 @@
-//! Picks the writer of a format, and yields its file in chunks.
+//! Selects the writer for the requested format, and yields the file in chunks.
 
 use std::sync::Arc;
 
@@ -20,7 +20,8 @@ pub(super) struct Source {
     pub(super) region: RegionCode,
 }
 
-/// The notes about disqualifications. The general note comes first, because a PDF page shows only the first few.
+/// The notes about disqualifications. A general note, that the figures predate the disqualifications, comes first
+/// because a PDF page shows only the first few notes.
 fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut notes = crate::web::disqualifications(view, contest, region);
     if !notes.is_empty() {

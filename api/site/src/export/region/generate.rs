@@ -34,7 +34,7 @@ pub struct ExportFile {
 pub enum Failure {
     /// The region does not exist, or the contest does not take place there.
     Missing,
-    /// More stations than a workbook may have.
+    /// The region has more stations than a workbook may hold.
     TooManyStations,
     /// The client's address has too many exports in progress.
     Crowded,
@@ -87,7 +87,7 @@ impl ExportFile {
         &self.tag
     }
 
-    /// The file's log index, and when that state was last confirmed current.
+    /// The log index of the state that the file shows, and when that state was last confirmed to be current.
     pub const fn moment(&self) -> (u64, ConfirmationTime) {
         (self.index, self.confirmed)
     }

@@ -1,4 +1,4 @@
-//! What an export request names: contest, region and file format.
+//! The parameters of an export request: contest, region and file format.
 
 use tally::ids::ContestId;
 use tally::region::RegionCode;
@@ -16,7 +16,7 @@ pub enum Format {
     PeopleCsv,
     /// A row per station, as a workbook with a title and Indonesian headings.
     PeopleXlsx,
-    /// Kinds, names and registered voters of stations.
+    /// The station register: each station's kind, name and number of registered voters.
     Register,
     /// The region's direct children, for printing.
     Pdf,

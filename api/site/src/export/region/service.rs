@@ -1,4 +1,4 @@
-//! The export cache. It generates files in the background and shares each among all requests for it.
+//! The export cache. It generates files in the background. All requests for the same export share one file.
 //!
 //! One file is generated at a time, with a bounded queue. Generation continues after a request times out, and a file
 //! stays cached until a newer one is ready. A retry therefore gets a file even if more forms have arrived meanwhile.
@@ -23,7 +23,7 @@ const FILES_MAX: usize = 64;
 const CACHE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// Limit for all export files, including evicted ones still being downloaded. No new export starts above it.
 const BYTES_MAX: u64 = 2 * CACHE_BYTES_MAX;
-/// Age at which a file is regenerated even if the count is unchanged, since region names may have changed.
+/// Age at which a file is regenerated even if its sums are unchanged, because region names may have changed.
 const RENEWED_AFTER: Duration = Duration::from_mins(5);
 /// Timeouts for queueing and for generation. `GENERATION_MAX` also bounds how long an export holds a state view open.
 const QUEUE_MAX: Duration = Duration::from_mins(5);
@@ -38,11 +38,11 @@ type ExportJob = BoxFuture<'static, Outcome>;
 
 #[derive(Clone, Copy, Debug)]
 pub struct ExportFreshness {
-    /// Epoch of the history.
+    /// The current epoch. A file cached in another epoch is discarded.
     pub epoch: u64,
     /// The current version of the region's sums. An older file is acceptable if a current one is not ready in time.
     pub version: u64,
-    /// The minimum log index. A file below it is never served, not even as a fallback.
+    /// The minimum log index. A file generated at a lower index is never served, not even as a fallback.
     pub index: u64,
 }
 
@@ -90,10 +90,11 @@ enum ExportLookup {
 }
 
 impl Entry {
-    /// Collects a finished generation and drops an expired file.
+    /// Stores the result of a generation that has finished, and drops the cached file if it has expired.
     fn settle(&mut self, now: Instant) {
         if let Some(next) = &self.next {
-            // Check whether the task has ended before reading its result. The other order could miss a late result.
+            // Check whether the task has ended before reading its result. In the opposite order, a result sent between
+            // the two steps would be lost.
             let gone = next.has_changed().is_err();
             let outcome = next.borrow().clone();
             if gone || outcome.is_some() {
@@ -108,7 +109,7 @@ impl Entry {
         }
     }
 
-    /// Returns a suitable file or the generation to wait for, starting one if needed.
+    /// Returns a suitable cached file, or else the generation to wait for. Starts a generation if needed.
     fn find(
         &mut self,
         wanted: ExportFreshness,
@@ -131,8 +132,8 @@ impl Entry {
             }
         };
         Ok(match older {
-            // This export takes longer than a request waits. Serve the finished file, or the client would never get
-            // one.
+            // Generating this export takes longer than a request may wait. Serve the older file, or the client would
+            // never get one.
             Some(file) if late => ExportLookup::Done(file),
             older => ExportLookup::Pending { next, older },
         })
@@ -166,7 +167,8 @@ impl ExportCache {
         self.entries.iter().filter(|entry| entry.next.is_some()).count()
     }
 
-    /// Evicts least recently used files until one more fits. Downloads of evicted files continue.
+    /// Evicts the least recently used files until the cache is within its size limit and has a free slot. Downloads of
+    /// evicted files continue.
     fn evict(&mut self, now: Instant) {
         self.settle(now);
         loop {

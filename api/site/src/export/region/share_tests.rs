@@ -1,5 +1,5 @@
-//! Property: after any history, each percentage on a page or in an export is computed only from the forms that have
-//! both its numerator and its denominator.
+//! Property: after any sequence of commands, each percentage on a page or in an export is computed only from the forms
+//! that give both the numerator and the denominator.
 
 use api_reads::fixture::{Country, form, ppwp, station_codes};
 use api_reads::ports::{Queries as _, StateView};
@@ -17,7 +17,7 @@ use super::Format;
 use super::tests::file;
 use crate::web::{Conditions, Target, render};
 
-/// The stations in use: those of two villages in one district, and of one village in another province.
+/// Number of stations that the test uses. They are in three villages: two in one district, and one in another province.
 const STATIONS: usize = 9;
 
 /// A form whose missing parts are chosen by the bits of `parts`. If `parts` is 248 or more, the form has only 40
@@ -63,7 +63,7 @@ fn command(view: &dyn StateView, (kind, place, votes, parts): (u8, usize, [u32; 
     step.on(ppwp(), station)
 }
 
-/// Turnout and voter list of each counted form that has both.
+/// The turnout and the number of registered voters of each counted form that gives both.
 fn pairs(view: &dyn StateView, region: RegionCode) -> Vec<(u64, u64)> {
     let pair = |station: StationCode| {
         let form = view.tally(&ppwp(), station).unwrap().filter(|tally| tally.state.counted())?.form;
@@ -129,7 +129,7 @@ proptest! {
         }
         for step in steps {
             country.attempt(ADMIN, command(&*country.local().unwrap(), step));
-            // Each check reads through the cache that earlier steps filled.
+            // Each check uses the percentage cache that earlier steps filled.
             station_codes()[step.1].village().ancestry().for_each(|region| check(&country, region));
         }
         prop_assert!(country.local().unwrap().ledger().unwrap().leaves > 0);

@@ -1,6 +1,6 @@
 //! Builds the printable tables (sheets) of a region's results, with a row for each child region or station.
 //!
-//! Every option has a column on one of the sheets, with a note that names it. Every sheet has the totals.
+//! Every option has a column on one of the sheets, and a footnote gives the option's name. Every sheet has the totals.
 
 use api_contract::ballot::{Choice, ballot};
 use api_contract::dto::results::{ResultChild, ResultsPage, Totals};
@@ -42,7 +42,7 @@ pub(super) fn title(page: &ResultsPage, contest: &Contest) -> String {
     format!("{demo}{rehearsal}{} \u{2013} {}", contest.name, page.region.name)
 }
 
-/// The source line, with the time and version of the numbers.
+/// The line that cites the data source, with the time and version of the results.
 pub(super) fn source_line(page: &ResultsPage) -> String {
     let time = page.as_of.at.as_deref().map_or_else(
         || "belum ada formulir".to_owned(),
@@ -103,7 +103,8 @@ fn row(
     stations: u64,
 ) -> Vec<Value> {
     let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
-    // If there are votes but the valid and total sums are 0, the forms omitted those sums. Show them as unknown.
+    // If options have votes but the sums `valid` and `total` are both 0, the forms omitted those sums. Show the sums as
+    // unknown.
     let summed = totals.filter(|totals| {
         totals.total > 0 || totals.valid > 0 || totals.votes.0.iter().all(|(_, votes)| *votes == 0)
     });

@@ -19,7 +19,7 @@ use tally::station::{CountKind, Station, Tally};
 pub(super) struct Villages {
     view: Arc<dyn StateView>,
     contest: Arc<Contest>,
-    /// Stack of regions still to visit, each with its own and its ancestors' names.
+    /// Stack of regions still to visit. Each comes with its own name and the names of its ancestors.
     waiting: Vec<(RegionCode, Vec<String>)>,
 }
 
@@ -28,7 +28,7 @@ pub(super) struct Village {
     pub(super) names: Vec<String>,
     /// Its stations with their forms, by code.
     pub(super) stations: Vec<(Station, Option<Tally>)>,
-    /// The kind of each irregular count.
+    /// The kind of the last irregular count, for each station that had one.
     pub(super) kinds: BTreeMap<StationCode, CountKind>,
 }
 

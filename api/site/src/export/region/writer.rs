@@ -41,7 +41,7 @@ pub(super) struct StationsWriter {
     villages: Villages,
     body: Body,
     begun: bool,
-    /// Whether each row is marked as a rehearsal. After the rehearsal, an import refuses such rows.
+    /// Whether each row is marked as rehearsal data. Once the rehearsal has ended, an import refuses such rows.
     rehearsal: bool,
     /// The demo notice. It is repeated in the last column of each row, because a CSV file has no title.
     demo: Option<Value>,
@@ -50,7 +50,7 @@ pub(super) struct StationsWriter {
 
 enum Body {
     Csv(Columns),
-    /// The JSON before the station list, and whether no station has been written yet.
+    /// `head` is the JSON that precedes the station list. `first` is true until a station has been written.
     Json {
         head: String,
         first: bool,

@@ -16,7 +16,7 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 
 use super::sheet::{Column, ExportError, Sheet, Value, failed};
 
-/// Rows above the headings of a report.
+/// Number of rows above the column headings in a report.
 const HEAD_ROWS: u32 = 3;
 /// Width of columns, in characters.
 const TEXT_WIDTH: u16 = 28;
@@ -180,7 +180,7 @@ fn put_text(xml: &mut String, column: &str, line: u32, style: &str, text: &str) 
     write!(xml, "<c r=\"{column}{line}\"{style} t=\"inlineStr\"><is><t{spaces}>")?;
     for (at, letter) in text.char_indices() {
         match letter {
-            // A spreadsheet would read `_x0041_` as `A` (ECMA-376, 22.9.2.19).
+            // Escape the underscore, or a spreadsheet would read `_x0041_` as `A` (ECMA-376, 22.9.2.19).
             '_' if matches!(text.as_bytes().get(at..), Some([_, b'x', _, _, _, _, b'_', ..])) => {
                 xml.push_str("_x005F_");
             }

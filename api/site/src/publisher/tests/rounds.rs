@@ -8,7 +8,7 @@ const ABOVE: [&str; 5] = ["/", "/ppwp/0", "/ppwp/11", "/api/v1/results/ppwp/0", 
 const CHANGED: &str = "1101011001002";
 
 impl Fixture {
-    /// Runs a round with time for `pages` pages.
+    /// Runs a round that has only enough time to render the given number of pages.
     fn round_of(&self, pages: usize) {
         // The first page is always rendered.
         let mut others = 1..pages;

@@ -12,7 +12,7 @@ pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
 
 pub(super) struct Alarm {
     pub(super) tone: Tone,
-    /// The message, split into alternating parts of text and commands.
+    /// The message, split into parts that alternate between plain text and a command.
     pub(super) parts: Vec<String>,
     /// A message from another program, shown untranslated.
     pub(super) quoted: Option<String>,

@@ -12,7 +12,7 @@ use tally::ids::LogTime;
 use super::standing::{Standing, lag};
 use crate::web::datetime::elapsed_ms;
 
-/// Time between two samples, and the time that the charts show, in milliseconds.
+/// The interval between samples and the time span of the charts, in milliseconds.
 const SAMPLE_MS: u64 = 5_000;
 pub(super) const WINDOW_MS: u64 = 300_000;
 const EVENTS_MAX: usize = 30;
@@ -82,7 +82,7 @@ pub(super) struct Memory {
 }
 
 impl Memory {
-    /// Whether a running rollout is currently working on this node.
+    /// Whether a running rollout is currently working on `node`.
     pub(super) fn is_planned(&self, node: u64, now: LogTime) -> bool {
         self.rollout
             .as_ref()
@@ -135,7 +135,7 @@ impl Memory {
                 lag: cluster.nodes.iter().filter_map(|member| lag(member, cluster)).max().unwrap_or(0),
             });
         }
-        // A clock that was set back leaves samples in the future.
+        // Also drop samples dated in the future, which remain after the clock is set back.
         self.samples.retain(|sample| sample.at <= now && now.0 - sample.at.0 <= WINDOW_MS);
     }
 }

@@ -1,4 +1,5 @@
-//! The operators' console: whether forms are accepted, alarms, members, a rollout, charts and events.
+//! The operators' console. It shows whether forms are accepted, and also alarms, members, rollout progress, charts and
+//! events.
 //!
 //! Invariant: it is read-only, and shows only this node's view and the time of that view. Each page is in one language.
 

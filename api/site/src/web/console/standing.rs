@@ -1,6 +1,6 @@
-//! Whether the cluster accepts forms, and how far each member lags, from one node's status.
+//! Derives from one node's status whether the cluster accepts forms and how far each member lags.
 //!
-//! Invariant: forms count as accepted only if this node recently heard from a leader that has a majority.
+//! Invariant: the cluster counts as accepting forms only if this node recently heard from a leader that has a majority.
 
 use api_contract::dto::cluster::{Cluster, Member};
 use api_contract::dto::roles::{DiskState, NodeRole};
@@ -55,8 +55,9 @@ impl Standing {
     }
 }
 
-/// The number of log entries that a reachable member lacks. Another member's index is compared with the leader's index,
-/// not with this node's newer index. A follower learns both together, and only every two seconds.
+/// The number of log entries that a reachable member lacks. Another member's index is compared with the leader's
+/// reported index, because a follower receives those two indexes together, every two seconds. This node's own index is
+/// more recent, so it is not comparable.
 pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
     if member.id == cluster.node {
         return Some(cluster.committed.saturating_sub(cluster.index));

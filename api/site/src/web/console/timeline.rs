@@ -9,7 +9,7 @@ use super::locale::{Locale, say};
 use super::situation::{Situation, Tone};
 use crate::web::datetime;
 
-/// Side of the square that lines are drawn in.
+/// Side length of a chart's square coordinate space.
 const SIDE: u64 = 1_000;
 const TICKS_MAX: u64 = 3;
 const EVENTS_SHOWN_MAX: usize = 20;

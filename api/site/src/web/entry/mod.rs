@@ -103,8 +103,8 @@ fn version() -> String {
     embedded::version(fixed.into_iter().chain(SOURCES.iter().map(|source| (source.name, source.bytes))))
 }
 
-/// The bytes to serve for a file. Scripts lose their comment lines and indentation, which are a seventh of the
-/// download, but keep their line numbers. The third-party library is served unchanged, so that it keeps its licence.
+/// The bytes to serve for a file. Scripts are stripped of comment lines and indentation, which are a seventh of the
+/// download. Line numbers do not change. The third-party library is served unchanged, so that it keeps its licence.
 fn body(source: &Source) -> Bytes {
     let is_own_script = source.media_type == SCRIPT && source.name != "lean-qr.mjs";
     let script = str::from_utf8(source.bytes).ok().filter(|_| is_own_script);
@@ -126,8 +126,8 @@ fn without_comment_lines(script: &str) -> String {
     script.lines().map(str::trim).flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"]).collect()
 }
 
-/// Whether a first visit loads a file. The others load later: home screen icons on installation, `sms.js` with the
-/// first SMS key, and `verifier.js` with the first proof (which needs the network anyway).
+/// Whether this file is loaded on the first visit. The other files load later: home screen icons on installation,
+/// `sms.js` with the first SMS key, and `verifier.js` with the first proof (which needs the network anyway).
 fn loads_first(source: &Source) -> bool {
     source.media_type != "image/png" && !["verifier.js", "sms.js"].contains(&source.name)
 }

@@ -58,7 +58,7 @@ struct KioskBundle {
 
 static BUNDLE: LazyLock<KioskBundle> = LazyLock::new(build_bundle);
 
-/// Name, media type and bytes of every file but the page and the worker.
+/// The name, media type and bytes of every file except the page and the service worker.
 fn files() -> Vec<(&'static str, &'static str, Bytes)> {
     let own = SOURCES.iter().map(|source| (source.name, source.media_type, Bytes::from_static(source.bytes)));
     let shared = SHARED.into_iter().map(|(name, bytes)| (name, SCRIPT, Bytes::from_static(bytes)));

@@ -15,9 +15,9 @@ use crate::live::{RunError, harness, operator, violation};
 /// Deadline for a reload. Nodes poll their certificate files every five seconds.
 const TAKEN_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// The log message of a node that has loaded new files.
+/// The message that a node logs after it has loaded new certificate files.
 const TAKEN: &str = "new certificates are in use";
-/// A node's certificate files, keys first. A node loads neither key nor certificate while they do not match.
+/// A node's certificate files, private keys first. A node loads a key and its certificate only when the two match.
 const FILES: [&str; 5] = ["peer-key.pem", "server-key.pem", "peer.pem", "server.pem", "ca.pem"];
 
 /// Replaces the authority and all certificates without a restart.
@@ -53,7 +53,7 @@ async fn order(fleet: &Fleet, args: &[&str], authority: &Path) -> Result<(), Run
     operator::succeed(&mut command, &format!("rakit ca {}", args.join(" "))).await.map(drop)
 }
 
-/// Makes nodes and clients trust the current content of the authority's file.
+/// Makes nodes and clients trust the certificates that are currently in the authority's `ca.pem`.
 async fn trust(fleet: &Fleet, authority: &Path) -> Result<(), RunError> {
     let (file, taken) = (authority.join("ca.pem"), all_taken(fleet)?);
     fleet.trust(&std::fs::read(&file).map_err(harness)?)?;
@@ -71,7 +71,7 @@ fn copy(from: &Path, to: &Path) -> Result<(), RunError> {
     std::fs::copy(from, to).map(drop).map_err(harness)
 }
 
-/// How often each node has loaded new files.
+/// Each node's position, and the number of times that it has reloaded its certificate files.
 fn all_taken(fleet: &Fleet) -> Result<Vec<(usize, usize)>, RunError> {
     let taken = |place: usize| Ok((place, fleet.log_text(place)?.matches(TAKEN).count()));
     fleet.members().into_iter().map(taken).collect()

@@ -18,12 +18,13 @@ use crate::rng::Rng;
 
 /// A version that no binary has.
 const NO_RELEASE: &str = "9.9.9";
-/// Exit codes of a rollout that stopped at a failed health check, and of one that cannot save its progress.
+/// Exit codes of `rakit rollout`: `UNHEALTHY` if a health check failed, `PRECONDITION` if it cannot save its progress.
 const UNHEALTHY: i32 = 3;
 const PRECONDITION: i32 = 5;
 /// Maximum reruns of the command after a failure.
 const ATTEMPTS: usize = 5;
-/// Values for `--patience` in seconds: a short one if a node is planned not to start, otherwise a long one.
+/// Values for `--patience`, in seconds: the short one if the injected failure keeps a node from starting, otherwise the
+/// long one.
 const PATIENCE_S: [&str; 2] = ["8", "120"];
 /// How long a disk stays full: enough for the node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
@@ -53,7 +54,7 @@ const FAULTS: [(Kind, RolloutFailure); 6] = [
 ];
 
 impl RolloutFailure {
-    /// Draws the details of a failure from the seed. `fails` says whether the target release can never start.
+    /// Draws the details of a failure from the seed. `fails` is true if no node can start with the target release.
     fn drawn(self, fault: &PlannedFault, rng: &mut Rng, nodes: usize, fails: bool, last: bool) -> Mishap {
         let drawn = rng.index(nodes);
         let turn = if last { nodes - 1 } else { drawn };
@@ -113,7 +114,7 @@ pub(super) async fn interrupted(
         }
         finish(&mut stage, fleet, &args, back, progress).await?;
     }
-    // Restart any node that a full disk has just ended.
+    // Restart any node that has just exited because its disk was full.
     fleet.revive(&all).await?;
     if let Some(release) = release.filter(|_| !back || first.ended.done()) {
         for runs in wanted.values_mut() {

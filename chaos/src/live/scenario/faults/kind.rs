@@ -29,7 +29,7 @@ pub(in crate::live::scenario) enum Kind {
     MuteLeader,
     /// The leader's incoming traffic is dropped.
     DeafenLeader,
-    /// The network splits into two halves that only one node connects.
+    /// The network splits into two halves. Only one node can reach both.
     Bridge,
     /// Each node reaches only its two ring neighbours. Three nodes form a chain instead.
     Ring,
@@ -44,7 +44,7 @@ pub(in crate::live::scenario) enum Kind {
     /// A node's connections are reset, as when a router loses its state.
     Reset,
     HandOver,
-    /// One node loses power and its unflushed writes.
+    /// One node loses power, which discards its unflushed writes.
     PowerOne,
     /// All nodes lose power at once.
     PowerAll,
@@ -86,9 +86,9 @@ pub(in crate::live::scenario) enum Needs {
     Hosts,
     /// A separate disk for each node.
     Disks,
-    /// Ports that are held while a node restarts.
+    /// Ports that stay open while their node restarts.
     Ports,
-    /// Held ports, and a second release.
+    /// Ports that stay open during a restart, and a second release.
     Releases,
     /// The preloaded library that hangs disks and skews clocks.
     Library,
@@ -97,7 +97,8 @@ pub(in crate::live::scenario) enum Needs {
 pub(super) struct Traits {
     pub(super) name: &'static str,
     pub(super) needs: Needs,
-    /// Limit for the write gap, for faults that leave a connected majority (P10 in `docs/start/promises.md`).
+    /// Longest allowed time without an acknowledged write, for faults that leave a connected majority (P10 in
+    /// `docs/start/promises.md`).
     pub(super) gap_max_ms: Option<u64>,
     pub(super) targets: Targets,
 }
@@ -107,7 +108,7 @@ pub(super) enum Targets {
     Leader,
     One,
     All,
-    /// All but one random node.
+    /// All nodes except one, which is chosen at random.
     Most,
     /// All in turn, starting at a random node.
     Around,
@@ -150,7 +151,7 @@ impl Kind {
             Self::CutRollOut => ("roll-out interrupted", Ports, Some(1_500), Around),
             Self::CutUpgrade => ("upgrade interrupted", Releases, Some(1_500), Around),
             Self::BadRollOut => ("roll-out of what does not start", Ports, Some(1_500), Around),
-            // These have no gap limit: with three nodes, a second node down leaves no majority.
+            // The next two faults have no write gap limit: if a second node of three goes down, no majority is left.
             Self::KillInRollOut => ("kill of one during a roll-out", Ports, None, One),
             Self::FillInRollOut => ("full disk of one during a roll-out", Disks, None, One),
             Self::FillStateFile => ("roll-out without room for its state", Disks, Some(1_500), Around),

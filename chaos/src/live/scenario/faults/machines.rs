@@ -22,7 +22,7 @@ const VISIT_MAX: Duration = Duration::from_secs(40);
 /// The clock offset, larger than any node tolerates.
 const SKEW_SECONDS: i64 = 600;
 
-/// Divisor of the downtime for a quick restart, in which the killed node returns before the others notice.
+/// A quick restart divides the downtime by this number, so that the killed node returns before the others notice.
 const QUICK: u32 = 8;
 
 /// Kills the targets with SIGKILL and restarts them: at once for `KillAll`, otherwise after `fault.hold`. With

@@ -33,7 +33,7 @@ pub(super) fn announced(output: &str) -> impl Iterator<Item = (u64, &str)> {
 }
 
 impl Moment {
-    /// A random step of `turn`.
+    /// A random step for the node at position `turn` in the rollout order.
     pub(super) fn of(turn: usize, rng: &mut Rng) -> Self {
         let step = rng.pick(&STEPS).copied().unwrap_or_default();
         Self { turn, step }
@@ -55,7 +55,7 @@ impl Moment {
 pub(super) enum MishapAction {
     /// The command receives this signal.
     Command(Signal),
-    /// The node at this position is killed and, as by a service manager, restarted after a while.
+    /// The node at this position is killed. It is restarted after a while, as a service manager would do.
     Node(usize),
     /// The disk of the node at this position is full for a while. The node is restarted if it exits.
     Disk(usize),

@@ -22,7 +22,7 @@ fn between(one: &[usize], other: &[usize]) -> Vec<Pair> {
     pairs.flat_map(|(left, right)| [(left, right), (right, left)]).collect()
 }
 
-/// Every link that does not join ring neighbours.
+/// Every link between two nodes that are not neighbours in the ring.
 fn across(count: usize) -> Vec<Pair> {
     let far = |left: usize, right: usize| {
         let apart = left.abs_diff(right);
@@ -102,7 +102,7 @@ pub(super) enum LinkFault {
     Deafen,
     /// The other nodes are split into two halves. Only the targets reach both halves.
     Bridge,
-    /// Only neighbours see each other.
+    /// Each node reaches only its neighbours in a ring.
     Ring,
     /// Added latency.
     Slow,

@@ -19,7 +19,7 @@ pub(super) type NodeReleases = BTreeMap<u64, String>;
 
 /// The binaries that nodes can run, and the history of rollouts.
 pub(in crate::live::scenario) struct Releases<'r> {
-    /// Reported version and path of each binary: the one under test, and the other release's.
+    /// The reported version and the path of each binary: first the binary under test, then that of the other release.
     programs: Vec<(String, PathBuf)>,
     pub(super) injected: BugSet<'r>,
     record: &'r Record,
@@ -46,7 +46,7 @@ impl<'r> Releases<'r> {
         Ok(Self { programs, injected, ..Self::unchanged(record) })
     }
 
-    /// For rollouts that change no program.
+    /// Creates the state for rollouts that keep the current binary.
     pub(super) fn unchanged(record: &'r Record) -> Self {
         Self {
             programs: Vec::new(),

@@ -69,7 +69,7 @@ pub(super) struct RolloutOutput {
     pub(super) turns: Vec<u64>,
     /// Nodes that the command reported as done.
     pub(super) done: Vec<u64>,
-    /// Nodes that the command's hook asked to restart.
+    /// Nodes for which the command's hook requested a restart.
     pub(super) started: Vec<u64>,
     /// Whether the planned failure occurred before the command exited.
     pub(super) injected: bool,
@@ -90,7 +90,7 @@ impl<'r> RolloutDriver<'r> {
         self.typed(fleet, args, Mishap::Nothing).await?.must_be_done()
     }
 
-    /// Runs the command once, serves its hook, and injects the planned failure.
+    /// Runs the command once, handles the requests from its hook, and injects the planned failure.
     pub(super) async fn typed(
         &mut self,
         fleet: &mut Fleet,

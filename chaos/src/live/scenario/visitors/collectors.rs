@@ -20,7 +20,7 @@ use crate::rng::Rng;
 
 /// Pause between two files.
 const PAUSE: Duration = Duration::from_millis(180);
-/// Timeout for one file. A node builds them one at a time.
+/// Timeout for one file. A node builds export files one at a time.
 const PATIENCE: Duration = Duration::from_secs(6);
 
 /// A request for an export file.

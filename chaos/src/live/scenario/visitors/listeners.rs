@@ -183,7 +183,7 @@ impl EventListener {
         Some(format!("node {node}, region {region}: the final event has {shown:?}, not {should:?}"))
     }
 
-    /// Checks the events against the final count.
+    /// Checks the received events against the final vote count.
     pub(super) fn check(&self, record: &Record, history: &CountHistory, pages: &Pages) {
         let region = &self.region;
         let (violation, met) = self.stream.end(region, history, pages);

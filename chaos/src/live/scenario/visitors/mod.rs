@@ -24,11 +24,12 @@ use crate::live::country;
 use crate::live::transport::HttpClient;
 use crate::rng::Rng;
 
-/// Page size for reading the change feed. `ATTEMPTS` limits the failovers to another node.
+/// `CHANGES` is the page size for reading the change feed. `ATTEMPTS` is the maximum number of failovers to another
+/// node.
 const CHANGES: usize = 1_000;
 const ATTEMPTS: usize = 12;
 
-/// The observations that are checked against the final count.
+/// The observations that are checked against the final vote count.
 #[derive(Default)]
 pub(super) struct VisitorObservations {
     streams: Vec<listeners::EventListener>,
@@ -39,7 +40,7 @@ pub(super) struct VisitorObservations {
 /// Runs all visitors until stopped.
 pub(super) async fn attend(context: VisitorContext<'_>, mut rng: Rng) -> VisitorObservations {
     let mut own = || Rng::new(rng.next());
-    // The nation changes most, a village changes seldom.
+    // Follow the nation, a province and a village. The nation's results change most often, a village's seldom.
     let followed = ["0", "31", "3201011001"].map(|region| listeners::follow(context, region, own()));
     let (streams, files, sirekap_files, (), (), ()) = tokio::join!(
         join_all(followed),

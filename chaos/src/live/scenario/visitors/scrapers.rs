@@ -1,7 +1,7 @@
 //! Clients that read the Sirekap-compatible files: region totals and station forms.
 //!
-//! Invariant: a file read under load must match the count at some index. At the end every node must show the final
-//! count.
+//! Invariant: a file that is read under load must match the vote count at some log index. At the end every node must
+//! show the final count.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -122,7 +122,7 @@ fn inject_bug(content: SirekapContent, injected: BugSet<'_>) -> SirekapContent {
         SirekapContent::Region { mut sums, mut children, reported: None }
             if injected.has(ScenarioBug::WrongSirekap) =>
         {
-            // Keep the file self-consistent, so that only the comparison with the count fails.
+            // Keep the file self-consistent, so that only the comparison with the recomputed vote count fails.
             let votes = sums.votes.first_mut().into_iter();
             let line = children.first_mut().and_then(|line| line.first_mut());
             votes.chain(line).for_each(|votes| *votes = votes.saturating_add(1));

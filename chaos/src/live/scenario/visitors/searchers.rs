@@ -42,7 +42,8 @@ pub(super) fn read(visit: &Visit) -> Answer {
 /// Searches until stopped.
 pub(super) async fn search(context: VisitorContext<'_>, mut rng: Rng) {
     let (searches, checker) = (country::searches(), RefCell::new(Search::default()));
-    // Region queries come first in `searches`. Draw half of all queries from them, since stations far outnumber them.
+    // Region queries come first in `searches`. Stations far outnumber regions, so half of the draws pick only among the
+    // region queries.
     let names = searches.iter().take_while(|(_, code)| code.len() < 13).count();
     while !context.stop.get() {
         sleep(PAUSE).await;

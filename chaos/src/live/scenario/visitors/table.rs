@@ -12,7 +12,7 @@ use serde::Deserialize;
 use crate::count_history::Row;
 use crate::live::country;
 
-/// A parsed file: its index, if it names one, and its rows.
+/// A parsed export file: the log index of its data, if the file includes one, and its rows.
 pub(super) type Table = (Option<u64>, Vec<(String, Row)>);
 
 /// The state of a form that is excluded from the totals.

@@ -28,7 +28,7 @@ pub(super) fn path(region: &str, limit: u64, next: Option<&str>) -> String {
     format!("/api/v1/anomalies/{}/{region}?limit={limit}{next}", country::CONTEST)
 }
 
-/// Walks until stopped.
+/// Repeatedly pages through the flagged forms, until stopped.
 pub(super) async fn walk(context: VisitorContext<'_>, mut rng: Rng) {
     let regions = country::region_codes();
     while !context.stop.get() {

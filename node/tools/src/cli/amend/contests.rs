@@ -113,7 +113,7 @@ async fn amend(one: &OneContest, amendment: AmendmentEntry, output: &Output) -> 
     after.map(drop)
 }
 
-/// The election and region of a contest's council, as in `pdpr/0`.
+/// Identifies the council that a contest elects, as `election/region`, for example `pdpr/0`.
 async fn council(amender: &Amender<'_>, contest: &str) -> Result<Option<String>, Failure> {
     let Some(id) = ContestId::parse(contest) else { return Ok(None) };
     let page = amender.find::<ContestPage>(&format!("contests/{id}")).await?;

@@ -77,7 +77,7 @@ fn rescan_all(operator: &Operator, output: &Output) -> Result<(), Failure> {
     let clients = operator.each(ANSWER_MAX)?;
     let bar = progress(None);
     let ended = block_on(async {
-        // One node at a time: all hold the same files, and several may share one scanner.
+        // Scan one node at a time, because all nodes hold the same files and several may share one scanner.
         let (mut ended, mut is_bucket_scanned) = (Vec::new(), false);
         for (url, client) in &clients {
             let has_only_bucket = storage::has_only_bucket(client).await;

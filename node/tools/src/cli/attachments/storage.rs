@@ -1,7 +1,8 @@
-//! `rakit attachments move` and `status`: set and show whether attachments are stored on the nodes or in a bucket.
+//! `rakit attachments move` and `status`. Attachments are stored on the nodes or in a bucket; `move` changes the
+//! location and `status` shows it.
 //!
-//! Invariant: a move ends only after every voter and learner has reported its part of this very move as done. The nodes
-//! do the work, so the command can be stopped and run again.
+//! Invariant: a move ends only after every voter and learner has reported that it finished this move, not an earlier
+//! one. The nodes do the work, so the command can be stopped and run again.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

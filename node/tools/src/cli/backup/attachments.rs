@@ -1,7 +1,8 @@
-//! Attachments in a backup directory. `DIR/blobs` has the layout of a node's `data/blobs` and is shared by all backups of
-//! `DIR`.
+//! Attachments in a backup directory. `DIR/blobs` has the layout of a node's `data/blobs` and is shared by all backups
+//! in `DIR`.
 //!
-//! Invariant: a copy gets its name only after its bytes were checked against that name and flushed.
+//! Invariant: a copy gets its final name, the hash of its content, only after its bytes were checked against that hash
+//! and flushed.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -80,8 +81,8 @@ pub(super) fn back_up(data: &Path, place: &Place, output: &Output) -> Result<u64
     })
 }
 
-/// Runs `work` on the directory with the backups' attachments. For a bucket, downloads them in batches, runs `work` on
-/// each batch and sums the results.
+/// Runs `work` on the directory that holds the backups' attachments. If they are in a bucket, downloads them in
+/// batches, runs `work` on each batch and sums the results.
 pub(crate) fn for_all(place: &Place, work: impl Fn(&Path) -> Result<u64, Failure>) -> Result<u64, Failure> {
     let dir = place.dir();
     block_on(async {

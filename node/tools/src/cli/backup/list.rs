@@ -74,7 +74,8 @@ impl Pruning {
         Ok(Self { directory, removed, kept })
     }
 
-    /// The manifests of the kept backups. Fails on a manifest from a newer release, because its objects are unknown.
+    /// The manifests of the kept backups. Fails on a manifest from a newer release, because this release cannot tell
+    /// which objects that backup needs.
     fn kept_manifests(&self, place: &Place) -> Result<Vec<BackupManifest>, Failure> {
         let read = |id: &String| {
             if self.directory.is_intact(id) {

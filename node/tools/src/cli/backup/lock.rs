@@ -1,7 +1,7 @@
-//! The lock of the backups in a bucket. Without it, `prune` could remove a file that a new backup reuses.
+//! The lock that protects the backups in a bucket. Without it, `prune` could remove a file that a new backup reuses.
 //!
-//! Invariant: a command writes its own lock object before it lists the others, so of two commands at least one sees the
-//! other. This avoids conditional writes, which some object stores lack.
+//! Invariant: a command writes its own lock object before it lists the other lock objects. If two commands race, at
+//! least one therefore sees the other's lock. This avoids conditional writes, which some object stores lack.
 
 use bucket::Bucket;
 use cluster::{Clock as _, SystemClock};

@@ -1,7 +1,7 @@
-//! Where backups are: in a directory, or below a prefix of a bucket, with the same layout ([`store::backup`]).
+//! The location of backups: a directory, or a prefix in a bucket. Both have the same layout ([`store::backup`]).
 //!
-//! Invariant: checks and restores always read a local directory; from a bucket, the needed files are first downloaded
-//! to a temporary one. A manifest is uploaded after its objects and deleted before them.
+//! Invariant: checks and restores always read a local directory. Files in a bucket are first downloaded to a temporary
+//! directory. A manifest is uploaded after its objects and deleted before them.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,7 +17,7 @@ use super::lock::{LOCKS, Lock};
 use super::scratch::Scratch;
 
 pub(super) const FORMAT: &str = "FORMAT";
-/// A larger manifest is truncated, and then counts as damaged.
+/// Size limit for a downloaded manifest. A larger one is truncated, and then counts as damaged.
 const MANIFEST_BYTES_MAX: u64 = 128 * 1024 * 1024;
 
 /// A directory of backups, or a bucket.

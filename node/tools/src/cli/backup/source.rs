@@ -63,7 +63,7 @@ pub(super) enum Freshness {
     Unconfirmed,
 }
 
-/// The manifest and freshness of an offered or stored backup.
+/// The manifest and freshness of a backup that a node offers or that is already stored.
 pub(super) struct Backup {
     pub(super) manifest: BackupManifest,
     pub(super) freshness: Freshness,

@@ -80,7 +80,8 @@ pub(super) fn run(
     Ok(())
 }
 
-/// Picks the first node whose backup a leader confirms. Failing that, with `may_be_stale`, the most up-to-date node.
+/// Picks the first node whose backup is confirmed by a leader. If there is none and `may_be_stale` is set, picks the
+/// most up-to-date node.
 async fn choose(
     directory: &BackupDirectory<RocksDisk>,
     operator: &Operator,

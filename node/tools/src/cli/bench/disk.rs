@@ -13,7 +13,7 @@ use tally::units;
 
 use super::times::Times;
 
-/// Bytes of one flush.
+/// The data written before each flush.
 const BLOCK: [u8; 4_096] = [0x5a; 4_096];
 /// Flushes between two updates of the progress bar.
 const PROGRESS_EVERY: usize = 64;

@@ -30,7 +30,7 @@ impl Times {
         sorted.get(place).copied().unwrap_or_default()
     }
 
-    /// Median, 99 %, 99.9 % and the longest, in microseconds.
+    /// The p50, p99, p99.9 and maximum latency, in microseconds.
     pub(super) fn json(&self) -> Value {
         json!({"p50_us": self.at(500), "p99_us": self.at(990), "p999_us": self.at(999), "worst_us": self.at(1_000)})
     }

@@ -1,11 +1,11 @@
-//! The groups of `rakit --help`, and the examples of the verbs that change a cluster.
+//! The command groups shown by `rakit --help`, and usage examples for the subcommands that change a cluster.
 
 use std::fmt::Write as _;
 
 use clap::Command;
 use node_setup::messages::Language;
 
-/// The Indonesian and English heading of each group, and its verbs.
+/// Each group's Indonesian heading, English heading and subcommands.
 const GROUPS: [(&str, &str, &str); 8] = [
     ("Mulai di sini", "Start here", "demo init serve"),
     (
@@ -55,7 +55,7 @@ const EXAMPLES: &[&str] = &[
     "recover plan /var/lib/rakit",
 ];
 
-/// Lists the verbs by group, and adds the examples. Call it after the help texts are localised.
+/// Lists the subcommands by group, and adds the examples. Call it after the help texts are localised.
 pub(super) fn with_overview(command: Command, language: Language) -> Command {
     let pick = |indonesian, english| if language == Language::Indonesian { indonesian } else { english };
     let mut template = format!("{{about-with-newline}}\n{}: {{usage}}\n", pick("Pemakaian", "Usage"));

@@ -69,7 +69,7 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     )
 }
 
-/// Stores the accounts and, with `--codes`, writes their codes as cards to print. Returns the number of cards.
+/// Stores the accounts. With `--codes`, also writes their codes on printable cards. Returns the number of cards.
 async fn store(
     arguments: &Arguments,
     client: &Client,

@@ -44,7 +44,8 @@ pub(in crate::cli) struct Arguments {
     off: bool,
 }
 
-/// Fetches the contest with this id. For an election's id, that is the contest that sums its constituencies.
+/// Fetches the contest with this id. If the id is an election's, the result is the contest that sums the election's
+/// constituencies.
 async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     let unknown = || {
         Failure::usage(text!(
@@ -57,7 +58,7 @@ async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     as_stored(&page.ok_or_else(unknown)?.value.contest)
 }
 
-/// Fetches the totals that previous imports stored for the same election, for these regions and their children.
+/// Fetches the totals of `regions` and their children that previous imports stored for the same earlier election.
 async fn stored(
     client: &Client,
     Arguments { contest, name, off, .. }: &Arguments,

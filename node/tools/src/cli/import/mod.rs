@@ -1,4 +1,4 @@
-//! `rakit import`: loads a cluster through its officers' listener.
+//! `rakit import`: loads data into a cluster through the officer listener.
 
 mod accounts;
 mod earlier;

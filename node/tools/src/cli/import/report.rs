@@ -1,6 +1,6 @@
-//! The end of an import: its summary, the refused rows and the exit code.
+//! Reports the result of an import: its summary, the refused rows and the exit code.
 //!
-//! Invariant: an import that has begun to store prints its summary, also when it fails.
+//! Invariant: once an import has begun to store data, it prints its summary even if it fails.
 
 use api_contract::loading::Change;
 use node_client::output::Output;
@@ -61,7 +61,7 @@ impl Report {
         });
     }
 
-    /// Prints the summary and the refused rows. Fails if `result` did, or if a row was refused.
+    /// Prints the summary and the refused rows. Fails if `result` is an error or if a row was refused.
     pub(super) fn conclude(
         &self,
         name: &str,

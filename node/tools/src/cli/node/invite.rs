@@ -22,7 +22,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tally::ids::{NodeId, hex};
 
-/// Longest single call.
+/// Timeout of one call to the cluster.
 const CALL_MAX: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -151,7 +151,8 @@ async fn wait(
     admit(client, invitation, arguments.edge, authority, &request).await
 }
 
-/// Removes non-voting members at that address that have never responded. They are earlier attempts of the same machine.
+/// Removes non-voting members at `address` that have never responded. They are left over from earlier attempts of the
+/// same machine to join.
 async fn remove_unfinished(client: &OperatorClient, address: &str, output: &Output) -> Result<(), Failure> {
     let members = client.cluster().await.map_err(CallError::from)?.value.nodes;
     let unseen = members

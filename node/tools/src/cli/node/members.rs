@@ -157,7 +157,8 @@ pub(super) fn resume(id: Option<u64>, operator: &Operator, output: &Output) -> R
     Ok(())
 }
 
-/// Checks that a member is reachable before it becomes a voter. The cluster would wait long for an unreachable one.
+/// Checks that a member is reachable before it becomes a voter. Otherwise the cluster would wait a long time for it to
+/// catch up.
 async fn reachable_member(
     client: &OperatorClient,
     id: u64,

@@ -50,7 +50,8 @@ pub(super) enum Verb {
     },
     /// Change a node's addresses in the cluster
     /// | Mengubah alamat simpul di klaster
-    // Here `--officer` and `--public` name the new addresses, so the connection flags of those names are renamed.
+    // In `move`, `--officer` and `--public` give the node's new addresses. The connection flags with the same names are
+    // therefore renamed.
     #[command(mut_arg("officer_urls", |arg| arg.long("officer-listener").hide(true)))]
     #[command(mut_arg("public_urls", |arg| arg.long("public-listener").hide(true)))]
     Move {

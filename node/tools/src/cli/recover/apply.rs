@@ -119,7 +119,7 @@ fn carry_over_all(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> 
     Ok(photos)
 }
 
-/// The survivor to recover from. Fails unless it is the best one.
+/// The survivor to recover from. Fails unless `--from` is the directory of the best survivor.
 fn choose_survivor<'a>(
     arguments: &Arguments,
     directories: &[PathBuf],
@@ -141,7 +141,7 @@ fn choose_survivor<'a>(
     Ok(survivor)
 }
 
-/// Checks that the operator named the cluster and every voter that is given up.
+/// Checks that the operator typed the cluster's name and the id of every voter that is given up as lost.
 fn check_confirmation(
     arguments: &Arguments,
     report: &SurvivorReport,

@@ -45,7 +45,7 @@ pub(crate) fn names(shard: &Path) -> io::Result<Vec<String>> {
     Ok(entries(shard)?.into_iter().filter(|name| is_hexadecimal(name, 64)).collect())
 }
 
-/// Names in a directory; none where there is no such directory.
+/// The names of the entries in a directory; empty if the directory does not exist.
 fn entries(directory: &Path) -> io::Result<Vec<String>> {
     let names = match fs::read_dir(directory) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),

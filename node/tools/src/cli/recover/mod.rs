@@ -1,7 +1,7 @@
-//! `rakit recover`: recovers from the loss of a majority with the data of one surviving node.
+//! `rakit recover`: uses the data of one surviving node to recover from the loss of a majority.
 //!
-//! Invariant: `plan` changes nothing. `apply` only reads the old data and writes new data elsewhere, after the operator
-//! has named the voters that are given up.
+//! Invariant: `plan` changes nothing. `apply` never changes the old data. It writes new data elsewhere, and only after
+//! the operator has listed the voters that are given up as lost.
 
 mod apply;
 mod assessment;

@@ -178,7 +178,8 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let mut report = Report::default();
     let depth = arguments.depth.map(Depth::level);
     let checks = async {
-        // Checking all pages can take hours, so text output first reports on the recount and the nation's pages.
+        // Checking all pages can take hours, so in text mode first recount, check only the national pages, and print
+        // that result.
         if !output.json() && depth != Some(Level::Nation) {
             Box::pin(recount(&site, arguments, Some(Level::Nation), keys.as_ref(), &mut report)).await?;
             output.note(&report.first_lines());

@@ -23,20 +23,20 @@ pub(super) struct Report {
     pub(super) index: u64,
     pub(super) time: String,
     pub(super) forms: usize,
-    /// JSON pages that were compared.
+    /// Number of JSON pages that were compared.
     pub(super) compared: usize,
-    /// Compared pages whose region has newer log entries.
+    /// Number of compared pages whose region has log entries newer than the page.
     pub(super) outdated: usize,
     /// The deepest region level of the fetched pages.
     pub(super) depth: Option<&'static str>,
     pub(super) html_pages: usize,
     pub(super) sirekap_files: usize,
-    /// Sirekap files that differ from their page, where a newer form may explain the difference.
+    /// Number of Sirekap files that differ from their region's page, where a newer form may explain the difference.
     pub(super) sirekap_undecided: usize,
     pub(super) not_compared: &'static [&'static str],
-    /// Pages that were not compared, because their log index is newer than the checkpoint.
+    /// Number of pages that were not compared, because their log index is newer than the checkpoint.
     pub(super) uncovered: usize,
-    /// Contests in the log without any compared page.
+    /// Contests that are in the log but for which no page was compared.
     pub(super) unpublished: Vec<String>,
     pub(super) retired: Vec<String>,
     pub(super) excluded: Vec<String>,

@@ -31,7 +31,7 @@ pub(super) enum Start {
     SameRelease,
     /// The hook ends while the old process still answers.
     Late,
-    /// The new process answers before it can report its release.
+    /// The new process starts answering requests before it is able to report its release.
     Unaware,
 }
 
@@ -67,7 +67,7 @@ pub(super) struct SimulatedFleet {
     pub(super) level: u32,
     /// Whether the hook installs new certificates instead of restarting.
     pub(super) renews: bool,
-    /// A node that crashes when another node is drained.
+    /// A node that crashes as soon as the rollout drains another node.
     pub(super) dies: Option<u64>,
     /// Nodes that have crashed by themselves.
     pub(super) crashed: Vec<u64>,

@@ -61,9 +61,9 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     Ok(CHANGED)
 }
 
-/// Puts the new options at the positions of the old ones. This matters even before the first form, because a form in
-/// flight lists its votes by position. If the number of options changes, such a form is refused, so the new order is
-/// used.
+/// Orders the corrected options so that each existing option keeps its position. This matters even before the first
+/// form is stored, because a form in flight lists its votes by position. If the number of options changes, such a form
+/// is refused anyway, so the order of `after` is used.
 fn keep_positions(before: &Contest, after: &Contest) -> Options {
     if before.options.len() != after.options.len() {
         return after.options.clone();

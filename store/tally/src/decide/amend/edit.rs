@@ -38,7 +38,7 @@ impl Edit<'_> {
     }
 }
 
-/// The change of `status` and `successor`.
+/// Lists the changes to the `status` and `successor` values.
 pub(super) fn status_changes(
     before: (&str, Option<String>),
     after: (&str, Option<String>),

@@ -1,6 +1,7 @@
 //! Applies a change of master data to stored forms.
 //!
-//! Invariant: each step is an event in the form's history and in the change feed, so the feed adds up to the sums.
+//! Invariant: each change to a form is an event in its history and in the change feed, so the sums can be recomputed
+//! from the feed.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -23,7 +24,8 @@ use crate::station::{CountKind, Event, EventKind, Station, Tally, TallyState};
 
 use super::edit::Edit;
 
-/// The form with rule R16 (voter list differs from the register) evaluated again, against `station`.
+/// Returns the form after evaluating rule R16 (voter list differs from the register) again, using the data in
+/// `station`.
 fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tally) -> Tally {
     let circumstances = Circumstances { level: draft.ledger.level, ..Circumstances::default() };
     let found = rules::check_in(&before.form, contest, station, circumstances);
@@ -33,7 +35,7 @@ fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tal
     flags.sort_by_key(|flag| flag.rule);
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
     let r16_holds = |flags: &[Flag]| flags.iter().any(|flag| flag.rule == VOTER_LIST_DIFFERS && holds(flag));
-    // A form that an official released or certified stays counted.
+    // A form stays counted if an official has certified it or has released it from an R16 hold.
     let newly_held = r16_holds(&flags) && !r16_holds(&before.flags) && before.certified.is_none();
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
     Tally { held_by_rule, flags, ..before.clone() }.settled()
@@ -88,7 +90,7 @@ fn append(
     Ok(Tally { events, index: place.index, at: edit.case.now, ..tally })
 }
 
-/// Evaluates R16 again for the form of a station whose register has changed.
+/// Evaluates R16 again for a station's form after the station's number of registered voters has changed.
 pub(in crate::decide) fn reevaluate(
     edit: Edit<'_>,
     draft: &mut Draft,
@@ -107,7 +109,7 @@ pub(in crate::decide) fn reevaluate(
     Ok(())
 }
 
-/// Takes the form of a station out of the count, if it has one, and returns it.
+/// Takes a station's form out of the count and returns the form. `None` if the station has no form.
 pub(super) fn set_aside(
     edit: Edit<'_>,
     draft: &mut Draft,

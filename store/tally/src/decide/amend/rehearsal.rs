@@ -18,7 +18,7 @@ use crate::row::{Change, RowKey};
 
 use super::edit::{CHANGED, Edit, UNCHANGED};
 
-/// Most change feed entries that one `EndRehearsal` command reads to find forms to remove.
+/// Maximum number of change feed entries that one `EndRehearsal` command reads to find forms to remove.
 const CLEARED_CHANGES_MAX: usize = 500;
 
 fn note(edit: Edit<'_>, draft: &mut Draft, running: bool) {
@@ -43,7 +43,8 @@ pub(super) fn begin(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
     Ok(CHANGED)
 }
 
-/// Removes a batch of rehearsal forms and reports them as `changed`. A call that finds no form ends the rehearsal.
+/// Removes a batch of rehearsal forms and returns their number as `changed`. A call that finds no form ends the
+/// rehearsal.
 pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
     edit.caller.master_data(|scope| scope.covers_region(RegionCode::NATION))?;
     let Some(rehearsal) = draft.ledger.master_data.rehearsal else { return Ok(UNCHANGED) };

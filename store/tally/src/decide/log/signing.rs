@@ -12,8 +12,8 @@ use crate::log::{
 };
 use crate::outcome::{DefinitionProblem, Refusal};
 
-/// Drops the checkpoints that name an outdated key list. The last signed tree checkpoint stays and is served with its
-/// own key list, so that `/log/checkpoint` keeps answering until the next one is signed.
+/// Drops the checkpoints that refer to an outdated key list. The last signed tree checkpoint is kept and served with
+/// its own key list, so that `/log/checkpoint` keeps answering until the next checkpoint is signed.
 fn next_generation(signatures: &mut Signatures) {
     signatures.generation += 1;
     signatures.tree.draft = None;

@@ -1,7 +1,7 @@
 //! Starts the Merkle tree and appends leaves to it.
 //!
 //! Invariant: a tree grows only within the epoch and rehearsal that it was started in. A new epoch or a rehearsal
-//! starts a log with a new name, so no log name ever has two histories.
+//! starts a log with a new name, so one log name never refers to two diverging trees.
 
 use alloc::vec::Vec;
 
@@ -13,7 +13,7 @@ use crate::decide::error::{Contradiction, DecideError};
 use crate::log::{BACKFILL_EVENTS_MAX, Entry, FeedPosition, LogName, LogNode, LogState, PreviousLog};
 use crate::row::{Change, Row, RowKey};
 
-/// The tree levels that one tile spans.
+/// Number of tree levels that one tile spans.
 const TILE_HEIGHT: u32 = 8;
 
 /// Appends a decision's new events to the tree. Does nothing while the tree still lacks older events.
@@ -46,7 +46,7 @@ pub(super) fn extend(case: &Case<'_>, draft: &mut Draft) -> Result<bool, DecideE
     Ok(continued.is_none())
 }
 
-/// A log with a new name. After a restore or recovery it begins with the entries of the old one.
+/// Starts a log with a new name. After a restore or recovery, the new log begins with the entries of the old log.
 fn start(case: &Case<'_>, draft: &Draft, old: Option<&LogState>) -> LogState {
     let ledger = &draft.ledger;
     let kept = old.filter(|old| old.has_feed_of(ledger));

@@ -83,7 +83,7 @@ async fn outdated_export_is_served_during_slow_regeneration() {
     let node = Node::new(40, 1);
     assert_eq!(node.file_index(0).await, Err(Failure::NotYet));
     sleep_s(20).await;
-    // The first file is ready now; its successor takes just as long.
+    // The first file is ready now. Generating its replacement takes as long as generating the first file did.
     for _ in 0..3 {
         node.form();
         let asked = Instant::now();
