@@ -42,8 +42,9 @@ impl ComplaintLimiter {
         Self { counts: Mutex::new(counts), slots: Semaphore::const_new(AT_ONCE_MAX), per_address_max }
     }
 
-    /// Admits and counts a complaint without waiting. Fails with 429 at the address's limit, and with 503 at the node's
-    /// limit or with too many in flight. Refused complaints are not counted.
+    /// Admits and counts a complaint without waiting. Fails with 429 if the address has reached its limit. Fails with
+    /// 503 if the node has reached its limit, or if too many complaints are in flight. Refused complaints are not
+    /// counted.
     pub(crate) fn enter(&self, address: IpAddr, now: LogTime) -> Result<SemaphorePermit<'_>, Problem> {
         let busy = || Problem { retry_after_s: Some(RETRY_AFTER_S), ..Problem::new(Code::Overloaded) };
         let place = self.slots.try_acquire().map_err(|_| busy())?;

@@ -43,7 +43,7 @@ impl Invitations {
         entries
     }
 
-    /// Creates an invitation for the holder of a secret.
+    /// Creates an invitation. To use it, a new node must present the secret whose hash is `secret_sha256`.
     pub(crate) fn invite(
         &self,
         secret_sha256: [u8; 32],
@@ -82,7 +82,8 @@ impl Invitations {
         Ok(entry.to_wire())
     }
 
-    /// For an unanswered invitation, its expiry and the flag that marks an unfinished join.
+    /// Returns an invitation's expiry time and its `unfinished` flag. `None` if the invitation is unknown or the
+    /// operator has answered it.
     pub(crate) fn unanswered(&self, id: &str, now: LogTime) -> Option<(LogTime, Arc<AtomicBool>)> {
         let entries = self.entries(now);
         let entry = entries.iter().find(|entry| entry.id == id && entry.answer.is_none())?;
@@ -162,7 +163,7 @@ mod tests {
         assert_eq!(invitations.status(&id, now).expect("there").request, Some(request("1")));
         invitations.answer(&id, &answer(4), now).expect("asked");
         assert_eq!(code(invitations.answer(&id, &answer(5), now)), Some(Code::InvalidState));
-        // A lost answer can be fetched again.
+        // If the answer is lost in transit, the new node can fetch it again.
         for _ in 0..2 {
             assert_eq!(join("rahasia", "1", now).expect("known"), Some(answer(4)));
         }

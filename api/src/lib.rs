@@ -1,5 +1,5 @@
-//! The routes of the three HTTP listeners, and account handling. A handler turns a request into port calls and a
-//! response.
+//! The routes of the three HTTP listeners, and account handling. A handler parses a request, calls the node through its
+//! ports (interfaces), and builds the response.
 //!
 //! This crate does not depend on Raft or storage, and reaches the node only through [`api_reads::ports`]. Invariant:
 //! only the officer and ops routers can change the state, and every response names its node and log index.
@@ -25,8 +25,8 @@ pub fn public_router(api: &Api) -> Router {
     routes::public::router(api)
 }
 
-/// The API and pages of the `officer` listener. `api_contract::routes` says which calls need a bearer token; the pages
-/// do not.
+/// The API and pages of the `officer` listener. `api_contract::routes` says which calls need a bearer token. The pages
+/// need no token.
 pub fn officer_router(api: &Api) -> Router {
     routes::officer::router(api)
 }

@@ -63,8 +63,8 @@ impl Sightings {
         }
     }
 
-    /// Writes batches to the log until the table is empty. A failed batch is retried under its key before any newer
-    /// one.
+    /// Writes batches to the audit log until the table is empty. A failed batch is retried with the same idempotency
+    /// key before a newer batch is written.
     async fn write_all(&self, commands: &dyn Commands) {
         let mut unwritten: Option<Item> = None;
         loop {
@@ -78,8 +78,8 @@ impl Sightings {
         }
     }
 
-    /// Takes the pending batch and gives it a new idempotency key. `None` ends the flush task; the next rejected
-    /// request starts a new task.
+    /// Takes the pending batch and gives it a new idempotency key. If this returns `None`, the flush task ends, and the
+    /// next rejected request starts a new task.
     fn take(&self) -> Option<Item> {
         let mut table = self.0.lock();
         if table.counts.is_empty() {

@@ -25,7 +25,7 @@ impl Window {
         self.began.0 + length_ms
     }
 
-    /// This window, or a new one if it has expired by `now`.
+    /// Returns this window, or a new one if this window has expired by `now`.
     pub(crate) fn at(self, now: LogTime, length_ms: u64) -> Self {
         let over = self.count == 0 || now.0 >= self.ends_ms(length_ms);
         if over { Self { began: now, count: 0 } } else { self }
@@ -46,8 +46,8 @@ impl Window {
     }
 }
 
-/// A fixed-size hash table of windows. Colliding keys never share a count: the last one counted owns the cell. The hash
-/// is keyed with a secret, so clients cannot choose collisions.
+/// A fixed-size hash table of rate limit counters. Colliding keys never share a count: the key that was counted last
+/// owns the cell. The hash is keyed with a secret, so clients cannot choose collisions.
 pub(crate) struct Windows {
     secret: [u8; 16],
     /// Each cell holds a tag that identifies its key, and that key's window. The tag and the cell index come from

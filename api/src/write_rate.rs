@@ -7,9 +7,9 @@ use parking_lot::Mutex;
 use tally::account::{Account, Scope};
 use tally::ids::{AccountId, LogTime};
 
-/// Maximum reports and corrections per account and window.
+/// Maximum number of form reports and corrections, combined, that an account may send per window.
 pub(crate) const WRITES_MAX: u64 = 600;
-/// Maximum corrections per account and window.
+/// Maximum number of corrections that an account may send per window.
 pub(crate) const CORRECTIONS_MAX: u64 = 300;
 /// Length of the window, in milliseconds.
 pub(crate) const WINDOW_MS: u64 = 10 * 60 * 1_000;

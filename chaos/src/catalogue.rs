@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn every_checker_module_is_listed() {
-        // Read at run time, not at build time: checkouts may share a target directory.
+        // Read this variable at run time, not at build time, because several checkouts may share one target directory.
         let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
         let files = std::fs::read_dir(format!("{package}/src/checkers")).unwrap();
         let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());

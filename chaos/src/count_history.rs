@@ -45,7 +45,7 @@ impl Sums {
         sums.trimmed()
     }
 
-    /// Drops trailing zeros, so that totals compare equal whatever number of options they list.
+    /// Drops trailing zeros from `votes`, so that equal totals compare equal even if one lists fewer options.
     #[must_use]
     pub fn trimmed(mut self) -> Self {
         while self.votes.last() == Some(&0) {

@@ -1,7 +1,11 @@
 //! `rakit-chaos`: parses the command line and prints results. Everything else is in the library.
 //!
-//! Exit codes: 0 all promises kept; 1 a promise was broken; 2 usage error, or too little happened to prove anything; 3
-//! the harness failed; 4 promises kept, but this machine could not run some faults or the comparison.
+//! Exit codes:
+//! - 0: all promises were kept.
+//! - 1: a promise was broken.
+//! - 2: usage error, or too little happened to prove anything.
+//! - 3: the harness failed.
+//! - 4: the promises were kept, but this machine could not run some faults or the comparison with etcd.
 
 mod output;
 mod verbs;

@@ -34,7 +34,8 @@ impl Rng {
         self.below(100) < times
     }
 
-    /// A separate generator for the component `part`, so that its draws do not shift those of other components.
+    /// Creates a separate generator for the component `part`. Drawing from it does not change the numbers that other
+    /// components get.
     pub(crate) fn of(seed: u64, part: u64) -> Self {
         let mut mixed = Self::new(seed ^ part.wrapping_mul(0xd6e8_feb8_6659_fd93));
         Self::new(mixed.next())

@@ -18,7 +18,7 @@ use crate::report::percent_available;
 /// The arguments of `soak`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Start no run after this number of minutes. Default: run until stopped
+    /// Do not start another run after this number of minutes. Default: run until stopped
     #[arg(long, value_name = "N")]
     pub minutes: Option<u64>,
     /// Stop after this number of runs. Runs cycle through each scenario with each cluster size
@@ -60,9 +60,9 @@ pub struct Total {
     missing_us: u64,
     operations: u64,
     unknown: u64,
-    /// The longest write gap of each injection, in milliseconds, grouped by kind of fault.
+    /// For each kind of fault, one value per injection: the longest write gap, in milliseconds.
     waits: BTreeMap<String, Vec<u64>>,
-    /// For each promise, the numbers of runs in which it was kept, broken and undecided.
+    /// For each promise, three counts of runs: kept, broken and undecided.
     verdicts: BTreeMap<String, [u64; 3]>,
 }
 

@@ -23,7 +23,7 @@ pub(crate) struct FormSnapshot {
     pub(crate) state: String,
     pub(crate) revision: u32,
     pub(crate) value: u64,
-    /// The value that a reviewer read from the form. Kept only while it differs from the stored value.
+    /// The value that a reviewer read from the paper form. Kept only while it differs from the stored value.
     read: Option<u64>,
     pub(crate) author: u64,
     /// Whether the form was corrected, so that a large change may be waiting for approval.
@@ -31,7 +31,7 @@ pub(crate) struct FormSnapshot {
 }
 
 impl FormSnapshot {
-    /// Records a step and the resulting state and revision.
+    /// Updates this view after the request `asked`, using the form's resulting state and revision.
     pub(crate) fn learn(&mut self, asked: &FormStepRequest, state: &str, revision: u32) {
         if revision < self.revision {
             return;
@@ -54,7 +54,8 @@ impl FormSnapshot {
         (self.state, self.revision) = (state.to_owned(), revision);
     }
 
-    /// Chooses the next step. `new` is an unused value, for a write or a reading that must differ from the stored form.
+    /// Chooses the next action on the form. `new` is a value that has not been used yet. A write or a reviewer's
+    /// reading uses it in order to differ from the stored form.
     pub(crate) fn next(&self, new: u64, rng: &mut Rng) -> FormAction {
         let level = Level::UPWARDS.get(rng.index(4)).copied().unwrap_or(Level::District);
         let write = FormAction::Write { value: new, reason: rng.percent(70) };
@@ -62,7 +63,8 @@ impl FormSnapshot {
             return FormAction::Write { value: new, reason: false };
         }
         let drawn = rng.below(100);
-        // A reading that differs from the stored form: the earlier reviewer's value, or a new one.
+        // The value to enter if this reviewer disagrees with the stored form: either the earlier reviewer's value or a
+        // new one.
         let other = self.read.filter(|_| rng.percent(70)).unwrap_or(new);
         match (self.state.as_str(), drawn) {
             ("reported" | "reviewed", 0..20) if self.corrected => FormAction::Approve,
@@ -101,7 +103,7 @@ mod tests {
         assert_eq!(snapshot.read, Some(6));
         snapshot.learn(&asked(3, FormAction::Read { value: 6 }), "reviewed", 2);
         assert_eq!((snapshot.read, snapshot.value, snapshot.state.as_str()), (None, 6, "reviewed"));
-        // A late answer changes nothing.
+        // A late answer about an older revision does not change the snapshot.
         snapshot.learn(&asked(2, FormAction::Read { value: 9 }), "disputed", 1);
         assert_eq!((snapshot.revision, snapshot.state.as_str()), (2, "reviewed"));
         snapshot.learn(&asked(7, FormAction::Write { value: 8, reason: true }), "held", 3);

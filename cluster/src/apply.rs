@@ -68,7 +68,8 @@ impl<E: Engine> Applier<E> {
 
     fn apply(&self, round: Round) -> Result<(), StoreError> {
         self.machine.apply(round.entries).map(|answers| {
-            // Set the applied index before the callers get their answers. `run` notifies the index's watchers later.
+            // Update the applied index before the callers get their answers, but do not notify its watchers yet. `run`
+            // does that later.
             self.applied.send_if_modified(|applied| {
                 *applied = index_of(&self.machine);
                 false

@@ -1,7 +1,7 @@
-//! Bootstraps a new cluster: its members, its name and its first items.
+//! Bootstraps a new cluster: sets its members and its name, and writes its initial commands.
 //!
-//! Invariant: a cluster is founded once. A second attempt is refused, unless the first was interrupted: then it
-//! resumes. The name and the first items share one log entry, so no node ever serves a half-founded cluster.
+//! Invariant: a cluster is founded only once. An interrupted bootstrap can be resumed, but any other repeat is refused.
+//! The name and the initial commands share one log entry, so no node ever serves a half-founded cluster.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,8 +21,8 @@ use crate::propose::{Proposals, system_outcome};
 /// Longest wait for the first leader.
 const LEADER_DEADLINE: Duration = Duration::from_secs(10);
 
-/// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and the caller's
-/// first items.
+/// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and the initial
+/// commands in `items`.
 pub(crate) async fn initialize<E: Engine>(
     raft: &RaftHandle<E>,
     node: &LocalNode<E>,
@@ -34,7 +34,8 @@ pub(crate) async fn initialize<E: Engine>(
     let next_node = members.iter().map(|member| member.id.0).max().unwrap_or_default().saturating_add(1);
     let members: BTreeMap<u64, Member> = members.into_iter().map(|member| (member.id.0, member)).collect();
     match raft.initialize(members).await {
-        // `NotAllowed`: an interrupted attempt has initialized the log, but may not have founded the cluster.
+        // Continue after `NotAllowed`: an interrupted bootstrap has initialized the log, but may not have written the
+        // entry that founds the cluster.
         Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
         Err(RaftError::APIError(
             error @ (InitializeError::NotInMembers(_) | InitializeError::InvalidMembership(_)),

@@ -17,14 +17,15 @@ pub(crate) fn config(settings: &Settings, may_lead: bool) -> Result<Config, Star
         heartbeat_interval: heartbeat_ms,
         election_timeout_min: election_min_ms,
         election_timeout_max: election_max_ms,
-        // With leader restore, a restarted leader would stand for election at once, without a pre-vote, even if it must
-        // not lead.
+        // If this option were on, a restarted leader would stand for election at once, without a pre-vote, even if it
+        // must not lead.
         enable_leader_restore: Some(false),
         // A rejoining node must not depose a leader that the others still follow.
         enable_pre_vote: Some(true),
         // Without this probe, a leader behind a one-way partition prevents the other nodes from electing a new one.
         quorum_loss_probe_interval: Some(3 * election_max_ms),
-        // This crate, not openraft, triggers snapshots and log purges, based on byte counts and on what is durable.
+        // This crate triggers snapshots and log purges itself, instead of openraft. It decides from byte counts and
+        // from how far the state is durable.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
         // An edge never stands for election, nor does a node whose state is quarantined.

@@ -1,7 +1,7 @@
 //! Opens connections to peers: TLS in a real node, in-memory pipes in tests and simulation.
 //!
-//! Invariant: a stream from [`Dial`] ends at the requested peer, whose certificate was verified for this cluster and
-//! node id.
+//! Invariant: a stream from [`Dial`] is connected to the requested peer. The peer's certificate was verified for this
+//! cluster and for the requested node id.
 
 use std::io;
 

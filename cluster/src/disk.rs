@@ -1,7 +1,7 @@
-//! Disk space on this node and its peers, and the restrictions that follow from it.
+//! Tracks free disk space on this node and its peers, and restricts writes when space is low.
 //!
-//! Invariant: client writes stop before a majority runs out of space. Votes, membership changes and system entries
-//! never stop. Each restriction lifts automatically once free space is slightly above its threshold.
+//! Invariant: client writes are refused before a majority runs out of space. Votes, membership changes and system
+//! entries are always allowed. Each restriction lifts automatically once free space is slightly above its threshold.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
@@ -21,7 +21,7 @@ use crate::types::{RaftEntry, TypeConfig, voters};
 pub(crate) struct DiskMonitor<E: Engine> {
     node: Arc<LocalNode<E>>,
     greetings: Arc<Greetings<E>>,
-    /// The level, as [`DiskLevel::number`].
+    /// This node's disk space level, encoded with [`DiskLevel::number`].
     pressure: AtomicU8,
     free_bytes: AtomicU64,
 }
@@ -61,7 +61,7 @@ impl<E: Engine> DiskMonitor<E> {
         self.pressure()
     }
 
-    /// Re-reads free space, and keeps or releases the reserve file accordingly.
+    /// Re-reads free space. Keeps the file that reserves disk space, or releases it if the disk is nearly full.
     pub(crate) async fn refresh(&self) {
         let (machine, pressure) = (self.node.machine().clone(), self.measure().await);
         let kept = TypeConfig::spawn_blocking(move || machine.keep_reserve(pressure <= DiskLevel::NoUploads));
@@ -111,7 +111,8 @@ impl<E: Engine> DiskMonitor<E> {
         !self.majority_is(DiskLevel::Scarce)
     }
 
-    /// On a follower: whether to accept these entries. Client entries are refused at the critical level.
+    /// On a follower: whether to accept these entries. Entries with client writes are refused while disk space is
+    /// critically low.
     pub(crate) fn accepts(&self, entries: &[RaftEntry]) -> bool {
         self.pressure() < DiskLevel::Critical || !entries.iter().any(is_client_entry)
     }

@@ -1,7 +1,7 @@
-//! The runtime that openraft and this crate run on: tokio, aware of simulated processes.
+//! The async runtime for openraft and this crate: tokio, extended to support simulated processes.
 //!
-//! Invariant: outside a simulated process this behaves exactly like tokio. It costs one thread-local lookup per spawn
-//! and per random draw.
+//! Invariant: outside a simulated process, this runtime behaves exactly like tokio. The overhead is one thread-local
+//! lookup per spawned task and per random number.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -22,7 +22,7 @@ type Ordinary = <TokioRuntime as AsyncRuntime>::ThreadLocalRng;
 pub(crate) struct Runtime(TokioRuntime);
 
 pub(crate) enum RandomSource {
-    /// The thread's own generator.
+    /// The thread's own random number generator.
     Ordinary(Ordinary),
     /// The seeded generator of a simulated process.
     Simulated(Process),
@@ -137,7 +137,8 @@ impl AsyncRuntime for Runtime {
         F: FnOnce() -> T + Send + 'static,
         T: Send + 'static,
     {
-        // A simulated process has one thread. Its disk never blocks; it only delays callbacks.
+        // A simulated process has only one thread, so run the work inline. The simulated disk never blocks; it only
+        // delays callbacks.
         if simulation::current().is_some() { Ok(work()) } else { TokioRuntime::spawn_blocking(work).await }
     }
 }

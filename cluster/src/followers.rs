@@ -1,8 +1,8 @@
 //! Tracks when each voter last acknowledged this node as leader.
 //!
-//! Invariant: an acknowledgement is dated at the send time of the heartbeat that it answers, never later. openraft's
-//! own quorum time is not used: it misses late heartbeat responses, and it can match a response to the wrong append
-//! (see `read::confirmation`).
+//! Invariant: the time recorded for an acknowledgement is the time when the heartbeat was sent, never later. openraft's
+//! own time of the last quorum acknowledgement is not used: it misses late heartbeat responses, and openraft can match
+//! a response to the wrong append (see `read::confirmation`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

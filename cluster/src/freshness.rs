@@ -1,10 +1,10 @@
-//! An upper bound on the age of this node's state: the time since the state was last known to include every
-//! acknowledged write.
+//! Computes an upper bound on the age of this node's state. The age is the time since the state was last known to
+//! include every acknowledged write.
 //!
 //! Invariant: the age is never underestimated, whatever the network delay or this node's lag. Each message from the
 //! leader echoes the timestamp of the follower's last response. The follower measures the age from that timestamp, not
-//! from the message's arrival. The message also carries the leader's applied index. It lowers the follower's age only
-//! after the follower has applied that index.
+//! from the message's arrival. The message also carries the leader's applied index. The follower lowers its age only
+//! after it has applied that index too.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -18,15 +18,15 @@ use crate::runtime::{self, Instant};
 
 /// Assumed maximum clock drift between two machines, as the fraction `1 / DRIFT_PARTS`.
 const DRIFT_PARTS: u64 = 1_000;
-/// Number of low bits in a stamp that hold the uptime in milliseconds. The high bits are random and change at a
-/// restart.
+/// The low `STAMP_BITS` bits of a response's timestamp hold the uptime in milliseconds. The high bits are random and
+/// change at a restart.
 const STAMP_BITS: u32 = 40;
 const STAMP_MASK: u64 = (1 << STAMP_BITS) - 1;
 
 /// Tracks the age of this node's state.
 pub(crate) struct Freshness {
     started: Instant,
-    /// The random high bits of every stamp that this process creates.
+    /// The random high bits of every timestamp that this process puts in its responses.
     run_bits: u64,
     applied: watch::Receiver<u64>,
     /// A log index, and the time to store in `confirmed_us` once that index is applied.
@@ -41,11 +41,12 @@ pub(crate) struct Freshness {
 pub(crate) struct Pulse {
     /// Milliseconds since a majority last acknowledged the leader, or `u32::MAX` for never.
     pub(crate) age_ms: u32,
-    /// The [`Freshness::stamp`] of the receiver's newest response, or 0 if there is none.
+    /// Echoes the [`Freshness::stamp`] from the follower's newest response, or 0 if the follower has not responded yet.
     pub(crate) stamp: u64,
-    /// Milliseconds since the leader received that response.
+    /// Milliseconds since the leader received the response that carried `stamp`.
     pub(crate) held_ms: u32,
-    /// The leader's applied index. It covers every write that a client saw succeed at least `age_ms` ago.
+    /// The leader's applied index. Every write that was acknowledged to a client at least `age_ms` ago is at or below
+    /// this index.
     pub(crate) applied: u64,
 }
 
@@ -55,12 +56,12 @@ impl Default for Pulse {
     }
 }
 
-/// On the leader: the stamp of a peer's newest response, and when it arrived.
+/// On the leader: the timestamp that a peer put in its newest response, and when that response arrived.
 #[derive(Debug, Default)]
 pub(crate) struct Echo(Mutex<Option<(u64, Instant)>>);
 
 impl Echo {
-    /// Records the stamp of a response.
+    /// Records the timestamp that the peer put in a response.
     pub(crate) fn record(&self, stamp: u64) {
         let mut newest = self.0.lock();
         let older =
@@ -70,7 +71,7 @@ impl Echo {
         }
     }
 
-    /// Builds the pulse for the next message to the peer.
+    /// Builds the freshness data for the leader's next message to the peer.
     pub(crate) fn pulse(&self, freshness: &Freshness) -> Pulse {
         let newest = *self.0.lock();
         // Read `held_ms` before `age_ms`. If this thread pauses between the two reads, the peer overestimates the age
@@ -79,7 +80,8 @@ impl Echo {
             newest.map_or((0, 0), |(stamp, at)| (stamp, units::millis(runtime::since(at))));
         let age_ms = u32::try_from(freshness.age_ms()).unwrap_or(u32::MAX);
         let held_ms = u32::try_from(held_ms).unwrap_or(u32::MAX);
-        // Read the applied index after `age_ms`, so that a pause between these two reads is safe too.
+        // Read the applied index after `age_ms`. A pause in between can then only make the peer overestimate its
+        // state's age.
         Pulse { age_ms, stamp, held_ms, applied: freshness.applied() }
     }
 }
@@ -107,7 +109,8 @@ impl Freshness {
         self.run_bits | ((self.elapsed_us() / 1_000) & STAMP_MASK)
     }
 
-    /// Updates the age from a pulse. Call it only if Raft has accepted the sender as leader.
+    /// Updates the age of this node's state from the leader's `Pulse`. Call it only if Raft has accepted the sender as
+    /// leader.
     pub(crate) fn count(&self, pulse: Pulse) {
         if pulse.age_ms == u32::MAX || pulse.stamp & !STAMP_MASK != self.run_bits {
             return;
@@ -131,8 +134,8 @@ impl Freshness {
         if let Some((_, then_us)) = pending.take_if(|(index, _)| *index <= applied) {
             self.raise(then_us);
         }
-        // Do not replace a pending confirmation. Otherwise, under constant writes, every confirmation would be replaced
-        // before its index is applied, and none would take effect.
+        // If an earlier `Pulse` still waits for its index to be applied, keep it. Otherwise, under constant writes,
+        // each `Pulse` would be replaced before its index is applied, and none would take effect.
         pending.get_or_insert((pulse.applied, at_us));
     }
 
@@ -187,7 +190,7 @@ mod tests {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
-        // A pulse is ignored until two conditions hold: the leader has a response to echo, and a majority has
+        // The follower ignores a `Pulse` until the leader has received a response from this follower and a majority has
         // acknowledged the leader.
         follower.count(echo.pulse(&leader));
         echo.record(follower.stamp());
@@ -218,8 +221,8 @@ mod tests {
         let pulse = echo.pulse(&leader);
         pass(2_000).await;
         follower.count(pulse);
-        // The age includes the 40 ms that the response took, because the follower cannot separate the two directions of
-        // the round trip.
+        // The age includes the 40 ms that the response spent in transit, because the follower cannot measure each
+        // direction of the round trip separately.
         assert_eq!(follower.age_ms(), 40 + 40 + 2_000 + 1 + 1);
     }
 

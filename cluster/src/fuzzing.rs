@@ -1,7 +1,8 @@
 //! Fuzz targets for input from peers. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
-//! Invariant: no input causes a panic, and a decoded value has one encoding, which decodes to the same value. Inputs
-//! get a valid checksum first, so that they reach the decoders. Not compiled into releases.
+//! Invariant: no input causes a panic. Every decoded value has exactly one encoding, and decoding it gives the same
+//! value again. Each input is given a valid checksum first, so that it reaches the decoders. This module is not
+//! compiled into releases.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 use bytes::{Bytes, BytesMut};
@@ -69,7 +70,7 @@ pub fn frames(data: &[u8]) {
     let Some((number, body)) = data.split_first() else { return };
     let whole = Bytes::copy_from_slice(data);
     for (kind, round_trip) in ROUND_TRIPS {
-        // Also try the raw input, with its own header.
+        // Also decode the raw input as a whole frame, without adding a valid header.
         drop(round_trip(whole.clone()));
         if kind.number() != *number {
             continue;
@@ -82,7 +83,7 @@ pub fn frames(data: &[u8]) {
     members(body);
 }
 
-/// Fuzzes the membership format, which the wire, the log and the state share.
+/// Fuzzes the encoding of the membership, which is the same on the wire, in the log and in the state.
 fn members(body: &[u8]) {
     let bytes = Bytes::copy_from_slice(body);
     let Ok(read) = membership::decode(&bytes) else { return };

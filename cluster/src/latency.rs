@@ -1,8 +1,8 @@
 //! Adapts the election timers to the measured disk and network latency.
 //!
-//! Invariant: unreachable peers are ignored. The measurement delays startup, so it ends after [`MEASURE_MAX`], or as
-//! soon as one series of round trips is fast enough. A follower flushes before it answers an append, so flush time and
-//! round trip time add up.
+//! Invariant: unreachable peers are ignored. Measuring delays the node's startup, so measuring stops after
+//! [`MEASURE_MAX`], or as soon as one series of round trips is fast enough. Flush time and round trip time are added,
+//! because a follower flushes before it answers an append.
 
 use std::time::Duration;
 
@@ -65,8 +65,8 @@ async fn slowest_round_trip(others: &[Member], peers: &Peers, enough: Duration) 
     futures_util::future::join_all(asked).await.into_iter().flatten().max()
 }
 
-/// Times several series of round trips. Takes the slowest trip of each series, and returns the shortest of those times.
-/// Stops early once every trip of a series takes at most `enough`.
+/// Measures several series of round trips. Each series is rated by its slowest trip, and the time of the best series is
+/// returned. Stops early once no trip in a series takes longer than `enough`.
 async fn round_trip(link: &Link, enough: Duration) -> Option<Duration> {
     // The first request opens the connection and is not measured.
     hello::request(link).await.ok()?;

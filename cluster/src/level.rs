@@ -2,8 +2,8 @@
 //!
 //! Invariant: the level is raised only when every member, including learners and edges, has just reported that its
 //! release supports the new level. The log never holds a command above the active level, because a member with an older
-//! release could not read the command. Only the entry that founds the cluster sets a level without asking the members,
-//! because none of them has data to lose yet.
+//! release could not read the command. The one exception to asking the members is the entry that founds the cluster,
+//! because no member has data to lose yet.
 
 use std::sync::Arc;
 

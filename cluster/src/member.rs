@@ -7,7 +7,7 @@ use tally::ids::NodeId;
 /// What a member may do.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum MemberRole {
-    /// May accept officers' writes and lead. It votes once it is promoted.
+    /// The member may accept writes from officers and may become the leader. It votes only after it is promoted.
     #[default]
     Voter,
     /// Read-only: never votes or forwards writes.

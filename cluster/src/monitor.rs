@@ -25,10 +25,11 @@ use crate::space::DiskLevel;
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
 /// A leader transfers leadership when this many consecutive checks find the write buffer full and no entry applied.
 const STALLED_CHECKS_MAX: u32 = 3;
-/// Interval between state comparisons. Hash points come every ten seconds, so each is compared several times.
+/// Interval between state comparisons. Nodes record a state hash every ten seconds, so each hash is compared several
+/// times.
 const STATE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Runs one of the loops until the node stops.
+/// Runs one background loop that checks this node's health, until the node stops.
 pub(crate) struct Monitor<E: Engine> {
     node: Arc<LocalNode<E>>,
     fitness: Arc<Fitness<E>>,

@@ -59,8 +59,8 @@ impl KnownMembers {
         self.configurations.iter().flatten().copied().collect()
     }
 
-    /// Whether `nodes` could have committed an entry without any other node. A majority of either configuration
-    /// suffices, because an unfinished membership change may have been rolled back.
+    /// Whether `nodes` could have committed an entry without any other node. During a joint change, a majority of
+    /// either the old or the new voters suffices, because the unfinished change may have been rolled back.
     fn may_have_acknowledged(&self, nodes: &BTreeSet<u64>) -> bool {
         self.configurations.is_empty() || self.configurations.chunks(1).any(|one| is_majority(one, nodes))
     }
@@ -77,7 +77,8 @@ pub fn first_membership(voters: &[Member]) -> Result<Bytes, String> {
     Ok(wire::membership::encode(&membership))
 }
 
-/// Plans a recovery from survivors of one cluster and epoch, using the membership of the best survivor.
+/// Plans a recovery. All `survivors` must be from the same cluster and epoch. The plan uses the membership stored on
+/// the usable survivor with the newest log.
 pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
     let usable = survivors.iter().enumerate().filter(|(_, one)| one.faults.is_empty() || one.state_only);
     // Ties go to the first survivor: the operator lists the preferred one first.

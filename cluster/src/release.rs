@@ -18,7 +18,7 @@ use crate::runtime;
 const LEVEL: u32 = 2;
 /// Retry interval while the level is too low or there is no leader.
 const PAUSE: Duration = Duration::from_secs(5);
-/// Timeout of each attempt to wait until this node has caught up.
+/// Timeout of one wait for this node to catch up. After a timeout, the wait starts again.
 const RECOVERY_ROUND: Duration = Duration::from_secs(5);
 
 /// How the recorded release compares with the running one.

@@ -62,7 +62,7 @@ where
 
 /// A random byte from the runtime's own generator, which a simulator seeds.
 pub(crate) fn random_byte() -> u8 {
-    // openraft exposes the generator only through its random election timeout.
+    // openraft exposes its random generator only by drawing an election timeout, so draw a timeout in `0..256`.
     let range = openraft::Config { election_timeout_min: 0, election_timeout_max: 256, ..Default::default() };
     u8::try_from(range.new_rand_election_timeout::<Runtime>()).unwrap_or_default()
 }

@@ -12,9 +12,9 @@ use crate::timers::Timers;
 /// When to snapshot and how much log to keep. In each pair of limits, the first one reached applies.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct LogRetention {
-    /// Number of entries since the last snapshot that triggers a new snapshot.
+    /// A new snapshot is taken once this many entries have been added since the last snapshot.
     pub entries_max: u64,
-    /// Total entry size since the last snapshot that triggers a new snapshot, in bytes.
+    /// A new snapshot is taken once this many bytes of entries have been added since the last snapshot.
     pub bytes_max: u64,
     /// Number of entries kept from before the snapshot, so that a follower can catch up from the log after a short
     /// absence.
@@ -135,7 +135,8 @@ pub const LINEARIZABLE_DEADLINE_MS: u64 = 2_000;
 pub const SPLIT_BYTES: usize = 128 * 1024;
 /// Maximum number of items in flight at one node.
 pub const ITEMS_IN_FLIGHT_MAX: usize = 4_096;
-/// Public writes are admitted only up to this many items in flight, which is a few milliseconds of work.
+/// Writes from the public have low priority: they are admitted only if the items in flight stay within this limit. This
+/// many items are a few milliseconds of work.
 pub const IDLE_ITEMS_MAX: usize = ITEMS_IN_FLIGHT_MAX / 64;
 /// Maximum number of bytes in flight at one node.
 pub const BYTES_IN_FLIGHT_MAX: usize = 64 * 1024 * 1024;
@@ -152,7 +153,8 @@ pub const GROUP_WAIT_MS_MAX: u64 = 10;
 pub const FORWARD_STREAM_LEVEL: u32 = 6;
 /// Maximum number of bytes of a snapshot file in one request.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
-/// Largest frame that a peer may send, in bytes. Fits a full append plus one largest entry, with a margin.
+/// Largest frame that a peer may send, in bytes. It fits a full append plus one entry of the maximum size, with a
+/// margin.
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Maximum number of concurrent inbound peer connections.
 pub const PEER_CONNECTIONS_MAX: usize = 128;
@@ -160,7 +162,7 @@ pub const EDGES_MAX: usize = 16;
 
 /// Largest attachment, in bytes: the upload limit plus a margin for re-encoding.
 pub const ATTACHMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
-/// Bytes of an attachment in one request between nodes.
+/// Maximum number of attachment bytes that one request transfers between nodes.
 pub const ATTACHMENT_PART_BYTES: usize = 256 * 1024;
 /// Maximum number of concurrent foreground fetches of attachments.
 pub const ATTACHMENT_FETCHES_MAX: usize = 4;
@@ -174,7 +176,8 @@ pub const ATTACHMENT_NAMES_MAX: usize = 4_096;
 pub const ATTACHMENTS_MISSING_MAX: usize = 50_000;
 /// Age at which an unreferenced attachment is removed, in milliseconds of log time: 48 hours.
 pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;
-/// A request to hold an attachment renews its timestamp if the timestamp is older than this, in milliseconds.
+/// When a node is asked to store an attachment that it already has, it renews the attachment's timestamp if that is
+/// older than this many milliseconds.
 pub const ATTACHMENT_RENEW_MS: u64 = 12 * 60 * 60 * 1000;
 
 const _: () = assert!(ATTACHMENT_PART_BYTES <= store::attachments::PART_BYTES_MAX);

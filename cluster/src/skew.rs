@@ -1,8 +1,8 @@
 //! Clock skew: decides whether this node's clock may be used to timestamp log entries.
 //!
-//! Invariant: a node whose clock is more than a second from the voters' median timestamps no entries and does not stand
-//! for election. If it leads, it transfers leadership to a node with a correct clock. No clock counts as wrong unless a
-//! majority of the clocks is known.
+//! Invariant: a clock is wrong if it differs from the median of the voters' clocks by more than a second. A node with a
+//! wrong clock does not timestamp entries or stand for election. If it leads, it transfers leadership to a node with a
+//! correct clock. No clock counts as wrong unless a majority of the clocks is known.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -17,7 +17,7 @@ use crate::local::LocalNode;
 use crate::runtime::{self, Instant};
 use crate::types::voters;
 
-/// Largest allowed distance from the median.
+/// Largest allowed difference between a node's clock and the median of the voters' clocks.
 pub(crate) const DEVIATION_MS_MAX: u64 = 1_000;
 /// Number of consecutive failed checks before a clock counts as wrong. A single failure may be caused by a stall.
 const ROUNDS_MIN: u32 = 2;
@@ -46,8 +46,8 @@ struct MajorityTime {
     at: Instant,
 }
 
-/// The latest time that `voters / 2` of the other voters' clocks have reached. Together with this node, those voters
-/// are a majority. `None` if fewer clocks are known.
+/// The latest time that the clocks of at least `voters / 2` other voters have reached. Those voters and this node form
+/// a majority. `None` if fewer than `voters / 2` other clocks are known.
 fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
     let mut clocks = others_ms.to_vec();
     clocks.sort_unstable_by(|one, other| other.cmp(one));
@@ -69,8 +69,9 @@ impl<E: Engine> ClockSkew<E> {
         Self { node, greetings, reached: Mutex::default(), wrong_rounds: AtomicU32::new(0) }
     }
 
-    /// The timestamp for a new entry: this node's clock, capped at the time that a majority has reached. Log time never
-    /// goes back, so the cap keeps a clock that jumps ahead from advancing log time before the jump is detected.
+    /// The timestamp for a new entry: this node's clock, capped at the time that a majority of the voters' clocks has
+    /// reached. Without the cap, a clock that jumps ahead would advance log time before the jump is detected, and log
+    /// time never goes back.
     pub(crate) fn stamp(&self) -> LogTime {
         let reached = *self.reached.lock();
         let now = self.node.now();
@@ -87,7 +88,8 @@ impl<E: Engine> ClockSkew<E> {
         *self.reached.lock() = reached;
     }
 
-    /// This node's clock minus the median of the voters' clocks, in milliseconds, reduced by the measurement error.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. Each voter's offset is first moved
+    /// towards zero by its measurement error.
     pub(crate) fn clock_deviation_ms(&self) -> Option<i64> {
         let (offsets, voters) = self.voter_reports(PeerReport::clock_offset_at_least_ms);
         deviation_ms(&offsets, voters)
@@ -102,7 +104,8 @@ impl<E: Engine> ClockSkew<E> {
         (others.filter_map(|(_, report)| part(report)).collect(), voters.len())
     }
 
-    /// Checks this node's clock. Returns whether it was wrong in enough consecutive checks, and its deviation.
+    /// Checks this node's clock. Returns whether the clock has failed at least `ROUNDS_MIN` checks in a row, and its
+    /// deviation from the voters' median.
     pub(crate) fn check(&self) -> (bool, Option<i64>) {
         let deviation_ms = self.clock_deviation_ms();
         let wrong = deviation_ms.is_some_and(|deviation| deviation.unsigned_abs() > DEVIATION_MS_MAX);

@@ -2,7 +2,8 @@
 
 use store::engine::disk::Space;
 
-/// Extra free space needed to lift a restriction, in percent of the disk. Scaled down where the limit in bytes applies.
+/// A restriction is lifted only when free space exceeds its threshold by this percentage of the disk. On a large disk,
+/// where the threshold is a fixed number of bytes, this margin is scaled down.
 const HYSTERESIS_PERCENT: u64 = 3;
 
 /// The free space level of a disk. Each level adds a restriction. The numbers are part of the wire format.
@@ -22,7 +23,8 @@ pub enum DiskLevel {
 impl DiskLevel {
     const ALL: [Self; 4] = [Self::Plenty, Self::NoUploads, Self::Scarce, Self::Critical];
 
-    /// The free space below which this level begins, in percent of the disk and in bytes. The smaller one applies.
+    /// This level begins when free space falls below a threshold. Returns the threshold in two forms: as a percentage
+    /// of the disk and in bytes. The smaller one applies.
     const fn limit(self) -> (u64, u64) {
         match self {
             Self::Plenty => (100, u64::MAX),

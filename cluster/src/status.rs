@@ -28,17 +28,18 @@ pub struct MemberStatus {
     /// The member's last known log index. The leader knows the index from replication. Other nodes use the applied
     /// index from the member's last report.
     pub index: Option<u64>,
-    /// Its release, once it has reported.
+    /// The member's release. `None` until the member has reported it.
     pub release: Option<String>,
-    /// The feature levels that it supports, once it has reported.
+    /// The feature levels that the member supports. `None` until the member has reported them.
     pub levels: Option<Levels>,
-    /// Whether it last reported being drained: see [`Cluster::drain`](crate::Cluster::drain).
+    /// Whether the member was draining at its last report: see [`Cluster::drain`](crate::Cluster::drain).
     pub draining: bool,
     /// Its last reported disk space level.
     pub disk_pressure: DiskLevel,
-    /// The index that the member acknowledged and then lost. Only a node that detected the loss while leading knows it.
+    /// The index of an entry that the member acknowledged and then lost. Set only if this node detected the loss while
+    /// it was the leader.
     pub lost_index: Option<u64>,
-    /// Its clock minus this node's at its last report, in milliseconds.
+    /// The member's clock minus this node's clock, in milliseconds, as of the member's last report.
     pub clock_offset_ms: Option<i64>,
 }
 

@@ -1,5 +1,6 @@
-//! The leader writes time marks. They advance log time while the cluster is idle, so that sessions and request keys
-//! expire. Each mark is also a hash point, at which all nodes record their state hash.
+//! The leader writes time marks (`Command::Mark` entries). They advance log time while the cluster is idle, so that
+//! sessions and idempotency keys expire. Each mark is also a hash point: a log index at which all nodes record their
+//! state hash.
 //!
 //! Invariant: only the leader writes marks. Log time catches up in steps of at most a minute. After a write, the next
 //! mark follows within about a thousand entries or ten seconds.
@@ -17,15 +18,15 @@ use crate::propose::Proposals;
 use crate::runtime::{self, Instant};
 use crate::skew::ClockSkew;
 
-/// A mark is due when log time lags behind the clock by more than this.
+/// The leader writes a `Command::Mark` when log time lags behind the clock by more than this.
 const LAG_MS_MAX: u64 = 10_000;
 const ROUND: Duration = Duration::from_secs(1);
-/// A mark is due after this many entries.
+/// The leader writes a `Command::Mark` this many log entries after the last one.
 const POINT_ENTRIES: u64 = 1_000;
-/// A mark is due after this time, if anything was written.
+/// The leader writes a `Command::Mark` at this interval, if the log has new entries.
 const POINT_INTERVAL: Duration = Duration::from_secs(10);
-/// Maximum number of marks written per round. After a month of downtime, log time catches up in a minute or two. Logins
-/// fail until then.
+/// Maximum number of `Command::Mark` entries written per `ROUND`. After a month of downtime, log time catches up with
+/// the clock in a minute or two. Logins fail until then.
 const MARKS_MAX: usize = 1_000;
 
 /// The task that writes time marks and hash points while this node leads.
@@ -68,21 +69,21 @@ impl<E: Engine> Timekeeper<E> {
         }
     }
 
-    /// Waits until enough entries are applied for a mark to be due, but no longer than `ROUND`.
+    /// Waits until `POINT_ENTRIES` entries have been applied since the last hash point, but no longer than `ROUND`.
     async fn wait_for_entries(&self) {
         let wanted = self.last_point().saturating_add(POINT_ENTRIES);
         let mut applied = self.node.applied();
         if *applied.borrow() >= wanted {
-            // A mark is due but was not written. Wait one round before retrying.
+            // A `Command::Mark` is due but was not written. Pause before retrying.
             self.node.pause(ROUND).await;
             return;
         }
         let reached = async { applied.wait_for(|applied| *applied >= wanted).await.is_ok() };
-        // It does not matter which future finishes first: the caller checks whether a mark is due.
+        // It does not matter which future finishes first: the caller checks whether to write a `Command::Mark`.
         select(std::pin::pin!(reached), std::pin::pin!(self.node.pause(ROUND))).await;
     }
 
-    /// Writes a mark if a hash point is due.
+    /// Writes a `Command::Mark` if it is time for all nodes to record their state hash.
     async fn mark_point(&self, marked_at: &mut Instant) {
         let written = self.node.applied_index().saturating_sub(self.last_point());
         let due = written >= POINT_ENTRIES || runtime::since(*marked_at) >= POINT_INTERVAL;

@@ -1,8 +1,7 @@
 //! Raft timers, and whether disk and network are fast enough for them.
 //!
 //! Invariant: heartbeat x 3 <= election minimum < election maximum, as [`Timers::check`] enforces. `Timers::fitting`
-//! never slows the heartbeat. Peers keep their configured timeouts, so with a slower heartbeat they would start
-//! elections.
+//! never slows the heartbeat, because peers keep their configured election timeouts and would start elections.
 
 use std::time::Duration;
 
@@ -16,7 +15,7 @@ pub struct Timers {
 }
 
 impl Timers {
-    /// For idle disks and nodes on one network switch.
+    /// Timers for nodes that have idle disks and share one network switch.
     pub const FAST: Self = Self { heartbeat_ms: 30, election_min_ms: 100, election_max_ms: 150 };
     /// The default, for nodes at one site with shared disks.
     pub const LAN: Self = Self { heartbeat_ms: 50, election_min_ms: 150, election_max_ms: 200 };
@@ -35,7 +34,7 @@ impl Timers {
         }
     }
 
-    /// Returns the problem if the values are inconsistent.
+    /// Returns an error message if the timer values are inconsistent.
     pub const fn check(&self) -> Option<&'static str> {
         if self.heartbeat_ms == 0 {
             return Some("the heartbeat must be at least 1 ms");
@@ -49,8 +48,8 @@ impl Timers {
         None
     }
 
-    /// The slowest response that these timers tolerate: the smaller of a tenth of the election minimum and a third of
-    /// the heartbeat.
+    /// The longest response time that these timers tolerate. It is a tenth of `election_min_ms` or a third of
+    /// `heartbeat_ms`, whichever is smaller.
     pub fn answer_max(&self) -> Duration {
         let tenth = Duration::from_micros(self.election_min_ms * 100);
         let third = Duration::from_micros(self.heartbeat_ms * 1_000 / 3);
@@ -62,8 +61,8 @@ impl Timers {
         slowest <= self.answer_max()
     }
 
-    /// Returns these timers if they tolerate `slowest`. Otherwise takes the election timeouts from the first slower
-    /// profile that tolerates it. If none does, takes them from the slowest profile.
+    /// Returns these timers unchanged if they tolerate a response time of `slowest`. Otherwise takes the election
+    /// timeouts from the first slower profile that tolerates it, or from the slowest profile if none does.
     #[must_use]
     pub fn fitting(self, slowest: Duration) -> Self {
         if self.tolerates(slowest) {

@@ -63,8 +63,9 @@ impl<E: Engine> Watchdog<E> {
         Self { raft, node, admission, transfer }
     }
 
-    /// Starts the thread, or a task in the simulator. `election_max_ms` is the configured value, not the longer one
-    /// that a slow disk selects at startup. Otherwise a slow disk would be allowed to stall for longer.
+    /// Starts the watchdog thread (a task in the simulator). Pass the configured `election_max_ms`, even if the node
+    /// raised its timeout at startup because the disk is slow. Otherwise a slow disk would be allowed to stall for
+    /// longer.
     pub(crate) fn spawn(self, election_max_ms: u64) -> io::Result<()> {
         if self.node.settings().apply_inline {
             runtime::spawn(async move {
@@ -147,7 +148,7 @@ mod tests {
         let mut pauses = PauseTime::default();
         assert_eq!(pauses.correct(40, Duration::ZERO), 40);
         assert_eq!(pauses.correct(10_040, Duration::from_secs(10)), 40);
-        // From here on the disk really stalls, and the time counts.
+        // From here on the disk really stalls, so the elapsed time counts as stall time.
         assert_eq!(pauses.correct(10_540, ROUND), 540);
         assert_eq!(pauses.correct(0, Duration::ZERO), 0);
         assert_eq!(pauses.correct(700, Duration::ZERO), 700);

@@ -1,8 +1,9 @@
 //! Wires the parts of a serving node together.
 //!
-//! Invariant: each of four groups has its own threads: Raft and peers; officers; operators; and public requests, on
-//! whichever listener they arrive. Public threads run at low priority, so that heavy read traffic does not slow down
-//! writes (P8 in `docs/start/promises.md`).
+//! Invariant: four kinds of work each have their own threads: Raft and peer traffic, officer requests, operator
+//! requests, and public requests. A public request runs on a public thread, regardless of which listener received it.
+//! Public threads run at low priority, so that heavy read traffic does not slow down writes (P8 in
+//! `docs/start/promises.md`).
 
 use std::io;
 use std::net::TcpListener;
@@ -53,8 +54,8 @@ pub struct Runtimes {
     ops: Runtime,
     /// Runs the peer listener's TLS handshakes, so that unauthenticated clients cannot load Raft's threads.
     handshakes: Runtime,
-    /// Signs the vote totals. Overdue totals are also recomputed here; other recomputations run on a low-priority
-    /// thread.
+    /// Runs the task that signs the vote totals. The task recomputes the totals on a separate low-priority thread, but
+    /// uses this runtime when they are overdue.
     totals: Runtime,
     /// Renders public pages that are requested on the officer listener, so that a flood of such requests delays neither
     /// officers nor the publisher.
@@ -67,7 +68,7 @@ pub struct Runtimes {
 
 pub struct RunningNode {
     pub cluster: Cluster<RocksEngine>,
-    /// The implementation of the ports of `api`.
+    /// Implements the traits (ports) through which the `api` crate reaches the node.
     pub gateway: Gateway,
     stopping: watch::Sender<bool>,
     api: api::Api,
@@ -146,7 +147,7 @@ fn nice(niceness: i32) {
     }
 }
 
-/// Starts the node on the opened data.
+/// Starts the node, using the Raft log and state machine that the caller has opened.
 pub fn start(
     settings: &Settings,
     tls: &Arc<LiveTls>,
@@ -167,8 +168,8 @@ pub fn start(
     configuration.name.clone_from(&settings.node.name);
     configuration.run = getrandom::u64().ok();
     configuration.timers = Timers::profile(&settings.timers.profile).unwrap_or_default();
-    // A disk flush is fast enough if it takes at most half of `answer_max`. The other half is for the round trip to the
-    // peers.
+    // `answer_max` is the slowest response that the Raft timers tolerate. A disk flush may take half of it. The other
+    // half is for the round trip to the peers.
     let enough = configuration.timers.answer_max() / 2;
     let flush = store::slowest_flush(&settings.node.data, enough);
     configuration.slowest_flush = flush.map_err(|error| Failure::precondition(error.to_string()))?;

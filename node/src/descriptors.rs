@@ -40,7 +40,7 @@ pub fn allocate(settings: &mut Settings) -> Result<(), Failure> {
     Ok(())
 }
 
-/// How many uploads may hold a temporary file. Call it after [`allocate`].
+/// Maximum number of uploads that may have a temporary file open at once. Call this after [`allocate`].
 pub fn uploads_max(settings: &Settings) -> usize {
     let descriptors = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     uploads_within(&settings.limits, available(descriptors, &settings.bucket.url))
@@ -52,8 +52,8 @@ fn available(descriptors: u64, bucket_url: &str) -> usize {
     usize::try_from(descriptors.saturating_sub(reserved)).unwrap_or(usize::MAX)
 }
 
-/// The limit for concurrent uploads: the number of descriptors that connections leave free. It is capped at three
-/// quarters of the officer connections, so that the last quarter stays free for forms.
+/// The limit for concurrent uploads: the number of descriptors left after all connection limits are subtracted. Uploads
+/// may use at most three quarters of the officer connections, so that the last quarter stays free for forms.
 fn uploads_within(limits: &Limits, available: usize) -> usize {
     let connections = limits.public_connections + limits.officer_connections + limits.ops_connections;
     available.saturating_sub(connections).min(limits.officer_connections * 3 / 4)

@@ -19,7 +19,7 @@ use tally::region::RegionCode;
 
 /// Pause between two attempts to found the cluster.
 const FOUNDING_PAUSE: Duration = Duration::from_millis(200);
-/// Timeout of one wait for recovery.
+/// Timeout of each `wait_ready` call during recovery. After a timeout, the node waits again.
 const RECOVERY_MAX: Duration = Duration::from_secs(10);
 /// Interval between checks for deleted files.
 const FILES_INTERVAL: Duration = Duration::from_secs(1);
@@ -99,7 +99,7 @@ fn warn_of_expiry(certificate: &str, at_s: i64, node: u64) {
     }
 }
 
-/// Executes the founding plan, retrying until it succeeds, and then removes it.
+/// Founds the cluster as `plan` describes, retrying until that succeeds. Then removes the plan from the data directory.
 pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding, data: PathBuf) {
     let reminders = Reminders::default();
     while cluster.failure().is_none() {

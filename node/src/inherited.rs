@@ -12,7 +12,7 @@ use node_setup::text;
 
 /// Environment variable with the socket names, separated by `:`.
 const NAMES_VARIABLE: &str = "LISTEN_FDNAMES";
-/// The names that a node knows.
+/// The socket names that a node accepts.
 const NAMES: [&str; 4] = ["public", "officer", "peer", "ops"];
 
 /// The sockets by name.
@@ -64,7 +64,8 @@ impl InheritedSockets {
         )))
     }
 
-    /// All passed sockets with this name. If there are fewer than `threads`, the first is cloned for the other threads.
+    /// Takes all inherited sockets with this name. If there are fewer sockets than `threads`, the first socket is
+    /// cloned for the remaining threads.
     pub fn shared(
         &mut self,
         name: &str,
@@ -80,7 +81,7 @@ impl InheritedSockets {
     }
 }
 
-/// Warns if the settings name another port. The socket takes precedence.
+/// Warns if the inherited socket's port differs from the configured port. The node uses the socket anyway.
 fn warn_if_port_differs(name: &str, listener: &TcpListener, configured: SocketAddr) {
     if let Ok(bound) = listener.local_addr()
         && bound.port() != configured.port()

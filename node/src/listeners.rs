@@ -130,7 +130,7 @@ fn unusable(name: &str, address: SocketAddr, error: &io::Error) -> Obstacle {
     )))
 }
 
-/// Picks the oldest handshake of the address that has the most unfinished handshakes. That way, a flood from other
+/// Finds the address with the most unfinished handshakes, and picks its oldest handshake. That way, a flood from other
 /// hosts cannot evict a slow peer's handshake.
 fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     let mut sources = BTreeMap::<IpAddr, (usize, Reverse<usize>)>::new();
@@ -141,8 +141,8 @@ fn handshake_to_evict<T>(unfinished: &VecDeque<(IpAddr, T)>) -> Option<usize> {
     sources.into_values().max().map(|(_, oldest)| oldest.0)
 }
 
-/// Serves peers until stopped. Stop this listener only after the last client request is answered: the node answers a
-/// write that it forwarded only after it has received and applied the log entry.
+/// Serves peers until stopped. Stop this listener only after the last client request is answered. After a node forwards
+/// a write to the leader, it must receive and apply the log entry before it can answer the client.
 pub async fn serve_peers<E: Engine>(
     listener: TcpListener,
     tls: Arc<LiveTls>,

@@ -1,6 +1,7 @@
 //! The `rakit` command.
 
-/// Returns freed memory to the system in the background, and does not fragment under RocksDB's arenas.
+/// jemalloc returns freed memory to the system in the background, and RocksDB's arena allocations do not fragment its
+/// heap.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

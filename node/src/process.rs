@@ -8,8 +8,8 @@ use rustix::process::{Resource, getrlimit};
 use rustix::time::{ClockId, Timespec, clock_gettime};
 use tally::ids::LogTime;
 
-/// Index of the start time in `/proc/self/stat`, counted from the field after the name. In proc(5) it is field 22, and
-/// the name is field 2.
+/// Index of the start time in `/proc/self/stat`. Index 0 is the first field after the process name. In proc(5), the
+/// start time is field 22 and the name is field 2.
 const START_FIELD: usize = 19;
 
 /// Source of the `process_*` metrics.
@@ -20,7 +20,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// This process; `now` is the current wall-clock time.
+    /// Determines when this process started. `now` is the current wall-clock time.
     pub fn of(now: LogTime) -> Self {
         let since_boot_ms = micros(clock_gettime(ClockId::Boottime)) / 1_000;
         let age_ms = started_after_boot_ms().map_or(0, |started_ms| since_boot_ms.saturating_sub(started_ms));

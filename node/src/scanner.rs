@@ -26,8 +26,8 @@ const PART_BYTES: usize = 64 * 1024;
 /// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
 
-/// The reply to the version command from `clamd` 1.5 and later with `EnableVersionCommand no`. The engine is then
-/// recorded as `UNKNOWN_ENGINE`.
+/// `clamd` 1.5 and later sends this reply to the version command if it is configured with `EnableVersionCommand no`.
+/// The scan engine is then recorded as `UNKNOWN_ENGINE`.
 const VERSION_REFUSED: &str = "COMMAND UNAVAILABLE";
 const UNKNOWN_ENGINE: &str = "ClamAV";
 const NO_SCANNER: &str = "no scanner is set (scanner.address)";
@@ -38,7 +38,8 @@ const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 /// For this long after a failure, a scanner is tried last.
 const FAILURE_BACKOFF: Duration = Duration::from_secs(10);
 
-/// A client of all scanners, with a deadline per scan. It prefers the least busy one, and fails over to the others.
+/// A client for all configured virus scanners, with a deadline per scan. It prefers the least busy scanner, and fails
+/// over to the others.
 #[derive(Debug)]
 pub struct Clamd {
     daemons: Vec<Daemon>,
@@ -53,7 +54,7 @@ pub struct Clamd {
 struct Daemon {
     address: ScannerAddress,
     permits: Semaphore,
-    /// When and why the last scan failed; `None` after a verdict.
+    /// When and why the last scan failed; `None` if the last scan returned a verdict.
     failure: ArcSwapOption<(Instant, String)>,
 }
 
@@ -185,7 +186,7 @@ async fn run_session<S: AsyncRead + AsyncWrite + Unpin>(
     Ok(Finding { engine, found })
 }
 
-/// Sends all bytes. The inner error is a connection error.
+/// Sends all of `content` to the scanner. A connection error is returned as `Ok(Err(_))`.
 async fn send<W: AsyncWrite + Unpin>(
     writing: &mut W,
     content: &dyn Content,
@@ -230,7 +231,8 @@ async fn reply<R: AsyncRead + Unpin>(
     said.ok_or_else(|| ScannerError(format!("clamd said {text:?}")))
 }
 
-/// Parses a verdict. Returns `None` if the file is clean, or the name of the finding. Any other reply is an error.
+/// Parses a verdict. Returns the name of the virus that was found, or `None` if the file is clean. Any other reply is
+/// an error.
 fn parse(said: &str) -> Result<Option<String>, ScannerError> {
     let strange = || ScannerError(format!("clamd said {said:?}"));
     let verdict = said.strip_prefix("stream: ").ok_or_else(strange)?;

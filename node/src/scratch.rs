@@ -1,6 +1,6 @@
-//! Anonymous temporary files, for uploads that await their scan and for exports.
+//! Anonymous temporary files for exports, and for uploads that await their virus scan.
 //!
-//! Invariant: a file disappears with its last handle, also when the process is killed. Nothing else opens it.
+//! Invariant: a file is deleted when its last handle closes, even if the process is killed. Nothing else opens it.
 
 use std::fs::File;
 use std::io;

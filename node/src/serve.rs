@@ -125,7 +125,8 @@ fn serve(running: RunningNode, mut signals: Signals, runtimes: &Runtimes) -> Res
             file = duties::missing_file(&cluster) => {
                 tracing::error!(file, "a file of the data directory was deleted; saving the state and stopping");
                 supervisor::stopping();
-                // A graceful stop flushes the state, which may now hold the only copy of the latest forms.
+                // Stop gracefully to flush the state to disk. With a file deleted, the state may hold the only copy of
+                // the latest forms.
                 running.stop().await?;
                 Err(Failure::precondition(text!(
                     "{file} terhapus dari direktori data; ganti simpul ini, atau jalankan `rakit recover plan` bila mayoritas terkena",

@@ -15,7 +15,8 @@ use tokio::runtime::Runtime;
 const START_EXTENSION_US: u32 = 600_000_000;
 /// Interval between progress checks during startup.
 const START_CHECK_INTERVAL: Duration = Duration::from_secs(2);
-/// Startup counts as stuck if its I/O between two checks is below this many bytes. A check itself reads about 100.
+/// Startup counts as stuck if the process reads and writes fewer than this many bytes between two checks. The check
+/// itself reads about 100 bytes.
 const START_PROGRESS_BYTES_MIN: u64 = 4_096;
 
 /// Reports what startup is waiting for, and extends the startup timeout.

@@ -15,7 +15,7 @@ use crate::supervisor;
 
 const PAUSE: Duration = Duration::from_millis(250);
 const REMINDER_INTERVAL: Duration = Duration::from_mins(1);
-/// Default timeouts of the wait for [`Obstacle::Brief`] and [`Obstacle::Lasting`].
+/// How long startup waits by default for an [`Obstacle::Brief`] or an [`Obstacle::Lasting`] to clear.
 const BRIEF_MAX: Duration = Duration::from_mins(1);
 const LASTING_MAX: Duration = Duration::from_hours(24);
 
@@ -38,7 +38,8 @@ impl From<Failure> for Halt {
 pub struct Waiter<'r> {
     runtime: &'r Runtime,
     limit: Option<Duration>,
-    /// Installed at the first wait. Until then a signal ends the process at once.
+    /// The signal handlers, which are installed when startup first has to wait. Until then, a signal ends the process
+    /// at once.
     signals: Option<Signals>,
     /// Whether the log is set up; before that, lines go straight to standard error.
     pub logging: bool,

@@ -1,5 +1,5 @@
-//! Measures the processor time of applying a station's first form. Setup: RocksDB, the newest feature level, stations
-//! in random order, one form per log entry, 16 entries per call of `apply`, and a flush every 20,000 forms.
+//! Measures the CPU time needed to apply a station's first form. Setup: RocksDB, the newest feature level, stations in
+//! random order, one form per log entry, 16 entries per call of `apply`, and a flush every 20,000 forms.
 //!
 //! `cargo run --profile production --example apply_cost -- FORMS OPTIONS`
 #![allow(
@@ -63,7 +63,7 @@ fn report(number: u64, options: u32) -> Item {
     Item { request, command: FormStep::Report { submission }.on(ppwp(), station(number)) }
 }
 
-/// Two lists of log entries: the first sets up the country, the second reports one form per station.
+/// Builds two lists of log entries. The first list sets up the country. The second list submits one form per station.
 fn entries(forms: u64, options: u32) -> [Vec<LogEntry>; 2] {
     let mut country = Country::with_stations((0..forms).map(station));
     let first = country.contest.options[0].clone();

@@ -37,7 +37,7 @@ pub(crate) fn monotonic_us() -> u64 {
 pub struct LogClock {
     /// Returns microseconds since an arbitrary start time. Never zero, and never decreases.
     pub now_us: fn() -> u64,
-    /// Called when a flush or a deletion becomes pending. For callers that drive the log themselves.
+    /// Called when the log has a flush or a deletion to perform. Meant for callers that run this work themselves.
     pub on_work: Arc<dyn Fn() + Send + Sync>,
 }
 

@@ -16,7 +16,7 @@ pub enum StoreError {
         "{what} needs feature level {found}, this release knows levels up to {known}; nothing was changed: start the release that the rest of the cluster runs, or a newer one"
     )]
     LevelNewer {
-        /// Names the data directory, snapshot or log entry that needs the level.
+        /// Description of the data directory, snapshot or log entry that needs the feature level.
         what: String,
         found: u32,
         known: u32,
@@ -53,7 +53,7 @@ pub enum StoreError {
         "{dir}/{file} is missing; this node's data cannot be trusted: remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
     FileMissing { dir: String, file: &'static str },
-    /// The state ends before the first entry of the log.
+    /// Entries are missing between the last entry applied to the state and the first entry of the log.
     #[error(
         "the state in {dir} ends at entry {applied}, but the log begins after entry {purged}: the disk lost flushed data; remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
@@ -113,7 +113,7 @@ pub enum StoreError {
         "the log is broken at index {index}: {detail}; remove the node from the cluster, delete its data, and let it join again under a new number"
     )]
     LogBroken { index: u64, detail: &'static str },
-    /// The rules could not decide on an entry, because of a bug or of rows that contradict each other.
+    /// The tally rules failed to process a log entry. The cause is a bug, or rows that contradict each other.
     #[error("entry {index} cannot be applied: {source}")]
     Rules { index: u64, source: tally::DecideError },
     #[error(transparent)]

@@ -1,7 +1,8 @@
 //! Measures the disk's flush latency at startup.
 //!
-//! Invariant: the probe ends soon after [`TIME_MAX`]. Only a crash leaves its one-block file behind, and the next probe
-//! reuses that file. A full disk is not measured and does not prevent the start, since the node can still vote.
+//! Invariant: the probe ends soon after [`TIME_MAX`]. It writes a file of one block and removes it. If a crash leaves
+//! the file behind, the next probe reuses it. A full disk is not measured and does not prevent startup, since the node
+//! can still vote.
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -18,9 +19,9 @@ const FLUSHES: usize = 5;
 /// Time limit of the probe, not counting a flush in progress.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
-/// Measures a few rounds of flushes and returns the duration of the slowest flush in the best round. That round
-/// approximates an otherwise idle disk. Stops after the first round with no flush slower than `enough`. `None` if the
-/// disk has no space for one block.
+/// Runs a few rounds of flushes and records the duration of the slowest flush in each round. Returns the shortest of
+/// these durations, which approximates an otherwise idle disk. Stops early if no flush in a round took longer than
+/// `enough`. Returns `None` if the disk has no space for one block.
 ///
 /// # Errors
 /// Any I/O error other than a full disk.

@@ -48,7 +48,7 @@ pub fn rows(data: &[u8]) {
     assert_eq!(keys::row(&parsed), key, "a key has one spelling: {parsed:?}");
     let frame = framed(ROW, body);
     round_trip(&frame, |frame| codec::decode_row(&parsed, frame), codec::encode_row);
-    // The raw bytes may be a valid frame by chance, so either result is fine.
+    // Also decode the body without a frame. It may happen to be a valid frame itself, so decoding may succeed or fail.
     drop(codec::decode_row(&parsed, body));
 }
 

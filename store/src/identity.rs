@@ -10,7 +10,8 @@ pub struct Identity {
     /// Epoch of the cluster's history, from 1.
     pub epoch: u64,
     pub node: u64,
-    /// Random at creation. Distinguishes a wiped node from its predecessor with the same number.
+    /// A random value chosen when the data directory is created. It distinguishes a wiped node from its predecessor
+    /// with the same node id.
     pub incarnation: [u8; 16],
     /// Whether the node serves reads only.
     pub edge: bool,

@@ -1,7 +1,9 @@
-//! All keys of both databases, listed in byte order. Integers are big-endian, so that byte order is number order.
+//! All keys of the log database and the state database, listed in byte order. Integers are big-endian, so that byte
+//! order is number order.
 //!
-//! Invariant: the first byte is the family. Families from [`ROWS_FIRST`] on are hashed rows of the state (see
-//! `machine::hash`). Family 0 describes this node and is not hashed. A retired family's number is never used again.
+//! Invariant: a key's first byte is its family. Families from [`ROWS_FIRST`] on hold the rows of the state, which the
+//! state hash covers (see `machine::hash`). Family 0 describes this node and is not hashed. A retired family's number
+//! is never used again.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use tally::amendment::Subject;
@@ -13,7 +15,7 @@ use tally::row::RowKey;
 pub(crate) const FORMAT: [u8; 2] = [0x00, 0x01];
 /// Both databases: the node's identity.
 pub(crate) const IDENTITY: [u8; 2] = [0x00, 0x02];
-/// Log: the vote.
+/// Log database: the Raft vote.
 pub(crate) const VOTE: [u8; 2] = [0x00, 0x03];
 /// Log: last entry known to be committed.
 pub(crate) const COMMITTED: [u8; 2] = [0x00, 0x04];
@@ -24,7 +26,7 @@ pub(crate) const APPLIED: [u8; 2] = [0x00, 0x06];
 /// State: prefix of the state hashes saved at hash points (log indexes at which nodes compare their hashes). The log
 /// index follows (8 bytes).
 pub(crate) const HASH_POINT: [u8; 2] = [0x00, 0x07];
-/// State: exclusive upper bound of the hash points.
+/// State database: exclusive upper bound of the `HASH_POINT` keys.
 pub(crate) const HASH_POINT_END: [u8; 2] = SUMS;
 /// State: the running hash sums of the rows, one per bucket.
 pub(crate) const SUMS: [u8; 2] = [0x00, 0x08];
@@ -36,8 +38,8 @@ pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
 /// Exclusive upper bound of the hashed rows.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
-/// The key families that the state machine's own Bloom filter covers, in order. Applying a station's first form looks
-/// up absent rows in each family.
+/// The key families that the state machine's own Bloom filter covers, in order. When a station's first form is applied,
+/// each of these families gets lookups for keys that do not exist.
 pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
@@ -67,20 +69,20 @@ const AUDIT: u8 = 0x1f;
 const EPOCH: u8 = 0x20;
 const COMPLAINT: u8 = 0x21;
 const COMPLAINTS: u8 = 0x22;
-/// From level 2 on.
+/// This key family is used from feature level 2 on.
 const NODE: u8 = 0x23;
-/// From level 3 on.
+/// This key family is used from feature level 3 on.
 const SEAT_PLAN: u8 = 0x24;
-/// From level 4 on.
+/// This key family is used from feature level 4 on.
 const AMENDMENT: u8 = 0x25;
 const SET_ASIDE: u8 = 0x26;
-/// From level 5 on.
+/// This key family is used from feature level 5 on.
 const EARLIER_RESULT: u8 = 0x27;
-/// From level 7 on.
+/// This key family is used from feature level 7 on.
 const LOG: u8 = 0x28;
 const LOG_NODE: u8 = 0x29;
 const SIGNATURES: u8 = 0x2a;
-/// From level 9 on.
+/// This key family is used from feature level 9 on.
 const STORAGE: u8 = 0x2b;
 
 /// The key length of a family, in bytes. The keys of user names vary in length.
@@ -312,7 +314,7 @@ pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
     })
 }
 
-/// Whether a row is content, which restore and recovery leave unchanged. All rows are content except the ledger,
+/// Whether a row counts as content: data that restore and recovery leave unchanged. All rows do, except the ledger,
 /// sessions, epoch records, the records of each node's release, and the transparency log.
 pub(crate) fn is_content(key: &[u8]) -> bool {
     key.first()
@@ -334,7 +336,7 @@ pub(crate) fn after(mut key: Vec<u8>) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// One key of each family, in the order of the enumeration.
+    /// One key of each family, in the order of the `RowKey` variants.
     fn samples() -> Vec<RowKey> {
         let contest = ContestId::parse("pdpr-3101").unwrap();
         let station = StationCode::parse("3175091001087").unwrap();

@@ -1,8 +1,9 @@
 //! A node's storage: the Raft log, the state, and its snapshots. The only crate that uses `RocksDB`.
 //!
-//! Promises: a write that a [`Log`] callback reports as flushed survives any crash. [`Machine::apply`] runs the rules
-//! of [`tally`] on the current state. Two state machines that applied the same entries have the same hash. `keys` and
-//! `docs/developing/data-format.md` define the keys on disk, and [`codec`] the values.
+//! Guarantees: once a [`Log`] callback reports a write as flushed, the write survives any crash. [`Machine::apply`]
+//! runs the rules of [`tally`] on the current state. Two state machines that applied the same entries have the same
+//! hash. The keys on disk are defined in `keys` and `docs/developing/data-format.md`. The values are defined in
+//! [`codec`].
 #![forbid(unsafe_code)]
 
 pub mod attachments;

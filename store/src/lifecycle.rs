@@ -47,7 +47,7 @@ pub fn open_on<D: Disk>(
     options: Options,
 ) -> Result<Pair<D::Engine>, StoreError> {
     check_format(disk)?;
-    // Opening writes to the disk. If the disk is full, first free the space that the `RESERVE` file holds.
+    // Opening the store writes to the disk. If the disk is full, first delete the `RESERVE` file to free space.
     reserve::release_when_needed(disk)
         .map_err(StoreError::file(format!("checking free space in {}", place(disk))))?;
     open_locked(disk, expected, options, lock(disk)?)
@@ -64,7 +64,8 @@ fn open_locked<D: Disk>(
     evict(disk)?;
     let (identity, state) = inspect(disk)?;
     check_expected(disk, &identity, expected)?;
-    // Opening turns the write-ahead logs into tables. List their files first, so that error messages can name them.
+    // Opening the database turns its write-ahead logs into table files. List the WAL files first, so that error
+    // messages can name them.
     let replayed = write_ahead_logs(disk, LOG);
     let log_engine = disk.open(LOG, Purpose::Log, OpenMode::Open);
     let log_engine = log_engine.map_err(|source| unopenable(disk, "log", LOG, source))?;
@@ -168,7 +169,7 @@ pub fn clear(directory: &Path) -> Result<(), StoreError> {
     contents(&disk)?.iter().try_for_each(|name| disk.remove_tree(name).map_err(failed()))
 }
 
-/// Prevents any node from running on a directory until the result is dropped.
+/// Locks a data directory, so that no node can run on it until the returned guard is dropped.
 ///
 /// # Errors
 /// [`StoreError::Locked`] while a node runs on it.

@@ -11,9 +11,9 @@ pub type Fatal = Arc<dyn Fn(&str) + Send + Sync>;
 /// Selects the thread that runs flushes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Flusher {
-    /// A thread of the log.
+    /// The log's own background thread runs the flushes.
     Thread,
-    /// The caller, with [`Log::drive`](crate::Log::drive): for simulation.
+    /// The caller runs the flushes with [`Log::drive`](crate::Log::drive). Used in simulations.
     Driven,
 }
 

@@ -1,4 +1,4 @@
-//! Shared parts of scrubbing: a throttled background read of all data.
+//! Code shared by the log scrub and the state scrub. A scrub is a throttled background read of all data.
 //!
 //! Invariant: a pass reads one snapshot, changes nothing, and pauses after every [`ROWS_BETWEEN_RESTS`] rows. Its
 //! result refers to that snapshot.

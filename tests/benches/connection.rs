@@ -28,8 +28,8 @@ const END_STREAM: u8 = 1;
 const ACKNOWLEDGEMENT: u8 = 1;
 const END_HEADERS: u8 = 4;
 const FRAME_HEADER_BYTES: usize = 9;
-/// The HTTP/2 flow-control window. It exceeds the bytes that a connection receives in a run, so one window update is
-/// enough.
+/// The size of the HTTP/2 flow-control window. A connection receives fewer bytes than this in a run, so one window
+/// update is enough.
 const WINDOW_BYTES: u32 = 1 << 30;
 
 /// The HTTP version of a connection.
@@ -117,7 +117,7 @@ impl Connection {
         ];
         let mut block = Vec::with_capacity(512);
         for (name, value) in target.iter().chain(request.headers) {
-            // A literal without indexing (RFC 7541, section 6.2.2).
+            // Encode the header as an HPACK literal without indexing (RFC 7541, section 6.2.2).
             block.push(0);
             for text in [name, value] {
                 block.push(

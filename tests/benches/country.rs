@@ -15,7 +15,7 @@ use crate::report::{Report, Row};
 /// Station counts of the two countries. The larger one is Indonesia's.
 const STATIONS: [u32; 2] = [1_000, 820_161];
 const STATIONS_PER_VILLAGE: u32 = 10;
-/// Distinct pages requested to fill the page cache before memory is measured.
+/// Number of distinct pages that are requested to fill the page cache before memory is measured.
 const PAGES: usize = 90;
 /// Minimum number of pages by which the cache must grow. It is less than `PAGES` because older pages expire while the
 /// cache fills.

@@ -98,7 +98,8 @@ struct StatusLineCounter {
 }
 
 impl StatusLineCounter {
-    /// Counts the occurrences of `self.text` that end within `bytes`. The text's first byte must not recur in the text.
+    /// Counts the occurrences of `self.text` that end within `bytes`; they may have begun in an earlier call. The first
+    /// byte of `self.text` must occur in it only once.
     fn count(&mut self, bytes: &[u8]) -> usize {
         let mut begins = 0;
         for byte in bytes {
@@ -341,7 +342,8 @@ impl FloodGenerator {
             let Some(stream) = self.connect(self.officers[place], number).await else { continue };
             count(&self.counts.handshakes);
             let name = ServerName::try_from("localhost").expect("a name");
-            // Verification fails because no authority is trusted. By then the server has paid for the handshake.
+            // Certificate verification fails because the client trusts no CA. By then the server has already spent CPU
+            // time on the handshake.
             drop(timeout(MOMENT, connector.connect(name, stream)).await);
         }
     }

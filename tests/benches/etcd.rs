@@ -1,4 +1,5 @@
-//! The etcd side of the benchmarks: writers that put over gRPC, and the members' counters.
+//! The etcd side of the benchmarks: writers that send `Put` requests over gRPC, and a reader for the etcd members'
+//! flush counters.
 
 use kit::etcd::{Etcd, MEMBERS};
 use tests::client::{send, trusting};
@@ -20,7 +21,7 @@ pub(crate) async fn flushes(etcd: &Etcd) -> Option<u64> {
     Some(sum)
 }
 
-/// Puts a form under each station's key in turn.
+/// A writer that stores forms in etcd, one key per station. It cycles through its stations.
 pub(crate) struct PutWriter<'a> {
     pub(crate) connection: Connection,
     pub(crate) share: Share<'a>,
@@ -73,7 +74,8 @@ mod framing {
     fn put_request_has_grpc_framing() {
         let value = [7; 200];
         let frame = put_frame("key", &value);
-        // No compression, the length of the message, then both fields with their lengths as varints.
+        // The frame holds a zero byte (no compression), the message length, then the key and the value. Each of these
+        // two fields has a varint length.
         assert_eq!(frame[..5], [0, 0, 0, 0, 208]);
         assert_eq!(frame[5..10], [0x0a, 3, b'k', b'e', b'y']);
         assert_eq!(frame[10..13], [0x12, 0xc8, 0x01]);

@@ -30,7 +30,7 @@ pub(crate) struct Station {
 }
 
 impl Station {
-    /// The JSON of its next form.
+    /// The JSON of the next form that this station will send.
     pub(crate) fn form(&self) -> &'static str {
         &FORMS[usize::try_from(self.number * REVISIONS + self.revision % REVISIONS).expect("a small number")]
     }
@@ -100,7 +100,7 @@ impl<'a> Share<'a> {
     }
 }
 
-/// Writes first reports to its stations, then corrections.
+/// A client that first writes an initial form for each of its stations, then writes corrections.
 pub(crate) struct FormWriter<'a> {
     pub(crate) connection: Connection,
     pub(crate) authorization: &'a str,

@@ -1,7 +1,8 @@
-//! Measures photos per second, CPU time per photo, and the latency of forms while thousands of slow phones upload.
+//! Measures photo throughput and the CPU time per photo. Also measures the latency of forms while thousands of slow
+//! phones upload.
 //!
-//! Invariant: each photo of a throughput round is new to the cluster and takes the whole path: TLS, a real `clamd`, the
-//! decoder and the storage. As a baseline, `djpeg | cjpeg` re-encodes the same files in each round.
+//! Invariant: each photo in a throughput round is new to the cluster and passes through every stage: TLS, a real
+//! `clamd`, the decoder and the storage. As a baseline, `djpeg | cjpeg` re-encodes the same files in each round.
 
 use std::cell::Cell;
 use std::io::Write as _;
@@ -182,7 +183,7 @@ impl Setup {
         phones
     }
 
-    /// Sends forms one after another until `is_over`, and reports their latency.
+    /// Sends forms one after another until `is_over` returns true. Returns their median and 99th-percentile latency.
     async fn forms(&self, stations: &mut Vec<String>, when: &str, is_over: impl Fn() -> bool) -> [Row; 2] {
         let (body, mut ticks, mut micros) =
             (form::body(&form::of_votes([100, 60, 40], 5)), interval(FORM_INTERVAL), Vec::new());

@@ -59,40 +59,40 @@ struct Arguments {
     /// logins, flood, country and election
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
-    /// Forms and election: rate per second
+    /// For the forms and election parts: forms sent per second
     #[arg(long, default_value_t = 500, value_name = "N")]
     forms: u32,
-    /// Forms and election: number of clients
+    /// For the forms and election parts: number of clients
     #[arg(long, default_value_t = 200, value_name = "N")]
     clients: usize,
-    /// Logins: rate per second
+    /// For the logins part: sign-ins per second
     #[arg(long, default_value_t = 1_000, value_name = "N")]
     logins: u32,
-    /// Forms, logins, flood and election: duration in seconds
+    /// For the forms, logins, flood and election parts: duration in seconds
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     duration: u64,
-    /// Election: stations, with five ballots each
+    /// For the election part: number of stations, with five ballots each
     #[arg(long, default_value_t = 823_366, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=823_366))]
     stations: u64,
-    /// Election: keep the demo in this directory, so that a later run need not load the forms again
+    /// For the election part: keep the demo in this directory, so that a later run need not load the forms again
     #[arg(long, value_name = "DIR")]
     demo: Option<PathBuf>,
-    /// Crowd: public addresses
+    /// For the flood's child process (`--only crowd`): addresses of the public listeners
     #[arg(long, value_delimiter = ',', value_name = "ADDRESSES", hide = true)]
     public: Vec<String>,
-    /// Crowd: addresses for officers
+    /// For the flood's child process (`--only crowd`): addresses of the officer listeners
     #[arg(long, value_delimiter = ',', value_name = "ADDRESSES", hide = true)]
     officer: Vec<String>,
-    /// Photos: gigabytes to fill the store with
+    /// For the photos part: gigabytes to fill the store with
     #[arg(long, default_value_t = 1, value_name = "N")]
     gigabytes: u32,
-    /// Photos: nodes of the cluster
+    /// For the photos part: number of nodes in the cluster
     #[arg(long, default_value_t = 3, value_name = "N")]
     nodes: u16,
-    /// Intake: where photos are stored
+    /// For the intake part: where photos are stored
     #[arg(long, value_delimiter = ',', default_value = "nodes,bucket", value_parser = ["nodes", "bucket"])]
     storage: Vec<String>,
-    /// Intake: number of phones that upload concurrently, each at 64 kbit/s
+    /// For the intake part: number of phones that upload concurrently, each at 64 kbit/s
     #[arg(long, default_value_t = 2_000, value_name = "N")]
     phones: usize,
 }

@@ -1,5 +1,5 @@
-//! Load on the officer listener: forms at a fixed rate from many clients, and a burst of sign-ins with activation codes
-//! while forms are written.
+//! Puts two kinds of load on the officer listener. In one, many clients send forms at a fixed rate. In the other, a
+//! burst of sign-ins with activation codes arrives while forms are written.
 //!
 //! Invariant: the load is open-loop. Latency counts from the time a request was due, so a stall shows in every request
 //! that it delays.
@@ -25,7 +25,7 @@ use crate::servers::Rakit;
 const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 /// Accounts created per request.
 const ACCOUNTS_PER_CALL: usize = 2_000;
-/// Source addresses of sign-ins.
+/// Number of source addresses that the sign-ins come from.
 const ADDRESSES: u32 = 500;
 /// Maximum number of concurrent sign-ins. Further ones wait, and the wait counts as latency.
 const SIGN_INS_MAX: usize = 400;
@@ -188,7 +188,8 @@ async fn sign_in_burst(
     Sample::joined(parts, arrivals.began)
 }
 
-/// Measures writes alone, writes during a burst of sign-ins from many addresses, and the delay of a revocation.
+/// Measures write latency without other load, then during a burst of sign-ins from many addresses. Also measures how
+/// long a session revocation takes to reach all nodes.
 pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report: &mut Report) {
     const WRITES: u32 = 50;
     let part = "sign-ins by code";

@@ -145,14 +145,15 @@ fn requests_and_bytes(line: &str) -> Option<(f64, f64)> {
     Some((requests.parse().ok()?, bytes))
 }
 
-/// Maximum number of attempts to get a wrk run in which the answers have status 304. The first attempts can fail: under
-/// load the node raises the polling interval in the page, which changes the page's `ETag`.
+/// Maximum number of times that wrk is run until its answers have status 304. The first runs can fail: under load the
+/// node raises the polling interval stated in the page, which changes the page's `ETag`.
 const ATTEMPTS_MAX: usize = 8;
-/// Limit on the mean answer size in a wrk run that expects status 304. It allows for the headers, plus 2 % of full
-/// pages sent before the `ETag` stopped changing.
+/// Limit on the mean answer size in a wrk run that expects status 304. It allows for the headers, and for 2 % of the
+/// answers being full pages, sent while the `ETag` was still changing.
 const UNCHANGED_BYTES_MAX: f64 = 800.0;
 
-/// Measures conditional requests with the `ETag` that the page has under this load.
+/// Measures the rate of conditional requests (status 304). Load can change the page's `ETag`, so each attempt fetches
+/// the current one.
 async fn unchanged_per_second(http: &Client, url: &str, seconds: u64, pid: i32) -> WrkResult {
     for _ in 0..ATTEMPTS_MAX {
         let page = send(http.get(url)).await.expect("an answer").expect_status(200);

@@ -1,4 +1,4 @@
-//! Figures as a table for people and as JSON for comparing runs.
+//! Prints the benchmark results as a table, and saves them as JSON so that runs can be compared.
 
 use std::path::PathBuf;
 

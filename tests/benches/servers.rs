@@ -132,7 +132,7 @@ impl Rakit {
 /// The metric that counts flushes of the log.
 const FLUSHES: &str = "rakit_log_fsync_duration_seconds_count ";
 
-/// Writes first reports to the stations it owns, then corrections of them.
+/// A client that first writes an initial form for each of its stations, then writes corrections.
 pub(crate) struct FormWriter {
     officer: Officer,
     /// Each station's code and, if known, its current revision.
@@ -140,7 +140,7 @@ pub(crate) struct FormWriter {
     next: usize,
 }
 
-/// The form that every write carries; varied a little, so that a correction changes something.
+/// The form to send in a write. Its votes vary a little with `turn`, so that a correction changes something.
 fn form_of(turn: u64) -> Value {
     let votes = u32::try_from(turn % 50).unwrap_or_default();
     form::of_votes([100 + votes, 60, 20], 4)

@@ -96,7 +96,7 @@ fn number(amount: u64) -> f64 {
 struct Round {
     /// The mean share of a core that an idle node uses, in percent.
     idle_percent: f64,
-    /// One turn for each scenario.
+    /// The measurements for each `Scenario`, one entry per scenario.
     turns: Vec<Turn>,
 }
 

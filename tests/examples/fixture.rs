@@ -92,7 +92,7 @@ async fn fill(cluster: &Cluster) {
     let reviewer = login("pembaca-uji", "kata sandi pembaca").await;
     let certifier = login("pengesah-uji", "kata sandi pengesah").await;
     let read = form::of_votes([100, 60, 40], 5);
-    // The first station goes through all steps, with a photo.
+    // The first station's form is reported with a photo, then reviewed and certified.
     let photo = officer.upload("image/jpeg", pictures::photo(1, (640, 480))).await;
     assert!(photo.status < 300, "{photo:?}");
     let mut body = form::body(&read);
@@ -102,7 +102,8 @@ async fn fill(cluster: &Cluster) {
     reviewer.step(&stations[0], "reviews", &review).await.expect_status(200);
     let reason = json!({"reason": "rapat pleno"});
     certifier.step(&stations[0], "certifications", &reason).await.expect_status(200);
-    // The other forms stay uncertified. Two are corrected from 91 to 41 votes, one breaks rules, and one is partial.
+    // The other forms stay uncertified. Two are corrected from 91 to 41 votes, one breaks validation rules, and one is
+    // incomplete.
     let mut corrected = form::body(&form::of_votes([41, 60, 40], 5));
     for station in &stations[1..3] {
         admin.put(station, 0, &form::body(&form::of_votes([91, 60, 40], 5))).await.expect_status(201);
@@ -156,7 +157,7 @@ async fn signed_tree(cluster: &Cluster) -> Value {
     .await
 }
 
-/// Reports a form that breaks the rules R07 and R08, and confirms both.
+/// Submits a form that breaks the validation rules R07 and R08. The request confirms both violations.
 async fn odd(admin: &Officer, station: &str) {
     let odd = form::with(&form::of_votes([100, 60, 40], 5), "/valid", 203);
     let mut body = form::body(&odd);

@@ -74,7 +74,8 @@ async fn session_from_an_activation_code_is_valid_on_every_node() {
     let attempt = Uuid::new_v4();
     let first = with_code(http, &bases[0], "kpps-1", &code("kpps-1"), Some(attempt)).await.expect_status(201);
     with_code(http, &bases[1], "kpps-1", &code("kpps-1"), None).await.expect_problem(401, "unauthenticated");
-    // Simulate a lost answer: a retry with the same idempotency key at another node replaces the first session.
+    // Simulate a lost answer: retry at another node with the same idempotency key. The retry's session replaces the
+    // first session.
     let again = with_code(http, &bases[2], "kpps-1", &code("kpps-1"), Some(attempt)).await.expect_status(201);
     refused_everywhere(&cluster, &token(&first)).await;
     for base in &bases {

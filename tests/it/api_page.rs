@@ -66,7 +66,8 @@ fn parts(answer: &str) -> Vec<(&str, Value)> {
     fields.chain(body).map(|(name, text)| (name, value(text))).collect()
 }
 
-/// Whether the output has every part of the answer on the page. An example without an answer must print nothing.
+/// Whether `output` contains every part of the documented `answer`. If the page documents no answer, the output must be
+/// empty.
 fn agrees(output: &str, answer: &str) -> bool {
     let (actual, documented) = (parts(output), parts(answer));
     let present = |(name, documented): &(&str, Value)| {
@@ -75,8 +76,8 @@ fn agrees(output: &str, answer: &str) -> bool {
     actual.is_empty() == documented.is_empty() && documented.iter().all(present)
 }
 
-/// Reads until the example ends. For an event stream, reads until the output matches the documented answer `streamed`.
-/// Returns false if the shell exits first.
+/// Reads the shell's output until the example ends. For an event stream, `streamed` is the documented answer, and
+/// reading stops once the output matches it. Returns false if the shell exits first.
 async fn read(
     lines: &mut Lines<BufReader<ChildStdout>>,
     output: &mut String,
@@ -121,7 +122,8 @@ async fn documented_api_examples_match_real_responses() {
     let mut input = shell.stdin.take().unwrap();
     let mut lines = BufReader::new(shell.stdout.take().unwrap()).lines();
     for Example { script, answer, streams } in examples {
-        // A streaming command never ends. With `exec` it replaces the shell, so it is killed on drop.
+        // A streaming command never ends. Run it with `exec`, so that it replaces the shell and is killed when the
+        // shell's handle is dropped.
         let typed = if streams { format!("exec {script}") } else { format!("{script}echo; echo {END}\n") };
         input.write_all(typed.as_bytes()).await.unwrap();
         let mut output = String::new();

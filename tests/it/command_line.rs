@@ -125,7 +125,7 @@ async fn startup_fails_on_wrong_data_directory_or_busy_port() {
     assert_eq!(ended.code, PRECONDITION, "{ended:?}");
     assert!(!ours.join("log").exists(), "serve must not create data");
 
-    // A port that is in use.
+    // Put the node's own data back, then check that the start is refused while its public port is in use.
     if ours.exists() {
         std::fs::remove_dir_all(&ours).unwrap();
     }

@@ -63,7 +63,8 @@ async fn node_picks_the_certificate_by_server_name() {
     join(&cluster.guest("guest", false), &invitation, &[]).await.expect_code(0);
     assert_eq!(host.guest().await.unwrap(), 4);
 
-    // Renew the certificates of both the cluster's CA and the external CA while the node runs. Both must take effect.
+    // The node has one certificate from the cluster's CA and one from the external CA. Renew both while the node runs:
+    // both must take effect.
     let before = (fingerprint(&cluster, 0, "server").await, fingerprint(&cluster, 0, "common").await);
     let authority = cluster.authority_path().parent().unwrap().to_str().unwrap();
     rakit(["ca", "rotate", "--dir", authority]).await.expect_code(0);

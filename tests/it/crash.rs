@@ -1,5 +1,5 @@
-//! Short runs of kills and power losses under load; `make chaos` runs them for longer. Also tests the checkers: a run
-//! must fail if its nodes skip flushes.
+//! Short chaos runs that kill nodes and simulate power losses under load; `make chaos` runs them for longer. Also tests
+//! the checkers: a run must fail if its nodes skip flushes.
 
 use kit::command::CommandOutput;
 use tests::program::chaos;

@@ -116,8 +116,8 @@ async fn node_refuses_to_start_and_identifies_the_damaged_file() {
     cluster.restart(damaged).await;
     let index = report(&cluster, leader, 10..19).await;
     cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
-    // The node needs the `SYNCED` file to detect a truncated log without the leader. Wait until the file is updated,
-    // which happens at most 20 ms after a flush.
+    // Without the leader's help, the node can detect a truncated log only through the `SYNCED` file. Wait until that
+    // file is updated, which happens at most 20 ms after a flush.
     let mark = || fs::read(directory.join("data/SYNCED")).unwrap();
     let earlier = mark();
     report(&cluster, leader, 19..20).await;

@@ -41,7 +41,7 @@ pub(crate) struct Demo {
 }
 
 impl Demo {
-    /// Starts or resumes the demo in `folder`, and waits until its nodes agree on the whole count.
+    /// Starts or resumes the demo in `folder`. Waits until it has sent all forms and its nodes agree on the result.
     pub(crate) async fn played(folder: &Path, flags: &[&str]) -> Self {
         let (dir, output) = (folder.join("demo"), folder.join("output"));
         let mut demo = Command::new(path_of("rakit"));
@@ -52,7 +52,8 @@ impl Demo {
         if !dir.exists() {
             demo.args(["--base-port", &kit::ports::free(3).unwrap().to_string()]);
         }
-        // Point to a socket that does not exist, so that the demo ignores any scanner on this machine.
+        // Set the scanner address to a socket that does not exist, so that the demo ignores any virus scanner on this
+        // machine.
         demo.env("RAKIT_SCANNER_ADDRESS", format!("unix:{}/none", folder.display()));
         let process = Interrupted::spawn(demo.stdout(fs::File::create(&output).unwrap()));
         let text = wait::until_within(Duration::from_mins(4), "the end of the play", async || {
@@ -124,7 +125,8 @@ async fn demo_stops_all_its_nodes_including_restarted_ones() {
     Officer::login(&http, &text(&node["officer"]), &text(&admin["username"]), &text(&admin["password"]))
         .await;
 
-    // The node's command in `cluster.json` needs neither an environment nor a working directory.
+    // `cluster.json` lists a start command for each node. It must work with an empty environment and from any working
+    // directory.
     let pid = |node: &Value| i32::try_from(node["pid"].as_u64().unwrap()).unwrap();
     process::signal(pid(node), Signal::KILL);
     process::gone(pid(node)).await;

@@ -13,10 +13,11 @@ use tests::program::{path_of, rakit, run, run_within, write_file};
 use tests::wait;
 use tokio::process::Command;
 
-/// Timeout for all runbook pages of one test. A page may take five minutes; nextest kills the test after ten.
+/// Total time that one test may spend running the commands of its runbook pages. One page may take five minutes;
+/// nextest kills the test after ten.
 const PAGES_PATIENCE: Duration = Duration::from_secs(570);
 
-/// Finds a program where `.ci/setup deploying` installs it, then in `PATH`.
+/// Finds a program. Searches the folder that `.ci/setup deploying` installs into first, then `PATH`.
 #[expect(clippy::print_stderr, reason = "a skip must be seen")]
 fn program(name: &str, how: &str) -> Option<PathBuf> {
     let home = std::env::var_os("HOME").map(|home| PathBuf::from(home).join(".cache/rakit/deploying/bin"));

@@ -113,7 +113,7 @@ async fn edge_serves_public_reads_but_not_officers() {
     let own = status["nodes"].as_array().unwrap().iter().find(|node| node["id"] == 4);
     assert_eq!(own.unwrap()["role"], "edge", "{status}");
 
-    // A request for a log index that the edge does not have yet gets a link to a voter.
+    // If a request asks for a log index that the edge has not reached, the error response links to a voter.
     let beyond = world.get(&format!("{results}?min_index={}", index + 1_000_000)).await;
     beyond.expect_problem(503, "stale");
     let link = beyond.headers.get(LINK).and_then(|link| link.to_str().ok()).unwrap_or_default();

@@ -31,7 +31,8 @@ async fn damage(data: &Path) -> (PathBuf, Value) {
     let tables = files(&data.join(state.split(' ').next().unwrap()));
     let tables = tables.into_iter().filter(|(path, _)| path.extension().is_some_and(|kind| kind == "sst"));
     let tables: Vec<_> = tables.map(|(path, (size, _))| (path, size)).collect();
-    // Try many offsets: flushes can split the forms over several files, and equal forms compress to a few blocks.
+    // Try many offsets, because blocks of forms are hard to hit: flushes can split the forms over several files, and
+    // identical forms compress to a few blocks.
     let places = |(path, size): &(PathBuf, u64)| {
         let path = path.clone();
         (size / 10..size * 3 / 4).step_by(512).map(move |place| (path.clone(), place))

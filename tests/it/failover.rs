@@ -19,7 +19,7 @@ const BATCH: usize = 10;
 /// The leader is killed once this many items are acknowledged, which is a quarter of all items.
 const KILL_AFTER: u64 = 60;
 
-/// A form that no other station has.
+/// The form for the station at index `place`. Each station gets a different form.
 fn form_of(place: usize) -> Value {
     let place = u32::try_from(place).unwrap();
     form::of_votes([place % 70, place / 3, 7], place % 5)

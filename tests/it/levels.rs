@@ -108,7 +108,8 @@ async fn cluster_is_founded_once_the_first_node_has_a_majority() {
 #[tokio::test]
 async fn cluster_initialised_by_an_older_release_starts_at_feature_level_1() {
     let (_folder, nodes) = init(1).await;
-    // Releases up to 0.3.0 write the same founding plan, but no `founding-level.json`.
+    // Imitate `init` of releases up to 0.3.0: they write the same plan for founding the cluster, but no
+    // `founding-level.json`.
     std::fs::remove_file(nodes[0].dir.join("data/founding-level.json")).unwrap();
     let _processes = serve(&nodes).await;
     assert_eq!(levels(&nodes[0]).await.unwrap().0, 1);

@@ -29,7 +29,7 @@ const PRECONDITION: i32 = 5;
 /// Timeout for a notification, a line of output or the end of a process.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The codes of the risks that `rakit cluster check` reports for stopping the node `id`.
+/// `rakit cluster check` lists the risks of stopping each node. Returns the risk codes for the node `id`.
 fn codes(answer: &Value, id: u64) -> Vec<&str> {
     let nodes = answer["nodes"].as_array().unwrap();
     let node = nodes.iter().find(|node| node["id"] == id).unwrap();
@@ -79,7 +79,7 @@ async fn drained(cluster: &Cluster, node: usize) -> Option<bool> {
     status["nodes"].as_array()?.iter().find(|member| member["id"] == status["node"])?["draining"].as_bool()
 }
 
-/// Waits for a drained node and returns its position.
+/// Waits until a node is drained, and returns its index in `cluster.nodes()`.
 async fn drained_node(cluster: &Cluster) -> usize {
     wait::until("a drained node", async || {
         for node in 0..3 {
@@ -142,7 +142,8 @@ async fn aborted_rollout_leaves_no_node_drained() {
         assert_eq!(drained(&cluster, node).await, Some(false));
     }
 
-    // Ten seconds of `--settle` leave time to kill another node before the rollout restarts the drained one.
+    // With `--settle` set to ten seconds, the test has time to kill another node before the rollout restarts the
+    // drained node.
     let endangered = rollout("10", "state.json").spawn().unwrap();
     let (node, leader) = (drained_node(&cluster).await, cluster.leader().await);
     let dies = (0..3).find(|other| ![node, leader].contains(other)).unwrap();
@@ -254,7 +255,8 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     );
     assert_eq!(cluster.rakit_json(&["level"]).await.expect_code(0).json()["level"], possible);
 
-    // Fake a finished rollout whose previous release does not support this level. A rollback to it must be refused.
+    // Fake the state file of a finished rollout. The release before that rollout does not support the current feature
+    // level, so a rollback to that release must be refused.
     let (begun, state) = (cluster.folder().join("begun"), cluster.folder().join("state.json"));
     let before =
         json!({"run": "a", "release": "0.0.9", "oldest_level": 0, "newest_level": 0, "certificates": []});
@@ -310,7 +312,8 @@ async fn debug_bundle_contains_no_secrets() {
     }
 }
 
-/// Starts a node by socket activation. The inherited file descriptor is called `name` and is not a socket.
+/// Starts a node by socket activation, but passes it a file descriptor that is not a socket. `name` is the descriptor's
+/// name in `LISTEN_FDNAMES`.
 async fn passed(cluster: &Cluster, name: &str) -> CommandOutput {
     let mut command = Command::new("sh");
     command.args(["-c", "LISTEN_PID=$$ exec \"$@\" 3</dev/null", "sh"]).args(cluster.nodes()[0].command());
@@ -361,7 +364,7 @@ async fn node_sends_sd_notify_messages_to_the_service_manager() {
     assert!(tokio::time::timeout(PATIENCE, node.wait()).await.expect("it ends").unwrap().success());
 }
 
-/// Public requests that a node has started to answer.
+/// Number of public requests that a node has started to answer.
 async fn requests(cluster: &Cluster, node: usize) -> Option<u64> {
     const NAME: &str = "rakit_http_requests_begun_total{listener=\"public\"} ";
     let metrics = cluster.ops(node, "/metrics").await?.text;

@@ -20,7 +20,8 @@ const HEAD_PATIENCE: Duration = Duration::from_secs(25);
 const BODY_PATIENCE: Duration = Duration::from_secs(50);
 /// Deadline for a normal request while slow clients are connected.
 const ANSWER_PATIENCE: Duration = Duration::from_secs(5);
-/// Larger than any header that a node accepts. A node's buffer is 64 KiB, but a single read may exceed that size.
+/// A header of this size is larger than any that a node accepts. A node's buffer is 64 KiB, but a single read may
+/// return more than that.
 const HEAD_BYTES: usize = 256 * 1024;
 /// Number of concurrent slow connections.
 const SLOW_CONNECTIONS: usize = 12;
@@ -98,7 +99,7 @@ fn head(lines: &str) -> String {
     format!("POST /api/v1/session HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n{lines}\r\n")
 }
 
-/// Streams with ambiguous framing. The node must refuse each and close the connection.
+/// Raw requests with ambiguous framing. The node must refuse each one and close the connection.
 fn refused_streams() -> Vec<(&'static str, Vec<u8>)> {
     let length = HIDDEN.len();
     let stream =

@@ -20,12 +20,12 @@ async fn rollout_to_another_release_and_back_fails_no_request() {
     let said = rakit(["--version"]).await.expect_code(0).stdout;
     let here = said.split_whitespace().last().unwrap();
     for release in releases::with_programs() {
-        // Use the feature level at which clusters of that release run.
+        // Run the cluster at the newest feature level that the earlier release supports.
         let (level, other) = (release.level.to_string(), release.program());
-        let scenario = ["live", "upgrades", "--seconds", "20", "--unjudged", "--json"];
+        let scenario = ["live", "upgrades", "--seconds", "20", "--no-latency-limits", "--json"];
         let arguments = [&scenario[..], &["--level", &level, "--other", text(&other)]].concat();
         let recorded = chaos(&arguments).await.expect_well().json();
-        // Success means that all promises held. Also check that the run did enough work.
+        // A successful exit means that the run found no broken guarantee. Also check that the run did enough work.
         let numbers = recorded["numbers"].as_array().unwrap();
         let ran = numbers.iter().find(|number| number[0] == "releases that all nodes ran").unwrap();
         let before = &release.version;
@@ -90,10 +90,11 @@ async fn older_release_refuses_to_open_data_of_a_higher_feature_level() {
     assert_eq!(starts().await.len(), 3, "a restart with the same release is no news");
 }
 
-/// Releases use different RocksDB compaction styles, so each must be able to open the other's SST files.
+/// Releases use different RocksDB compaction styles. Each release must still be able to open the SST files that the
+/// other one wrote.
 #[tokio::test]
 async fn each_release_opens_data_compacted_by_the_other() {
-    /// More SST files than either release allows before it compacts.
+    /// This number of flushes creates enough SST files to trigger a compaction in both releases.
     const FLUSHES: usize = 14;
     for release in releases::with_programs() {
         let mut cluster = Cluster::with_register_at(release.level).await;

@@ -39,8 +39,8 @@ async fn data_and_idempotency_keys_survive_killing_all_nodes() {
         }
         assert_eq!(after["totals"]["votes"]["100025"], json!(600), "{after}");
     }
-    // A restart changes the state hash, because the new term's entries can advance log time. So compare hashes only
-    // between nodes.
+    // A restart changes the state hash, because the new term's entries can advance log time. So compare the nodes'
+    // hashes with each other, not with the hash from before the restart.
     let (index_now, _) = cluster.equal_state().await;
     assert!(index_now >= hash_index);
 

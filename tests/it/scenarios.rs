@@ -1,4 +1,4 @@
-//! Short runs of the `rakit-chaos` scenarios other than crashes; `make chaos` runs them for longer.
+//! Short runs of all `rakit-chaos` scenarios except the crash scenario. `make chaos` runs them for longer.
 
 use tests::program::chaos;
 use tests::releases;
@@ -89,10 +89,10 @@ async fn checkers_catch_bugs_injected_into_photos() {
     }
 }
 
-/// An injected bug, the promise that it breaks (as named in the report), and the text expected from the checker.
+/// An injected bug, the guarantee that it breaks (as named in the report), and the text that the checker must print.
 type InjectedBug = (&'static str, &'static str, &'static str);
 
-/// Injects each bug. The right checker must detect it, and no other promise may break.
+/// Injects each bug. The report must show each bug's guarantee as broken, and no other guarantee.
 async fn notices(scenario: &str, bugs: &[InjectedBug]) {
     notices_with(&[scenario], bugs).await;
 }
@@ -154,7 +154,7 @@ async fn checkers_catch_bugs_injected_into_public_responses() {
 
 #[tokio::test]
 async fn rollout_fails_no_request_while_listening_sockets_stay_open() {
-    // Without a scanner, the run leaves out photos and says so.
+    // If no virus scanner is installed, the run skips photos and reports that it did.
     let ended = chaos(&["live", "upgrades", "--seconds", "6", "--no-latency-limits"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
     notices("upgrades", &[("closed-ports", "maintenance is invisible (P9)", "Refused")]).await;

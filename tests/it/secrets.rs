@@ -23,15 +23,15 @@ use uuid::Uuid;
 
 const ROLES: [&str; 7] =
     ["super_admin", "admin", "certifier", "reviewer", "officer", "auditor", "sms_gateway"];
-/// The officer whose secrets must not leak. The requests that search for them use other accounts.
+/// The officer whose secrets must not leak. The test searches for leaks while signed in as other accounts.
 const VICTIM: &str = "korban";
 const PASSWORD: &str = "kata-sandi-yang-rahasia";
 const DESK_PAGES: &str =
     " formulir sahkan laporan rekap akun akun/korban akun/wali sesi sms catatan transaksi perawatan profil";
-/// Routes that are not searched: they block, or return the whole state by design.
+/// Routes that are not checked for leaks, because they either block or return the whole state by design.
 const SKIPPED: [&str; 3] = ["/api/v1/events", "/api/v1/profile", "/api/v1/backup"];
 
-/// Pairs of a secret's name and one of its encodings.
+/// The secrets to search for, as (name, text) pairs. A secret has one pair for each of its encodings.
 #[derive(Default)]
 struct Secrets(Vec<(String, String)>);
 
@@ -95,8 +95,9 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
-    // No route returns the SMS key, so search the Raft log. There the key follows the tag byte (32) of its command. Try
-    // the bytes after each 32 as the key, until the derived secret equals the app's.
+    // No route returns the SMS key, so search the Raft log. In the log, the key follows its command's tag byte, which
+    // is 32. Try the bytes after each such byte as the key, until the secret derived from them equals the entry app's
+    // SMS secret.
     let numbers =
         [own["account"].as_u64().unwrap(), 0, own["expires_day"].as_u64().unwrap()].map(u64::to_be_bytes);
     let gives_secret = |key: &&[u8]| {
@@ -130,7 +131,8 @@ async fn add_second_factor(cluster: &Cluster, secrets: &mut Secrets) {
     secrets.bytes("a second factor", &bytes);
 }
 
-/// Every operation of the API description, with the listeners that serve it. Reads come first, and signing out last.
+/// Lists every operation in the API description, with the listeners that serve it. Read operations come first, and
+/// sign-out comes last.
 fn calls(description: &Value) -> Vec<(Method, String, Vec<String>)> {
     let (station, key, hash) = (stations().remove(0), Uuid::nil().to_string(), "0".repeat(64));
     let values =
@@ -216,7 +218,7 @@ async fn secrets_never_appear_in_responses_or_diagnostics() {
             let (base, tokens) = match listener.as_str() {
                 "officer" => (&node.officer, &tokens[..]),
                 "public" => (&node.public, &tokens[..1]),
-                // Send only GETs to the operator listener: its writes would break the cluster.
+                // Send only GETs to the operator listener, because its write operations would break the cluster.
                 "ops" => (&node.ops, &tokens[..usize::from(method == Method::GET)]),
                 other => panic!("{path} is at the unknown listener {other}"),
             };

@@ -29,7 +29,8 @@ async fn invariants_hold_for_a_dozen_seeds() {
 }
 
 /// These seeds found two bugs. First, proposals were retried with no pause while there was no leader. Second, a
-/// follower reported the time since its last contact with the leader without counting the wait for its own disk.
+/// follower left out the time spent waiting for its own disk when it reported how long ago it last heard from the
+/// leader.
 #[tokio::test]
 async fn regression_seeds_pass() {
     for seed in ["1", "10030"] {

@@ -1,5 +1,5 @@
-//! This build can open the data and backups that each release wrote (`tests/fixtures`). They are intact and give the
-//! recorded answers.
+//! This build can open the data and backups that each release wrote (`tests/fixtures`). The data is intact, and queries
+//! return the answers that were recorded with that release.
 
 use std::fs;
 use std::path::Path;
@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 /// Fields that depend on when an answer was given.
 const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
-/// Fields that need the photo files, which backups do not contain.
+/// Fields whose values come from the photo files. Backups do not contain those files.
 const PHOTO: [&str; 2] = ["media_type", "size"];
 
 #[tokio::test]
@@ -30,7 +30,7 @@ async fn data_and_backups_of_every_release_stay_readable() {
         let checked = rakit(["fsck", text(&data), "--json"]).await.expect_code(0).json();
         assert_eq!(checked["hash"], recorded["state_hash"], "{}: {checked}", release.version);
         let verified = rakit(["backup", "verify", text(&backup), "--json"]).await.expect_code(0).json();
-        // A later release may add keys, such as `photos`.
+        // Compare only the recorded keys: a later release may add others, such as `photos`.
         for (key, value) in recorded["backup"].as_object().unwrap() {
             assert_eq!(&verified[key], value, "{}: {key}", release.version);
         }
@@ -70,7 +70,7 @@ async fn answers_as(node: &Node, http: &reqwest::Client, recorded: &Value, but_f
     rakit(["verify", "results", &node.public]).await.expect_code(0);
 }
 
-/// Prepares a node of this release that uses the unpacked data. Its CA is in `folder/authority`.
+/// Prepares a node that runs the current build on the unpacked data. The node's CA is in `folder/authority`.
 pub(crate) async fn node_on(folder: &Path, recorded: &Value) -> Node {
     let (made, port) = (folder.join("made"), kit::ports::free(1).unwrap());
     let mut nodes = node::init(&path_of("rakit"), (&made, "rakit"), (1, port), &[]).await.unwrap();
@@ -87,7 +87,8 @@ pub(crate) async fn node_on(folder: &Path, recorded: &Value) -> Node {
     nodes.remove(0)
 }
 
-/// Starts this release on old data. It must give the same answers, serve the photos and accept writes.
+/// Starts the current build on an earlier release's data. It must give the recorded answers, serve the photos and
+/// accept writes.
 async fn went_on(folder: &Path, recorded: &Value) {
     let nodes = [node_on(folder, recorded).await];
     let (_processes, served) = (serve(&nodes).await, &nodes[0]);
@@ -128,7 +129,7 @@ async fn authorise(directory: &Path, cluster: &str) {
     run(&mut openssl).await.expect_code(0);
 }
 
-/// Restores an old backup with this release and checks that the answers are the same.
+/// Restores an earlier release's backup with the current build, and checks that the answers equal the recorded ones.
 async fn restored(backup: &Path, recorded: &Value) {
     let folder = tempfile::tempdir().unwrap();
     let (made, port) = (folder.path().join("made"), kit::ports::free(3).unwrap().to_string());

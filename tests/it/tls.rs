@@ -1,4 +1,4 @@
-//! Officers connect only over TLS. Peers need a certificate of this cluster for their own id.
+//! Officers connect only over TLS. A peer needs a certificate that this cluster's CA issued for the peer's own node ID.
 
 use std::path::{Path, PathBuf};
 

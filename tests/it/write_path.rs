@@ -36,7 +36,7 @@ async fn form_is_stored_once_and_a_correction_adds_a_revision() {
     assert!(receipt["index"].as_u64().unwrap() > 0 && receipt["term"].as_u64().unwrap() > 0, "{receipt}");
     assert_eq!(receipt["digest"].as_str().unwrap().len(), 64, "{receipt}");
 
-    // The same key gets the identical answer on every node, marked as a replay.
+    // A retry with the same idempotency key gets the identical answer on every node, marked as a replay.
     for node in cluster.nodes() {
         let again = send(officer.at(&node.officer).put_request(station, 0, key, &first)).await.unwrap();
         let again = again.expect_status(201);
@@ -44,14 +44,14 @@ async fn form_is_stored_once_and_a_correction_adds_a_revision() {
         assert_eq!(again.json()["receipt"]["index"], receipt["index"]);
         assert_eq!(again.json()["receipt"]["digest"], receipt["digest"]);
     }
-    // The same key with another form is a mistake of the client.
+    // Reusing the idempotency key for a different form is a client error.
     let other = form::body(&form::of_votes([101, 60, 40], 5));
     send(officer.put_request(station, 0, key, &other))
         .await
         .unwrap()
         .expect_problem(422, "idempotency-mismatch");
 
-    // Reporting the station again as new is refused, and the answer describes the stored form.
+    // A second attempt to create the station's form is refused, and the answer describes the stored form.
     let stale = officer.put(station, 0, &other).await;
     stale.expect_problem(412, "stale-revision");
     assert_eq!(stale.json()["current_revision"], 1);
@@ -126,7 +126,7 @@ async fn officer_cannot_write_outside_the_assigned_region() {
     officer.put("3101011001007", 0, &body).await.expect_status(201);
     officer.put("3201011001007", 0, &body).await.expect_problem(403, "forbidden");
 
-    // Officers must fill in every part; importers may omit parts.
+    // Officers must fill in every section of a form; importers may omit sections.
     let mut partial = form::of_votes([10, 20, 30], 1);
     partial["ballots"] = Value::Null;
     admin.put("3201011001008", 0, &form::body(&partial)).await.expect_status(201);

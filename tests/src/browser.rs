@@ -1,7 +1,7 @@
 //! Runs the Node.js scripts of `tests/browser`, which drive a real browser against a real cluster.
 //!
-//! Invariant: a script asks this module to kill or start a node with one JSON line and gets one line back. For
-//! everything else it uses the listeners, like a user. Its measurements are printed, never asserted.
+//! Invariant: to kill or start a node, a script sends this module one JSON line and gets one line back. For everything
+//! else the script uses the nodes' listeners, like a user. A script's measurements are printed, never asserted.
 
 use std::path::PathBuf;
 use std::process::Stdio;

@@ -86,8 +86,8 @@ pub async fn send(request: RequestBuilder) -> Result<Answer, String> {
     Ok(Answer { status, headers, text })
 }
 
-/// Sends a write, and repeats it with the same key while the node answers `overloaded`, as the API requires of clients.
-/// One slow disk flush causes that answer.
+/// Sends a write, and repeats it with the same idempotency key while the node answers `overloaded`, as the API requires
+/// of clients. A single slow disk flush is enough to cause that answer.
 async fn send_write(request: RequestBuilder) -> Answer {
     wait::until("a node that accepts writes", async || {
         let answer = send(request.try_clone().expect("a body in memory")).await.expect("an answer");
@@ -165,7 +165,7 @@ impl Officer {
         send_write(self.request(Method::POST, path).header("Idempotency-Key", key).json(body)).await
     }
 
-    /// `PUT /tallies`: revision 0 is the first report, any other a correction.
+    /// Builds a `PUT /tallies` request. With `revision` 0 it is a first report; otherwise it corrects that revision.
     pub fn put_request(&self, station: &str, revision: u64, key: Uuid, body: &Value) -> RequestBuilder {
         let request = self
             .request(Method::PUT, &format!("/api/v1/tallies/{CONTEST}/{station}"))
@@ -188,8 +188,8 @@ impl Officer {
         self.put(station, 0, &form::body(&form::of_votes(votes, invalid))).await.expect_status(201).index()
     }
 
-    /// Posts to a workflow endpoint such as `reviews` or `holds` for the first revision of a form, with a fresh
-    /// idempotency key.
+    /// Posts to a workflow endpoint such as `reviews` or `holds`. The request targets revision 1 of the station's form
+    /// and has a fresh idempotency key.
     pub async fn step(&self, station: &str, step: &str, body: &Value) -> Answer {
         let request = self.request(Method::POST, &format!("/api/v1/tallies/{CONTEST}/{station}/{step}"));
         let request = request.header("Idempotency-Key", Uuid::new_v4().to_string());

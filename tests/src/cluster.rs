@@ -17,7 +17,8 @@ use crate::client::{self, Answer, Officer};
 use crate::program::{command, path_of, write_file};
 use crate::{process, wait};
 
-/// A running cluster, at the newest feature level unless a constructor names one. Field order is drop order.
+/// A running cluster. It uses the newest feature level unless the constructor is given another level. The fields are
+/// declared in the order in which they must be dropped.
 pub struct Cluster {
     /// Each node's current or last process.
     processes: Vec<Process>,
@@ -122,7 +123,8 @@ impl Cluster {
 
     /// Waits until the first account exists and every node knows a leader.
     async fn founded(&mut self) {
-        // The first node removes this file once the cluster is founded. Polling a sign-in would add to the audit log.
+        // The first node removes this file once the cluster is founded. Poll the file, because repeated sign-in
+        // attempts would add entries to the audit log.
         let plan = self.nodes[0].dir.join("data/founding.json");
         for node in 0..self.nodes.len() {
             wait::until(&format!("a leader at node {node}"), async || {
@@ -163,7 +165,7 @@ impl Cluster {
         &self.http
     }
 
-    /// The first account, logged in at a node.
+    /// Logs in at a node with the cluster's first account, the admin.
     pub async fn admin(&self, node: usize) -> Officer {
         Officer::login(&self.http, &self.nodes()[node].officer, ADMIN, PASSWORD).await
     }
@@ -279,7 +281,7 @@ impl Cluster {
         .await;
     }
 
-    /// Waits until all nodes have signed the checkpoint and the totals of a transparency log with `entries` entries.
+    /// Waits until the transparency log has `entries` entries and all nodes have signed its checkpoint and its totals.
     /// The log's files then stay the same until the next form arrives.
     pub async fn signed_by_all(&self, entries: usize) {
         for node in 0..self.nodes.len() {
@@ -290,7 +292,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until a node writes its log to segments.
+    /// Waits until a node stores its Raft log in segment files.
     pub async fn uses_segments(&self, node: usize) {
         let first = self.nodes()[node].dir.join("data/segments/log-0000000001");
         wait::until(&format!("a segment at node {node}"), async || first.exists().then_some(())).await;

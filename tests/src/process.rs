@@ -7,7 +7,7 @@ use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 
 use crate::wait;
 
-/// Sends a signal; a process that is gone already is fine.
+/// Sends a signal. It is not an error if the process has already exited.
 pub fn signal(pid: i32, signal: Signal) {
     let sent = Pid::from_raw(pid).map(|known| kill_process(known, signal));
     assert!(!matches!(sent, Some(Err(Errno::PERM))), "process {pid} is not ours to signal");

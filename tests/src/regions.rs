@@ -53,13 +53,13 @@ fn read(text: &str, regions: &mut Vec<ShippedRegion>) {
     }
 }
 
-/// A miniature nation: every province and regency, each regency with its first district and that district's first
-/// village.
+/// A miniature nation with every province and regency. Each regency keeps only its first district, and that district
+/// keeps only its first village.
 pub fn in_little() -> Vec<ShippedRegion> {
     let mut last = String::new();
     let mut kept = Vec::new();
     for region in shipped() {
-        // Keep only the first district of a regency and its first village.
+        // Keep only each regency's first district, and only that district's first village.
         let above = match region.code.len() {
             6 => 4,
             10 => 6,

@@ -15,9 +15,9 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
     poll(patience, ask).await.unwrap_or_else(|| panic!("waited {} s in vain for: {what}", patience.as_secs()))
 }
 
-/// Waits until the signed note at `url` has `signers` signatures. If `entries` is given, the note's log size must equal
-/// it. Waiting only for a quorum is not enough: until the last node has announced its key, the note can disappear
-/// again.
+/// Waits until the signed note at `url` has `signers` signatures. If `entries` is given, the note must also state that
+/// log size. Waiting only for a quorum of signatures is not enough: until the last node has announced its key, the note
+/// can disappear again.
 pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
     until(&format!("all signatures in {url}"), async || {
         let note = http.get(url).send().await.ok()?.text().await.ok()?;

@@ -11,7 +11,7 @@ use crate::dto::contests;
 
 /// The data printed on the ballot for an option.
 pub trait BallotOption {
-    /// The option's number within its party, or on the whole ballot.
+    /// The option's number. A party's candidates are numbered within the party, other options across the whole ballot.
     fn order(&self) -> u32;
     fn name(&self) -> &str;
     fn party(&self) -> Option<&str>;
@@ -50,7 +50,7 @@ pub struct Choice<'a, O> {
     pub option: &'a O,
     /// The index in the contest's options.
     pub position: usize,
-    /// The option's own number, or the party's number and the candidate's.
+    /// `(party number, Some(candidate number))` for a party's candidate, otherwise `(option number, None)`.
     number: (u32, Option<u32>),
 }
 

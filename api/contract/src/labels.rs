@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use tally::contest::{ContestOption, same_name};
 use utoipa::ToSchema;
 
-/// The parties of 2024: the short name that the press uses, a colour close to the logo's, and alternative names.
+/// The parties of the 2024 election. Each entry has the short name that the press uses, a colour close to that of the
+/// party's logo, and alternative names.
 const PARTIES: [(&str, &str, &[&str]); 24] = [
     ("PKB", "#0B8457", &["Kebangkitan Bangsa"]),
     ("Gerindra", "#B08A5A", &["Gerakan Indonesia Raya"]),
@@ -36,7 +37,8 @@ const PARTIES: [(&str, &str, &[&str]); 24] = [
     ("SIRA", "#4A90A4", &["Soliditas Independen Rakyat Aceh"]),
     ("Ummat", "#4A4A4A", &[]),
 ];
-/// Default colours by ballot number, for contestants without their own. The first three are KPU's neutral colours.
+/// Default colours by ballot number, for contestants that have no colour of their own. The first three are KPU's
+/// neutral colours.
 const COLORS: [&str; 12] = [
     "#8CB9BD", "#C7B7A3", "#B67352", "#A3B18A", "#B8A1C9", "#D4B483", "#5B7FA6", "#C98B9B", "#5F8F7B",
     "#8A7B9E", "#9A9A5A", "#7D8B94",
@@ -46,18 +48,19 @@ const SEPARATORS: [&str; 7] = [" - ", " \u{2013} ", " \u{2014} ", " / ", " & ", 
 /// Titles and ranks that are written without a dot.
 const TITLES: &str = "akbp brigjen dr dra drs haji hajjah hj ir irjen jenderal kapten kh kolonel kombes komjen laksamana letjen letkol \
     letnan marsekal mayjen mayor pol polisi prof purn tni";
-/// Name prefixes that many people share. A short name includes the word after them.
+/// Words that begin many people's names. A short name that starts with one of them also includes the next word.
 const COMMON_PREFIXES: &str =
     "abdul andi i ida la mochamad mohamad mohammad muhamad muhammad ni ode siti sri teuku";
 
 /// How pages show an option.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct OptionLabel {
-    /// Its key in `votes`.
+    /// The option's ID, which is its key in a form's `votes`.
     pub id: String,
-    /// A party's acronym, the first names of a candidate and running mate, or a name without titles.
+    /// For a party, its acronym. For a candidate with a running mate, both first names. For a single candidate, the
+    /// name without titles (unchanged on a party list).
     pub short_name: String,
-    /// `#RRGGBB`. A candidate on a list has the colour of the party.
+    /// The colour as `#RRGGBB`. A candidate on a party list has the party's colour.
     pub color: String,
 }
 
@@ -137,8 +140,8 @@ fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
 }
 
-/// The words of a name without titles. Academic degrees follow the first comma. Other titles and initials have a dot or
-/// brackets, or are in `TITLES`.
+/// Returns the words of a name, without its titles. Everything after the first comma is dropped as academic degrees. A
+/// word is also dropped as a title or initial if it has a dot or brackets, or is in `TITLES`.
 fn without_titles(person: &str) -> impl Iterator<Item = &str> {
     let words = person.split(',').next().unwrap_or_default().split_whitespace();
     words.filter(|word| !word.contains(['.', '(', ')']) && !is_among(TITLES, word))

@@ -6,7 +6,8 @@ use tally::account::Role;
 pub const JSON_BYTES_MAX: usize = 64 * 1024;
 /// Largest body of a batch or of master data, in bytes.
 pub const BULK_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Largest body of a complaint or a reply, in bytes. Fits the longest text fully escaped, plus the other fields.
+/// Largest request body for a complaint or a reply, in bytes. It fits the longest allowed text with every character
+/// escaped, plus the other fields.
 pub const COMPLAINT_BODY_BYTES_MAX: usize = 8 * 1024;
 /// Longest time a body may take to arrive, in milliseconds.
 pub const BODY_MS_MAX: u64 = 20_000;
@@ -19,16 +20,17 @@ pub const PROFILE_S_MAX: u64 = 30;
 pub const LIST_MAX: usize = 1_000;
 /// Default number of entries in one page of a list.
 pub const LIST_DEFAULT: usize = 100;
-/// Maximum concurrent reads that wait for the cluster (linearizable, or with `min_index`). The public and officer
-/// listeners each have this limit.
+/// Maximum number of concurrent reads that wait for the cluster (linearizable, or with `min_index`). The limit applies
+/// separately to the public and officer listeners.
 pub const WAITING_READS_MAX: usize = 256;
 /// Maximum waiting reads per address on the public listener.
 pub const WAITING_READS_PER_ADDRESS_MAX: u32 = 64;
-/// Maximum concurrent change feed requests, public and officer together. Most are long polls.
+/// Maximum number of concurrent change feed requests, on the public and officer listeners together. Most are long
+/// polls.
 pub const FEEDS_MAX: usize = 1_024;
 /// Maximum concurrent change feed requests per address.
 pub const FEEDS_PER_ADDRESS_MAX: u32 = 128;
-/// Maximum change feed pages read concurrently. Each takes milliseconds of CPU.
+/// Maximum number of change feed pages that are being read at once. Each read takes milliseconds of CPU.
 pub const FEED_READERS_MAX: usize = 2;
 /// The poll interval suggested to clients at low load, in milliseconds.
 pub const NEXT_POLL_MS: u32 = 15_000;
@@ -37,25 +39,28 @@ pub const SEARCH_LETTERS_MAX: usize = 100;
 /// Longest search query, in UTF-8 bytes.
 pub const SEARCH_BYTES_MAX: usize = SEARCH_LETTERS_MAX * 4;
 pub const SEARCH_DEFAULT: usize = 20;
-/// Maximum queued and running searches, public and officer together. Each takes milliseconds of CPU.
+/// Maximum number of queued and running searches, on the public and officer listeners together. Each takes milliseconds
+/// of CPU.
 pub const SEARCHES_MAX: usize = 64;
 /// Maximum queued and running searches per address.
 pub const SEARCHES_PER_ADDRESS_MAX: u32 = 16;
 /// Maximum running searches.
 pub const SEARCHERS_MAX: usize = 4;
-/// Maximum queued and running station scans. Each reads thousands of RocksDB rows.
+/// Maximum number of station scans that are queued or running. Each scan reads thousands of RocksDB rows.
 pub const WALKS_MAX: usize = 64;
 /// Maximum queued and running station scans per address.
 pub const WALKS_PER_ADDRESS_MAX: u32 = 16;
 /// Maximum running station scans.
 pub const WALKERS_MAX: usize = 2;
-/// Maximum queued and running reads of transparency log tiles and proofs. Each reads hundreds of RocksDB rows.
+/// Maximum number of queued or running requests for the transparency log's tiles and proofs. Each request reads
+/// hundreds of RocksDB rows.
 pub const PROOFS_MAX: usize = 512;
-/// Maximum queued and running reads of tiles and proofs per address. Many phones share their carrier's address.
+/// Maximum number of tile and proof requests that one address can have queued or running. Many phones share their
+/// carrier's address.
 pub const PROOFS_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum running reads of tiles and proofs.
 pub const PROVERS_MAX: usize = 2;
-/// Maximum open event streams (SSE), public and officer together.
+/// Maximum number of open event streams (SSE), on the public and officer listeners together.
 pub const EVENTS_MAX: usize = 2_048;
 /// Maximum event streams per address. Thousands of phones may share one address.
 pub const EVENTS_PER_ADDRESS_MAX: u32 = 256;
@@ -63,16 +68,17 @@ pub const EVENTS_PER_ADDRESS_MAX: u32 = 256;
 pub const EVENTS_MS_MAX: u64 = 60 * 60 * 1_000;
 /// Interval of keep-alive comments on a quiet event stream, in milliseconds.
 pub const EVENTS_QUIET_MS: u64 = 15_000;
-/// Maximum public requests in flight per address, counted until the response is read. Excludes cached pages and event
-/// streams.
+/// Maximum number of public requests in flight per address. A request counts until the client has read the response.
+/// Cached pages and event streams do not count.
 pub const READS_PER_ADDRESS_MAX: u32 = 256;
 /// Maximum sign-ins queued behind the running password check.
 pub const SIGN_IN_QUEUE_MAX: usize = 16;
 /// Longest password, in bytes.
 pub const PASSWORD_BYTES_MAX: usize = 1_024;
-/// Largest part of a backup object in one response, in bytes. Both sides hold it in memory.
+/// Maximum number of bytes of a backup object in one response. Both server and client hold these bytes in memory.
 pub const BACKUP_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum staleness of a node's session data, in milliseconds. All nodes refuse an ended session within this time.
+/// Maximum staleness of a node's session data, in milliseconds. At most this long after a session ends, all nodes
+/// refuse it.
 pub const SESSION_AGE_MS_MAX: i64 = 1_000;
 /// Maximum concurrent writes that record a session's last use.
 pub const TOUCHES_MAX: usize = 64;
@@ -80,23 +86,24 @@ pub const TOUCHES_MAX: usize = 64;
 pub const UPLOAD_BYTES_MAX: u64 = 10 * 1024 * 1024;
 /// Maximum uploads that are scanned, decoded or stored at once. Others wait in their temporary files.
 pub const UPLOADS_PROCESSED_MAX: usize = 64;
-/// Maximum bytes in the temporary files of all uploads, so that they cannot fill the disk of the Raft log.
+/// Maximum total size of all uploads' temporary files, in bytes. It keeps uploads from filling the disk that holds the
+/// Raft log.
 pub const UPLOADS_BYTES_MAX: u32 = 1024 * 1024 * 1024;
 /// Maximum concurrent uploads per account, so that one account cannot take all slots.
 pub const UPLOADS_PER_ACCOUNT_MAX: usize = 16;
 /// The window over which an upload's minimum rate is checked, in milliseconds.
 pub const UPLOAD_PACE_MS: u64 = 30_000;
-/// Minimum bytes per window: 1 KiB a second.
+/// Minimum number of bytes that an upload must deliver in each `UPLOAD_PACE_MS` window. This equals 1 KiB a second.
 pub const UPLOAD_PACE_BYTES: u64 = 30 * 1024;
-/// Maximum concurrent public downloads: attachments, exports and long change feed pages. A feed page is held in memory
-/// whole, the others one chunk at a time.
+/// Maximum number of concurrent public downloads: attachments, exports and long pages of the change feed. A whole feed
+/// page is held in memory; attachments and exports are streamed in chunks.
 pub const DOWNLOADS_PUBLIC_MAX: usize = 256;
 /// Maximum concurrent public downloads per address.
 pub const DOWNLOADS_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum concurrent downloads on the officer listener. There is no per-address limit: users are signed in, and a
 /// whole office shares one address.
 pub const DOWNLOADS_OFFICER_MAX: usize = 64;
-/// Maximum exports being generated for one address: a quarter of the limit for all addresses.
+/// Maximum number of exports generated at once for one address. This is a quarter of the overall limit.
 pub const EXPORTS_PER_ADDRESS_MAX: usize = 4;
 /// Timeout for downloading an attachment, in milliseconds.
 pub const DOWNLOAD_MS_MAX: u64 = 5 * 60 * 1_000;
@@ -104,7 +111,7 @@ pub const DOWNLOAD_MS_MAX: u64 = 5 * 60 * 1_000;
 pub const DESK_FILES_MAX: usize = 4;
 /// Chunk size of a download, in bytes.
 pub const DOWNLOAD_PART_BYTES: usize = 64 * 1024;
-/// Failed sign-ins allowed per account and address. Further attempts must wait.
+/// Number of failed sign-ins allowed for one account from one address. Further attempts must wait.
 pub const FAILURES_PER_ACCOUNT_MAX: u32 = 5;
 /// Failed sign-ins allowed per address. Further attempts must wait.
 pub const FAILURES_PER_ADDRESS_MAX: u32 = 100;
@@ -116,8 +123,8 @@ pub const PASSWORDS_PER_CALL_MAX: usize = 100;
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// A role's session lifetime and idle timeout, in milliseconds. An officer's phone may be offline for days, and the
-/// recapitulation takes 35 days. Roles that can change accounts must sign in daily.
+/// Returns a role's session lifetime and idle timeout, in milliseconds. The values allow for an officer's phone being
+/// offline for days, and for the 35 days of the recapitulation. Roles that can change accounts must sign in daily.
 pub const fn session_ms(role: Role) -> (u64, u64) {
     match role {
         Role::Officer => (35 * DAY_MS, 5 * DAY_MS),
@@ -126,8 +133,8 @@ pub const fn session_ms(role: Role) -> (u64, u64) {
     }
 }
 
-/// Limits per client address and ten-minute window. They are configurable, because a mobile carrier may put thousands
-/// of phones behind one address.
+/// Limits that apply to each client address within a ten-minute window. They are configurable, because a mobile carrier
+/// may put thousands of phones behind one address.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct AddressLimits {
     /// Failed sign-ins for one account.

@@ -20,7 +20,7 @@ use crate::routes::{
 
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
-/// The document of all three listeners. Each operation has its listeners as tags.
+/// Builds one OpenAPI document for all three listeners. Each operation is tagged with the listeners that serve it.
 pub fn description() -> OpenApi {
     let (mut paths, mut schemas) = (Paths::new(), Schemas::new());
     for route in Operation::all().map(Operation::route) {
@@ -120,7 +120,8 @@ fn security(route: &Route) -> Option<Vec<SecurityRequirement>> {
     Some([SecurityRequirement::new(scheme, Vec::<String>::new())].into_iter().chain(anonymous).collect())
 }
 
-/// A sentence about the credential that each listener requires. OpenAPI's own fields cannot express that.
+/// Builds a sentence that states which credential each listener requires. OpenAPI's own fields cannot express
+/// per-listener credentials.
 fn access(route: &Route) -> String {
     let at_each = route.listeners.iter().map(|(listener, access)| {
         let needs = match access {

@@ -34,7 +34,7 @@ pub const fn count_kind(kind: CountKind) -> &'static str {
     }
 }
 
-/// Converts the API name of a kind of count to KPU's term. `None` and unknown names give `Reguler`.
+/// Returns KPU's term for the kind of count that the API calls `name`. `None` and unknown names give `Reguler`.
 pub fn count_kind_label(name: Option<&str>) -> &'static str {
     count_kind(name.and_then(CountKind::parse).unwrap_or_default())
 }

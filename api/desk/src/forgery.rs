@@ -1,6 +1,6 @@
 //! Protects HTML forms against cross-site request forgery (CSRF).
 //!
-//! A form is accepted only if it returns the CSRF token from its page and the browser does not report a cross-site
+//! A submitted form is accepted only if it includes its page's CSRF token and the browser does not report a cross-site
 //! origin.
 
 use axum::response::Response;

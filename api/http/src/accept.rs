@@ -37,14 +37,15 @@ pub struct HttpStream {
     pub peer: http::Extensions,
 }
 
-/// Marks a connection over TLS in [`HttpStream::peer`].
+/// A marker in [`HttpStream::peer`] that shows that the connection uses TLS.
 #[derive(Clone, Copy, Debug)]
 pub struct TlsMarker;
 
 /// Sets up a connection before HTTP starts, for example with a TLS handshake.
 pub trait Accept: Send + Sync + 'static {
-    /// Whether setup is an expensive handshake that the client starts. If so, the server waits for the client's first
-    /// byte and for one of [`super::Limits::handshakes_max`] slots before it calls [`Self::accept`].
+    /// Whether connection setup is an expensive handshake that the client starts. If so, the server waits for the
+    /// client's first byte and then for a handshake slot before it calls [`Self::accept`].
+    /// [`super::Limits::handshakes_max`] sets the number of slots.
     fn has_handshake(&self) -> bool {
         true
     }

@@ -1,6 +1,7 @@
 //! Body wrappers: a deadline for request bodies, and progress tracking for response bodies.
 //!
-//! Reading a request body completes or fails by a deadline that starts when the request head arrives.
+//! Reading a request body fails if it does not finish within a timeout. The timeout starts when the request head
+//! arrives.
 
 use std::io;
 use std::pin::Pin;
@@ -29,11 +30,12 @@ pub(super) struct DiscardLimit {
 }
 
 impl DiscardLimit {
-    /// Enough for a form body that arrives in a later packet than the request head. For a larger body, reconnecting is
-    /// cheaper than discarding.
+    /// The HTTP/1 limit. It is enough to discard a form body that arrives in a later packet than the request head. For
+    /// a larger body, reconnecting is cheaper than discarding.
     pub(super) const HTTP1: Self = Self { bytes_max: 64 * 1024, time_max: Duration::from_millis(50) };
-    /// The byte limit is four times the size of the largest attachment. Some clients read the response only after
-    /// sending the whole body. If it were not discarded, they would report a stream reset.
+    /// The HTTP/2 limit; `bytes_max` is four times the maximum attachment size. Some clients read the response only
+    /// after sending the whole body. Unless the server reads and discards that body, these clients report a stream
+    /// reset.
     pub(super) const HTTP2: Self = Self { bytes_max: 64 * 1024 * 1024, time_max: Duration::from_secs(10) };
 }
 
@@ -64,7 +66,7 @@ impl RequestBody {
         }
     }
 
-    /// Returns a handle that receives the rest of the body when the service drops it.
+    /// Returns a handle that receives the unread part of the body when the service drops this `RequestBody`.
     pub(super) fn unread(&mut self) -> UnreadBody {
         let (sender, receiver) = oneshot::channel();
         self.unread = Some(sender);

@@ -30,7 +30,8 @@ pub(super) fn is_plain(header: &httparse::Header<'_>) -> bool {
     !OTHERS.iter().any(|name| header.name.eq_ignore_ascii_case(name))
 }
 
-/// The `If-Match` headers of a GET or HEAD request. Write handlers interpret the header themselves.
+/// The `If-Match` headers of a GET or HEAD request. For other methods, the request handler interprets `If-Match`
+/// itself.
 pub(super) struct IfMatch(Vec<HeaderValue>);
 
 impl IfMatch {

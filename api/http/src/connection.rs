@@ -110,7 +110,7 @@ async fn establish<S>(
             if peeked == 0 {
                 return None;
             }
-            // A proxy carries many clients, so it has no per-address limit.
+            // A proxy forwards connections from many clients, so the per-address limit does not apply to it.
             let address = Some(client.ip()).filter(|address| !shared.proxies.contains(*address));
             Some(timeout(limit, handshakes.enter(address)).await.ok()??)
         }
@@ -226,7 +226,7 @@ struct Requests<S> {
     /// The client address of the connection, before `X-Forwarded-For` is applied.
     client: IpAddr,
     activity: Arc<Activity>,
-    /// HTTP/1 only: once true, responses carry `Connection: close`.
+    /// The shutdown signal; `None` on HTTP/2. Once it is true, responses carry `Connection: close`.
     closing: Option<watch::Receiver<bool>>,
 }
 
@@ -285,7 +285,8 @@ where
                 let is_read = match unread.map(|unread| unread.discard(DiscardLimit::HTTP1)) {
                     None => true,
                     Some(discard) if !expects_continue => discard.await,
-                    // Poll only once: waiting for the body would make hyper request it with `100 Continue`.
+                    // The client expects `100 Continue`. Poll only once, because waiting for the body would make hyper
+                    // send `100 Continue` and so request the body.
                     Some(discard) => discard.now_or_never() == Some(true),
                 };
                 // hyper closes the connection if the request body is unread. Without `Connection: close`, the client
@@ -327,7 +328,8 @@ fn timed_out() -> Response<Full<Bytes>> {
     response
 }
 
-/// Builds a problem response outside the router from its JSON fields, with a new request ID.
+/// Builds a problem response from the given JSON `fields` and a new request ID. Used for errors that occur outside the
+/// router.
 fn problem(status: StatusCode, fields: &str) -> Response<Full<Bytes>> {
     let id = uuid::Uuid::now_v7().to_string();
     let mut response = Response::new(Full::new(Bytes::from(format!(r#"{{{fields},"instance":"{id}"}}"#))));

@@ -1,7 +1,7 @@
-//! Limits concurrent TLS handshakes, which cost the server far more than the client.
+//! Limits concurrent TLS handshakes, which cost the server far more than they cost the client.
 //!
 //! A client first queues for a per-address slot and only then for a global slot, so one address cannot fill the global
-//! queue. The per-address table has a fixed size; colliding addresses share an entry.
+//! queue. The per-address slots are in a fixed-size hash table; addresses whose hashes collide share an entry.
 
 use std::hash::RandomState;
 use std::net::IpAddr;
@@ -12,7 +12,7 @@ use super::per_address::cell_of;
 
 /// Number of per-address semaphores (40 KiB).
 const CELLS: usize = 1 << 10;
-/// Lower bound of the per-address limit on concurrent handshakes.
+/// Each address may run at least this many concurrent handshakes.
 const SHARE_MIN: usize = 8;
 
 /// The global and per-address handshake slots of a listener.
@@ -22,7 +22,7 @@ pub(super) struct Handshakes {
     by_address: Box<[Semaphore]>,
 }
 
-/// The global permit and, except for proxies, the per-address permit.
+/// The permits that one handshake holds: a global permit and a per-address permit. A proxy needs no per-address permit.
 pub(super) type Handshake<'a> = (SemaphorePermit<'a>, Option<SemaphorePermit<'a>>);
 
 impl Handshakes {

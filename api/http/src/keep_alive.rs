@@ -34,14 +34,15 @@ pub(super) const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const EVENTS_MAX: usize = 32;
 /// The loop yields to other tasks after this many reads and responses. Checked after each batch of events.
 const WORK_MAX: u64 = 256;
-/// Maximum number of turns (one read and its responses) that a connection gets at shutdown.
+/// At shutdown, the loop gives each connection at most this many more turns. A turn reads the socket once and answers
+/// the requests that it read.
 const LAST_TURNS_MAX: usize = 16;
 
 /// A socket that a task has lent to the loop, with the channel that returns it.
 struct KeepAliveSocket {
     socket: TcpStream,
     return_channel: oneshot::Sender<(TcpStream, PendingIo)>,
-    /// Whether it had input since the last idle check.
+    /// Whether the socket has received input since the last idle check.
     active: bool,
 }
 
@@ -150,8 +151,8 @@ impl KeepAliveLoop {
         let connections =
             std::mem::take(&mut table.connections).into_iter().map(|(_, connection)| connection);
         let arriving = std::iter::from_fn(|| arrivals.try_recv().ok());
-        // Answer the requests that have already arrived. Otherwise a task could notice the shutdown first and close its
-        // connection without reading them.
+        // Answer the requests that have already arrived. Otherwise a connection's task could notice the shutdown first
+        // and close the connection with requests still unread.
         for connection in connections.chain(arriving) {
             let mut turns = (0..LAST_TURNS_MAX).map(|_| table.runner.run(&connection.socket));
             match turns.find(|turn| !matches!(turn, Turn::More)).unwrap_or(Turn::Done) {
@@ -199,7 +200,7 @@ impl ConnectionTable {
         self.runner.work = 0;
         while self.runner.work < WORK_MAX {
             let mut events_buffer = [const { MaybeUninit::uninit() }; EVENTS_MAX];
-            // A zero timeout cannot fail with `EINTR`.
+            // With a zero timeout, `epoll::wait` cannot fail with `EINTR`.
             let (events, _) = epoll::wait(epoll, &mut events_buffer, Some(&zero_timeout))?;
             if events.is_empty() {
                 return Ok(MoreEvents::None);

@@ -18,7 +18,8 @@ pub struct Limits {
     pub header_timeout: Duration,
     /// How long a connection may have no request in flight. Checked periodically, so the close can come later.
     pub idle_timeout: Duration,
-    /// Timeout from the request head to the response head. Must exceed the longest long poll, 30 s on `/changes`.
+    /// Timeout from receiving the request head until the response head is ready. It must exceed 30 s, the maximum
+    /// duration of a long poll on `/changes`.
     pub request_timeout: Duration,
     /// Timeout from the request head to the last byte of the request body.
     pub body_timeout: Duration,
@@ -93,7 +94,8 @@ impl Limits {
         }
     }
 
-    /// Defaults for officers: fewer connections and more time for bodies (a 4 MiB batch on a slow link).
+    /// Defaults for the officer listener. It allows fewer connections than the public listener, and more time for a
+    /// request body: enough for a 4 MiB batch on a slow link.
     pub const fn officer() -> Self {
         Self {
             connections_max: 4_096,
@@ -106,7 +108,7 @@ impl Limits {
         }
     }
 
-    /// Defaults for operators: a few clients that may upload master data.
+    /// Defaults for the ops listener, which serves a few operators who may upload master data.
     pub const fn ops() -> Self {
         Self {
             connections_max: 64,
@@ -121,5 +123,6 @@ impl Limits {
 /// Longest time an upload may take to arrive, in milliseconds.
 pub const UPLOAD_MS_MAX: u64 = 120_000;
 
-/// Timeout in milliseconds. It applies separately to an upload's wait for a decoder thread and to the decoding itself.
+/// Timeout in milliseconds for one stage of processing an upload. It applies separately to the wait for a processing
+/// permit, the wait for a decoder thread, and the decoding.
 pub const UPLOAD_TURN_MS_MAX: u64 = 60_000;

@@ -15,7 +15,7 @@ use std::sync::{Arc, LazyLock};
 use bytes::Bytes;
 use rustix::fs::{FallocateFlags, MemfdFlags};
 
-/// Below this size, copying is cheaper than the extra system call.
+/// Smaller bodies are not stored in the memfd, because copying them is cheaper than the extra `sendfile` call.
 const LENGTH_MIN: usize = 8 * 1024;
 /// Extents are page-aligned, so that punching a hole frees all their memory.
 const PAGE_BYTES: usize = 4 * 1024;

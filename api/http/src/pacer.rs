@@ -1,8 +1,8 @@
 //! Limits the CPU time that anonymous clients can use, by delaying their responses.
 //!
 //! Responses wait in one shared queue. Invariant: each address has at most one response in that queue. A flood from one
-//! address therefore delays other clients by only one response. The per-address table has a fixed size; colliding
-//! addresses share an entry.
+//! address therefore puts only one response ahead of other clients. Addresses are tracked in a fixed-size hash table;
+//! addresses whose hashes collide share an entry.
 
 use std::hash::RandomState;
 use std::net::IpAddr;
@@ -14,19 +14,20 @@ use tokio::time::Instant;
 use crate::per_address::cell_of;
 
 const CELLS: usize = 1 << 10;
-/// Each response delays the next by `RESPONSE_COST`, plus `BYTE_COST_NS` per byte. That allows 2,000 responses or 50 MB
-/// a second. Either rate takes about a tenth of a core, with TLS.
+/// Each response delays the next response by `RESPONSE_COST`, plus `BYTE_COST_NS` per byte. This limits the rate to
+/// 2,000 responses or 50 MB per second. With TLS, either rate uses about a tenth of a CPU core.
 const RESPONSE_COST: Duration = Duration::from_micros(500);
 const BYTE_COST_NS: u64 = 20;
-/// Burst allowance, so that the files of one page are not delayed.
+/// Responses wait only when the accumulated delay exceeds this burst allowance, so the files of one web page load
+/// without delay.
 const BURST: Duration = Duration::from_millis(50);
 
 /// The queue of one listener.
 pub struct Pacer {
     secret: RandomState,
     by_address: Box<[Mutex<()>]>,
-    /// The instant at which the delay caused by earlier responses ends. The tasks waiting for this lock form the shared
-    /// queue.
+    /// Each response adds a delay; this is the instant at which the accumulated delay ends. The tasks that wait for
+    /// this lock are the listener's shared queue of responses.
     paid_until: Mutex<Instant>,
 }
 
@@ -42,7 +43,8 @@ impl Pacer {
     pub async fn wait(&self, address: IpAddr, bytes: u64) {
         let Some(queue) = self.by_address.get(cell_of(&self.secret, CELLS, address)) else { return };
         let _turn = queue.lock().await;
-        // The cost is charged after the wait, so that cancelled requests do not delay other clients.
+        // Add this response's cost to `paid_until` only after the wait, so that a cancelled request does not delay
+        // other clients.
         let mut paid_until = self.paid_until.lock().await;
         let debt = paid_until.duration_since(Instant::now());
         if let Some(delay) = debt.checked_sub(BURST) {

@@ -4,8 +4,8 @@
 
 use std::io::Write as _;
 
-/// The gzip level for large files and uncached responses. At level 1, zlib-rs uses fixed Huffman codes, which compress
-/// digits badly.
+/// The gzip level for large files and uncached responses. Level 1 is avoided because zlib-rs then uses fixed Huffman
+/// codes, which compress digits badly.
 pub const QUICK_EFFORT: u32 = 2;
 
 /// Size of the Brotli encoder's buffer.

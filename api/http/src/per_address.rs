@@ -48,7 +48,7 @@ pub(super) fn cell_of(secret: &RandomState, cells: usize, address: IpAddr) -> us
     usize::try_from(hash % cells as u64).unwrap_or_default()
 }
 
-/// One unit held by an address, released on drop.
+/// One unit of a limited resource, counted against a client address. Dropping it releases the unit.
 pub struct Share {
     cells: Arc<[AtomicU32]>,
     cell: usize,
@@ -62,8 +62,9 @@ impl Drop for Share {
     }
 }
 
-/// How many slots one address may use: a quarter of `capacity`, or only 1/32 once `open` reaches half of `capacity`.
-/// The result is at least 64, so small listeners have no effective per-address limit.
+/// Returns how many slots one address may use. Normally that is a quarter of `capacity`. Once half of all slots are in
+/// use (`open`), it is only 1/32 of `capacity`. The result is at least 64, so small listeners have no effective
+/// per-address limit.
 pub(super) fn per_address_limit(capacity: usize, open: usize) -> u32 {
     const SHARE_MIN: usize = 64;
     let half_full = open * 2 >= capacity;

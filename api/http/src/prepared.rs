@@ -1,11 +1,12 @@
-//! Matches a request with its prepared response, for a connection's task (`ready`) and the event loop (`turn`).
+//! Finds the prepared response for a request. Both a connection's task (`ready`) and the event loop (`turn`) use this
+//! module.
 
 use std::mem::MaybeUninit;
 
 use super::conditions::is_plain;
 use super::memfd::ReadyBody;
 
-/// Requests with more headers go to hyper.
+/// Maximum number of request headers on the fast path. hyper handles requests that have more.
 const HEADERS_MAX: usize = 48;
 /// Responses to pipelined requests are batched up to this size.
 pub(super) const BATCH_BYTES_MAX: usize = 32 * 1024;
@@ -44,8 +45,8 @@ pub trait Ready: Send + Sync + 'static {
 
 /// The result of handling the first buffered request.
 pub(super) enum ParseStep {
-    /// The response was appended to the output buffer. The fields are the request's length and, if it was too large to
-    /// copy, the response body.
+    /// The response was appended to the output buffer. The first field is the request's length. The second is the
+    /// response body, if the body was too large to copy into the buffer.
     Answered(usize, Option<ReadyBody>),
     /// The request is incomplete.
     Partial,

@@ -71,8 +71,8 @@ impl Proxies {
         Ok(named.unwrap_or(remote))
     }
 
-    /// Returns the client address of a request: the connection's, or the one that trusted proxies put in
-    /// `X-Forwarded-For`.
+    /// Returns the client address of a request. If trusted proxies put one in `X-Forwarded-For`, returns that address.
+    /// Otherwise returns `connection`.
     pub(super) fn client(&self, connection: IpAddr, headers: &HeaderMap) -> IpAddr {
         let mut client = connection.to_canonical();
         let forwarded_for = headers.get_all("x-forwarded-for").iter().rev();

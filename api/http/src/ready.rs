@@ -27,8 +27,8 @@ use super::{BoxedStream, Counters, Limits, ReadyBody};
 const READ_BYTES: usize = 2 * 1024;
 /// After this many responses, a connection moves to the shared event loop.
 pub(super) const BUSY_RESPONSES_MIN: u64 = 16;
-/// Idle time is measured in timer ticks, four per idle timeout, so that no response has to read the clock. A connection
-/// that stays quiet for four ticks in a row is closed.
+/// Number of timer ticks per idle timeout. A connection that stays quiet for this many ticks in a row is closed.
+/// Counting ticks avoids reading the clock for each response.
 const IDLE_PARTS: u32 = 4;
 
 /// How a connection left the fast path.
@@ -168,8 +168,9 @@ enum WakeReason {
     Stop,
 }
 
-/// The timer and the shutdown signal. They rarely fire, because most waits end with input. So they are polled once to
-/// register the waker, and are not polled again until one of them fires.
+/// The timer and the shutdown signal, which can both interrupt a wait for input. They rarely fire, because input
+/// usually arrives first. So they are polled once to register the waker, and are not polled again until one of them
+/// fires.
 struct Interrupts<'s, S> {
     timer: Pin<&'s mut Sleep>,
     stop: Pin<&'s mut S>,
@@ -225,15 +226,15 @@ struct IoBuffers {
 enum BatchEnd {
     /// No complete request is left in the input.
     Partial,
-    /// The output must be written first.
+    /// The buffered output must be written to the socket before more requests are answered.
     Full,
     /// The next request needs hyper.
     Other,
 }
 
 impl IoBuffers {
-    /// Appends the responses to buffered requests to `out`. Returns why the batch ended, any large body to send after
-    /// `out`, and the number of responses.
+    /// Answers the buffered requests, appending the responses to `out`. Returns why the batch ended, any large body
+    /// that must be sent after `out`, and the number of responses.
     fn answer(&mut self, ready: &dyn Ready) -> (BatchEnd, Option<ReadyBody>, u64) {
         let mut answers = 0_u64;
         while self.out.len() < BATCH_BYTES_MAX {

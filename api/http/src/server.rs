@@ -109,7 +109,7 @@ impl Server {
                 counters.shed();
                 continue;
             };
-            // A proxy carries many clients and must enforce per-client limits itself.
+            // A proxy forwards connections from many clients, so it must enforce per-client limits itself.
             let share = if shared.proxies.contains(remote.ip()) {
                 None
             } else {

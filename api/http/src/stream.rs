@@ -144,7 +144,8 @@ impl AsyncRead for TimeoutStream {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        // HTTP/2 must keep reading to receive window updates. Its stream limit bounds the pending responses.
+        // On HTTP/1, pause reading while a write is stalled. HTTP/2 must keep reading to receive window updates; its
+        // stream limit already bounds the number of pending responses.
         if self.stalled.is_some() && self.header_timeout.is_some() {
             self.reader = Some(context.waker().clone());
             return Poll::Pending;

@@ -17,9 +17,9 @@ use tower::Service;
 
 use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody, Server};
 
-/// Maximum number of blocking threads per server thread, for disk reads and compression. It exceeds the sum of all
-/// concurrency limits (`api_reads::blocking::BlockingPool`, `publisher::demand`, `routes::feed`), so one kind of work
-/// never waits for a thread that another kind holds.
+/// Maximum number of blocking threads per server thread, for disk reads and compression. Each kind of blocking work has
+/// its own concurrency limit (`api_reads::blocking::BlockingPool`, `publisher::demand`, `routes::feed`). This number
+/// exceeds the sum of those limits, so no kind of work waits for a thread that another kind holds.
 const BLOCKING_THREADS_MAX: usize = 12;
 
 /// How to set up each server thread.

@@ -7,8 +7,8 @@ use tally::row::{Row, RowKey};
 
 use crate::ports::{ReadError, StateView};
 
-/// Maximum number of amendments returned in one history. If there are more, the audit log still lists every amendment
-/// that has a reason.
+/// Maximum number of amendments returned for one contest, region or station. Further amendments are omitted, but the
+/// audit log lists every amendment for which a reason was given.
 const HISTORY_MAX: usize = 1_000;
 
 /// Reads the history of a contest, region or station.

@@ -75,8 +75,8 @@ fn counts(created: u32, changed: u32) -> Vec<(&'static str, String)> {
     vec![("created", created.to_string()), ("changed", changed.to_string())]
 }
 
-/// Describes an event that sets the key of a witness or a node. If `key` is `None`, describes the removal of a witness
-/// instead.
+/// Describes an audit event that sets a witness's or a node's key. A `key` of `None` means that a witness was removed,
+/// and the event is then named `witness_removed`.
 fn with_key(event: &'static str, subject: &dyn ToString, key: Option<String>) -> EventDescription {
     let event = if key.is_some() { event } else { "witness_removed" };
     (event, Some(subject.to_string()), key.map(|key| ("key", key)).into_iter().collect())

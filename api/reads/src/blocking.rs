@@ -19,7 +19,7 @@ pub struct BlockingPool {
 }
 
 impl BlockingPool {
-    /// `slots` bounds the queued and running jobs together; `at_once` bounds the running ones.
+    /// `slots` limits the total number of queued and running jobs. `at_once` limits the number of running jobs.
     pub fn new(slots: SlotPool, at_once: usize) -> Self {
         Self { slots, turns: Arc::new(Semaphore::new(at_once)) }
     }

@@ -1,4 +1,5 @@
-//! Validates uploaded results of an earlier election against the current contests, and reads the stored results.
+//! Handles the results of an earlier election: validates an upload against the current contests, and reads the stored
+//! results.
 
 use api_contract::dto::earlier::{EarlierBody, EarlierPage, StoredEarlier};
 use api_contract::error::Problem;

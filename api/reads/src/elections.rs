@@ -24,7 +24,8 @@ pub fn find(view: &dyn StateView, id: &ContestId) -> Result<Option<Arc<Contest>>
     }
 }
 
-/// The election that `id` identifies. If `id` identifies a contest, returns the election that the contest is part of.
+/// Returns the election with this `id`. If `id` identifies a contest instead, returns the election that the contest
+/// belongs to.
 pub fn related<'v>(view: &'v dyn StateView, id: &ContestId) -> Option<&'v Election> {
     view.catalog().election(id).or_else(|| view.catalog().election_of(id))
 }
@@ -37,8 +38,8 @@ pub fn held_in(view: &dyn StateView, contest: &Contest, region: RegionCode) -> b
     }
 }
 
-/// If `contest` is an election with only one constituency in the region, returns that constituency. Otherwise returns
-/// `contest`.
+/// If `contest` is an election's summary and the region has only one of that election's constituencies, returns that
+/// constituency's contest. Otherwise returns `contest`.
 pub fn narrowed<'v>(view: &'v dyn StateView, contest: &'v Contest, region: RegionCode) -> &'v Contest {
     let only = view.catalog().election(&contest.id).and_then(|election| election.only_contest_in(region));
     only.map_or(contest, AsRef::as_ref)
@@ -51,7 +52,7 @@ pub fn covering<'v>(view: &'v dyn StateView, contest: &'v Contest, region: Regio
     narrowed(view, related(view, &contest.id).map_or(contest, Election::summary), region)
 }
 
-/// Counts the stations of a region that take part in the contest.
+/// Counts the region's stations that take part in the contest.
 pub(crate) fn coverage(
     view: &dyn StateView,
     contest: &Contest,
@@ -99,7 +100,7 @@ pub(crate) fn tallies_of(
     Ok(tallies)
 }
 
-/// Replaces the votes on a constituency's form with their sums by party.
+/// Sums the votes on a constituency's form by party, and replaces the form's votes with those sums.
 fn sum_by_party(election: &Election, contest: &ContestId, tally: &mut Tally) {
     let Some(constituency) = election.constituency(contest) else { return };
     let sums = constituency.by_party(tally.form.votes.iter().copied().map(u64::from));
@@ -123,8 +124,8 @@ pub(crate) fn totals(
     Ok(totals)
 }
 
-/// Returns the constituencies in the region that have a disqualified option. Empty unless `contest` is an election
-/// among parties.
+/// Returns the region's constituencies in which a ballot option was disqualified. The result is empty unless `contest`
+/// is an election between parties.
 pub fn with_disqualified<'v>(
     view: &'v dyn StateView,
     contest: &Contest,

@@ -22,7 +22,7 @@ pub enum Figure {
 
 #[derive(Clone, Copy, Debug)]
 pub struct DurationHistogram<'a> {
-    /// Ascending upper bounds of the buckets, in microseconds. The last bucket has none.
+    /// Ascending upper bounds of the buckets, in microseconds. The last bucket has no upper bound.
     pub bounds_us: &'a [u64],
     /// The count of each bucket, not cumulative.
     pub counts: &'a [u64],

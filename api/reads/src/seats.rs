@@ -9,7 +9,7 @@ use tally::seats::{ConstituencySeats, Quotient, SeatPlan, allocate};
 
 use crate::ports::{ReadError, StateView};
 
-/// Longest chain of replaced contests that is followed.
+/// Maximum number of successor links to follow when searching for the contest that replaced an older one.
 const SUCCESSORS_MAX: usize = 16;
 
 /// The seats of one council.
@@ -39,8 +39,9 @@ fn successor_constituency(
 
 /// The council of this region. `None` if there is no such council, or its seat estimate is disabled.
 ///
-/// If the seat plan omits a constituency, the result is normally `None` too. The exception is a plan with a closed
-/// constituency: the council is then returned, and `missing` lists the closed and the omitted constituencies.
+/// If the seat plan omits a constituency, the result is normally `None` too. However, if the plan still lists a
+/// constituency that has been closed, the council is returned. Its `missing` field then lists both the closed and the
+/// omitted constituencies.
 pub fn council(
     view: &dyn StateView,
     election: &Election,
@@ -66,7 +67,8 @@ pub fn council(
             None => {}
         }
     }
-    // The sort is stable, so a contest's own seats win over inherited ones.
+    // If a contest has both its own entry and an inherited one, the stable sort keeps its own entry first, so that
+    // entry wins.
     plan.constituencies.append(&mut inherited);
     plan.constituencies.sort_by_key(|entry| entry.contest);
     plan.constituencies.dedup_by_key(|entry| entry.contest);

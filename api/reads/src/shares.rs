@@ -1,9 +1,9 @@
 //! A region's turnout and its share of invalid votes. Each ratio uses only the forms that give both the numerator and
 //! the denominator.
 //!
-//! Invariant: the result depends only on the view. If the region has no partial form, the ratios come from the stored
-//! sums. Otherwise they are computed from the forms and cached in memory. Nothing new is stored, so no feature level is
-//! needed. The first read may take seconds, so call `read` only on a blocking thread.
+//! Invariant: the result depends only on the state view. If all of the region's forms are complete, the ratios come
+//! from the stored sums. Otherwise they are computed from the forms and cached in memory. They are never stored, so
+//! they need no feature level. The first read may take seconds, so call `read` only on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

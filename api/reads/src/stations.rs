@@ -70,12 +70,13 @@ pub fn read_tally(
     })
 }
 
-/// The kind of a form's last irregular count.
+/// The kind of the station's last irregular count, such as a recount or a repeated vote.
 pub fn count_kind(events: &[Event]) -> Option<CountKind> {
     events.iter().fold(None, |mark, event| event.count_kind.mark_after(mark))
 }
 
-/// The stations of a village that had an irregular count, each with the kind of its last one.
+/// The stations of a village that had an irregular count, such as a recount. Each station comes with the kind of its
+/// last such count.
 pub fn count_kinds(
     view: &dyn StateView,
     contest: &Contest,
@@ -119,7 +120,8 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
     entries
 }
 
-/// The most recently attached photos of a form. A correction keeps the earlier photos; an irregular count needs new ones.
+/// The most recently attached photos of a form. A correction keeps the earlier photos. An irregular count, such as a
+/// recount, needs new photos.
 pub fn photos(events: &[Event]) -> &[AttachmentId] {
     for event in events.iter().rev().filter(|event| event.form.is_some() || !event.attachments.is_empty()) {
         if !event.attachments.is_empty() || event.count_kind.is_irregular() {

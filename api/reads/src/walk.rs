@@ -14,7 +14,7 @@ use crate::ports::{ReadError, StateView};
 /// Maximum villages visited per page.
 const VILLAGES_MAX: usize = 2_000;
 
-/// The filter and collector of a scan.
+/// Filters and collects the stations that a scan visits.
 pub trait StationVisitor {
     /// Whether a region with these sums and this number of stations can contain a match.
     fn possible_in(&self, sums: Option<&Aggregate>, stations: u64) -> bool;
@@ -98,8 +98,8 @@ impl Walk<'_> {
     }
 
     fn village(&mut self, code: RegionCode, name: &str) -> Result<(), ReadError> {
-        // Read the constituency's own forms, not their sums by party, because a flag refers to a box of the form as it
-        // was submitted.
+        // Read the forms of the constituency itself, not their sums by party. A validation flag refers to a box on the
+        // submitted form, so the original boxes are needed.
         let contest = elections::narrowed(self.view, self.contest, code);
         for (station, tally) in with_forms(self.view, contest, code)? {
             if self.after.is_some_and(|after| station.code <= after) {

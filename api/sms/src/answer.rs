@@ -37,8 +37,8 @@ pub enum Rejection {
     Station,
     /// The station is outside the gateway's scope.
     OtherGateway,
-    /// The message does not specify one of the station's ballots. The value lists the ballot words that the sender can
-    /// use.
+    /// The message does not identify one of the station's ballots. The value lists the keywords that the sender can
+    /// type to choose a ballot.
     Ballot(Vec<&'static str>),
     /// A typed message has too few or too many vote counts.
     Count {
@@ -65,7 +65,7 @@ pub enum Rejection {
     RehearsalRuns,
     /// The message is marked as a rehearsal, but no rehearsal is running.
     RehearsalOver,
-    /// A typed message that is not marked as a rehearsal was sent before the polling day.
+    /// A typed message was sent before the polling day, and is not marked as a rehearsal.
     BeforePoll,
     /// The message is a typed correction, but the station has no form.
     NothingToReplace,
@@ -82,7 +82,7 @@ pub enum Rejection {
     WholeFormExists,
     /// The stored revision is not the one that the entry app's message expects.
     Stale,
-    /// The form breaks these rules, so it needs a confirmation. The list is empty if the form is invalid.
+    /// The form needs a confirmation, because it breaks the listed rules. An empty list means that the form is invalid.
     Rules(Vec<RuleId>),
     /// The form is certified, the station is withdrawn, or the contest is retired.
     Locked,
@@ -105,8 +105,8 @@ fn invalid_votes(invalid: Option<u32>) -> String {
     invalid.map(|invalid| format!(", tidak sah {invalid}")).unwrap_or_default()
 }
 
-/// Explains how to replace the stored revision. The hint starts with "if that is wrong", because the rejected SMS may
-/// be an old, delayed one.
+/// Explains how to replace the stored revision. The hint starts with "if that is wrong", because the stored revision
+/// may be correct: the rejected SMS may be an old one that arrived late.
 fn replace_hint(revision: u32) -> String {
     let word = if revision == 1 { "RALAT".to_owned() } else { format!("RALAT{revision} (tanpa spasi)") };
     format!("Jika itu salah, kirim ulang dengan kata {word} setelah kode.")
@@ -223,7 +223,7 @@ pub struct Acceptance<'a> {
     pub receipt: &'a Receipt,
     /// The one-word name of the ballot.
     pub ballot: &'a str,
-    /// The votes in the order of the paper.
+    /// The votes, in the order of the options on the paper form.
     pub votes: Vec<u32>,
     pub invalid: Option<u32>,
     /// Whether the form is held (kept out of the sums) because it breaks a rule.
@@ -235,8 +235,8 @@ pub struct Acceptance<'a> {
 }
 
 impl Acceptance<'_> {
-    /// The text of the reply. To fit one SMS, it first drops the site's URL, and then replaces the votes per option
-    /// with their sum.
+    /// The text of the reply. If it does not fit one SMS, the site's URL is left out. If it is still too long, the
+    /// votes per option are replaced with their sum.
     pub fn text(&self) -> String {
         let Self { receipt, ballot, votes, invalid, held, replaced_by, site_url } = self;
         let opening = match replaced_by {

@@ -14,7 +14,7 @@ pub(crate) fn character_of(value: u64) -> Option<char> {
     ALPHABET.get(usize::try_from(value).ok()?).copied().map(char::from)
 }
 
-/// Encodes a hash and keeps only as many leading characters as `characters` specifies.
+/// Encodes a hash as text and truncates it to the length `characters`.
 pub(crate) fn prefix(hash: &[u8], characters: usize) -> String {
     let mut writer = Writer::default();
     writer.bytes(hash);

@@ -15,14 +15,15 @@ use crate::bits::{self, Reader, Writer};
 use crate::part::{self, MAC_CHARACTERS, VERSION};
 use crate::secret::hmac;
 
-/// The order (parameter k) of the exponential Golomb code for the account number, and for the number of options.
+/// The orders (parameter k) of two exponential Golomb codes. `ACCOUNT_ORDER` is for the account number, and
+/// `OPTIONS_ORDER` is for the number of options.
 const ACCOUNT_ORDER: u32 = 20;
 const OPTIONS_ORDER: u32 = 2;
 const DAY_BITS: u32 = 16;
 const STATION_BITS: u32 = 44;
 const TIME_BITS: u32 = 42;
 const RULE_BITS: u32 = 32;
-/// Width in bits of a field that stores a length, a bit width or the order of a Golomb code.
+/// Width in bits of a size field. Such a field stores a length, a bit width or the order of a Golomb code.
 const SIZE_BITS: u32 = 5;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -95,8 +96,8 @@ fn read_form(reader: &mut Reader) -> Option<Form> {
     let known: Vec<bool> = (0..7).map(|_| reader.flag()).collect::<Option<_>>()?;
     let [registered, turnout, ballots, disabled, valid, invalid, total] = known.try_into().ok()?;
     let width = reader.small(SIZE_BITS)?;
-    // The fields below are read in source order, which is the order on the paper form. If the bits run out, a count
-    // reads as 0 and a later read fails.
+    // The fields below are read in the order in which they are listed, which matches the paper form. If the input ends
+    // early, `count` returns 0 and a later read fails.
     let count = |reader: &mut Reader| reader.small(width).unwrap_or(0);
     let people =
         |reader: &mut Reader| People { male: count(reader), female: count(reader), total: count(reader) };

@@ -16,7 +16,8 @@ pub const PARTS_MAX: usize = 4;
 pub(crate) const MAC_CHARACTERS: usize = 11;
 const GROUP_CHARACTERS: usize = 4;
 const CHECKSUM_CHARACTERS: usize = 3;
-/// Maximum content characters in a single-part message, and in each part of a multi-part message.
+/// Maximum number of content characters per SMS. `SINGLE_PIECE_MAX` applies to a single-part message, and `PIECE_MAX`
+/// to each part of a multi-part message.
 const SINGLE_PIECE_MAX: usize = 152;
 const PIECE_MAX: usize = SINGLE_PIECE_MAX - GROUP_CHARACTERS;
 /// Longest word that a person would type. A text with a longer word is taken to come from the entry app.

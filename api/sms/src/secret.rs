@@ -13,7 +13,8 @@ use tally::ids::AccountId;
 pub const CODE_DIGITS: usize = 16;
 /// Number of digits in the account number.
 pub(crate) const ACCOUNT_DIGITS: usize = 7;
-/// Damm's quasigroup of order 10. It finds every wrong digit, and every swap of two neighbours.
+/// The table of the Damm check digit algorithm (a quasigroup of order 10). It detects any single wrong digit, and any
+/// swap of two adjacent digits.
 const DAMM: [[u8; 10]; 10] = [
     [0, 3, 1, 7, 5, 9, 8, 6, 4, 2],
     [7, 0, 9, 2, 1, 5, 4, 8, 6, 3],
@@ -49,8 +50,9 @@ fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
     if level >= SMS_KEY_LEVEL {
         return account.current_sms_key().map(Vec::from);
     }
-    // The one-time code's digest cannot be the key, because the printed sheet reveals it. Use the salted password hash.
-    // If there is none, use the ID of the session that used the code. Both exist only in the replicated state.
+    // The key cannot be the digest of the one-time code, because the printed sheet reveals that digest. Use the salted
+    // password hash. If the account has no password, use the ID of the session that used the one-time code. The
+    // password hash and the session ID exist only in the replicated state.
     let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
     account.password_hash.clone().map(String::into_bytes).or(session)
 }
@@ -69,8 +71,8 @@ fn code_digits(account: AccountId, code_digest: &[u8; 32]) -> Option<String> {
     Some(format!("{digits}{}", damm(&digits)?)).filter(|code| code.len() == CODE_DIGITS)
 }
 
-/// The code as printed, in four groups, derived from the digest of the account's one-time code. `None` for account
-/// numbers of 10,000,000 and above.
+/// Returns the SMS code for the printed sheet, as four groups of digits. It is derived from the digest of the account's
+/// one-time code. `None` for account numbers of 10,000,000 and above.
 pub fn printed_code(account: AccountId, code_digest: &[u8; 32]) -> Option<String> {
     let digits: Vec<char> = code_digits(account, code_digest)?.chars().collect();
     Some(digits.chunks(4).map(String::from_iter).collect::<Vec<_>>().join(" "))

@@ -38,7 +38,7 @@ pub struct TypedMessage {
     pub revision: u32,
     /// Whether it is marked for a rehearsal.
     pub rehearsal: bool,
-    /// The first word that is unknown or contradicts another.
+    /// The first word of the message that is unknown or conflicts with an earlier word.
     pub wrong_word: Option<String>,
     numbers: Vec<String>,
     /// Whether more digits follow the code's 16th digit without a separator.
@@ -47,14 +47,14 @@ pub struct TypedMessage {
 
 /// The digits of an uppercase token, if it is a number. Reads O as 0, and I and L as 1.
 fn digits_of(token: &str) -> Option<String> {
-    // On the paper form, empty boxes are filled with X.
+    // Officers fill the empty boxes of the paper form with X, so ignore any leading X.
     let rest = token.trim_start_matches('X');
     if matches!(rest, "" | "NOL" | "NIHIL") {
         return Some("0".to_owned());
     }
     let digits = rest.replace('O', "0").replace(['I', 'L'], "1");
     let is_number = digits.bytes().all(|byte| byte.is_ascii_digit());
-    // A token with I or L but no digit may be a word or a Roman numeral.
+    // Do not read a token as a number if it has I or L but no digit: it may be a word or a Roman numeral.
     let is_meant = rest.bytes().any(|byte| byte.is_ascii_digit()) || rest.bytes().all(|byte| byte == b'O');
     (is_number && is_meant).then_some(digits)
 }
@@ -130,7 +130,8 @@ impl TypedMessage {
         }
     }
 
-    /// The partial form for a contest, if the numbers fit its ballot and add up.
+    /// Builds a partial form for `contest`. Fails if the typed numbers do not fit the contest's ballot or do not add
+    /// up.
     pub fn form(&self, contest: &Contest, count_max: u32) -> Result<Form, Rejection> {
         let options = contest.options.len();
         let count = Rejection::Count { options, found: self.numbers.len() };
@@ -179,7 +180,8 @@ pub(crate) fn masked(text: &str) -> String {
         message.ballot.and_then(ballot_word).map(str::to_owned),
         message.station.map(|digits| format!("TPS {digits}")),
     ];
-    // A number of more than three digits may be part of a printed code that was typed twice or at the end, so hide it.
+    // Hide any number with more than three digits. It may be part of the printed code, if the officer typed that code
+    // twice or at the end of the message.
     let shown = |digits: String| if digits.len() > 3 { digits.chars().map(hide).collect() } else { digits };
     words.into_iter().flatten().chain(message.numbers.into_iter().map(shown)).collect::<Vec<_>>().join(" ")
 }

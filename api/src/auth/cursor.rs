@@ -1,7 +1,7 @@
 //! A pagination cursor for the list of sessions. It does not reveal a session's id.
 //!
-//! Invariant: a cursor reveals at most four bytes of an id. So does the page returned for any cursor. If a cursor could
-//! start the scan at any id, a client could find the other bytes by bisection. Ids must stay secret, because below
+//! Invariant: neither a cursor nor the page returned for it reveals more than four bytes of an id. If a cursor could
+//! start the scan at any id, a client could find the remaining bytes by bisection. Ids must stay secret, because below
 //! feature level 9 an officer's SMS secret can be derived from a session id.
 
 use tally::ids::SessionId;
@@ -15,15 +15,15 @@ const PREFIX_BYTES: usize = 4;
 pub struct SessionCursor(pub [u8; 16]);
 
 impl SessionCursor {
-    /// The position after a session.
+    /// Creates the cursor that continues the list after the session `id`.
     pub fn of(id: SessionId) -> Self {
         let mut bytes = public_name(id);
         bytes[..PREFIX_BYTES].copy_from_slice(&id.0[..PREFIX_BYTES]);
         Self(bytes)
     }
 
-    /// Whether `id` is the last session of the previous page. If that session is gone, other sessions with the same id
-    /// prefix may be listed twice.
+    /// Whether this cursor refers to `id`, the last session of the previous page. If that session has been removed,
+    /// other sessions with the same id prefix may be listed twice.
     pub fn names(self, id: SessionId) -> bool {
         self.0.starts_with(&id.0[..PREFIX_BYTES]) && self == Self::of(id)
     }

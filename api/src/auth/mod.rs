@@ -34,13 +34,13 @@ impl Caller {
     }
 }
 
-/// Finds the caller by its bearer token. An unknown session may be newer than this node's applied index, so it is
-/// looked up again in a linearizable view before it is refused. A node without leader contact for
-/// [`SESSION_AGE_MS_MAX`] may have missed a sign-out, so it also needs a linearizable view to admit a caller.
+/// Finds the caller by its bearer token. Checks again in a linearizable view if the session is unknown, because it may
+/// be newer than this node's applied index. Also uses a linearizable view if the node has had no leader contact for
+/// [`SESSION_AGE_MS_MAX`], because the node may have missed a sign-out.
 pub async fn authenticate(queries: &dyn Queries, headers: &HeaderMap) -> Result<Caller, Problem> {
     let session = bearer(headers).ok_or_else(|| Problem::new(Code::Unauthenticated))?;
     let now = queries.now();
-    // Read the age before pinning the view, so that the view is at least this fresh.
+    // Read the time since the last leader contact before taking the view, so that the view is at least that fresh.
     let age_ms = queries.freshness().leader_age_ms;
     if (0..=SESSION_AGE_MS_MAX).contains(&age_ms)
         && let Some(caller) = find(queries.local()?.as_ref(), session, now)?

@@ -42,8 +42,8 @@ impl PasswordQueue {
         Ok(real && matched)
     }
 
-    /// Hashes the passwords in order. If a password matches the existing hash that is paired with it, that hash is
-    /// reused, so the account is unchanged.
+    /// Hashes the passwords in order. Each password comes with its account's current hash, if any. If the password
+    /// matches that hash, the hash is reused, so the account is unchanged.
     pub async fn hash_all(&self, passwords: Vec<(String, Option<String>)>) -> Result<Vec<String>, Problem> {
         let _place = self.place()?;
         let mut hashes = Vec::with_capacity(passwords.len());

@@ -27,7 +27,7 @@ pub fn new() -> Result<Vec<u8>, Problem> {
     Ok(secret)
 }
 
-/// The time step that matches this code, among the steps accepted now.
+/// Returns the time step whose TOTP code equals `text`. Only the steps that are accepted at `now` are tried.
 pub fn step_of(secret: &[u8], text: &str, now: LogTime) -> Option<u64> {
     let current = now.0 / 1_000 / STEP_S;
     let first = current.saturating_sub(STEPS_AROUND);

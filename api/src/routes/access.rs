@@ -4,8 +4,8 @@ use api_contract::routes::PublicCall;
 
 use super::health;
 
-/// Exempts a response from pacing, the rate limit for anonymous traffic. Set if the request had a valid session or
-/// opened one, or if its token could not be checked.
+/// Exempts a response from pacing, the rate limit for anonymous traffic. A response is exempt if its request had a
+/// valid session or opened one, or if the node could not check the request's token.
 #[derive(Clone, Copy)]
 pub(super) struct PacingExemption;
 
@@ -18,7 +18,8 @@ pub(super) fn is_guarded(path: &str) -> bool {
     path == const { PublicCall::GetOpenApi.route().path } || is_below(path, "/api/v1")
 }
 
-/// Whether a path is a public page: not the API, the entry app's files, the back office or the health check.
+/// Whether a path is a public page. That is any path outside the API, the entry app's files, the back office and the
+/// health check.
 pub(super) fn is_public(path: &str) -> bool {
     !is_guarded(path) && !is_below(path, "/entri") && !is_below(path, "/meja") && path != health::READY
 }

@@ -1,7 +1,8 @@
-//! Account administration: list, create, change, reset, and end sessions.
+//! Account administration: listing, creating, changing and resetting accounts, and ending their sessions.
 //!
-//! Invariant: a caller sees and changes only accounts in its scope. Auditors see all accounts and change none. The
-//! check is repeated when the command is applied. A one-time code is shown once, to the caller that requested it.
+//! Invariant: a caller sees and changes only accounts in its scope. Auditors see all accounts and change none.
+//! Permissions are checked again when a command is applied. A one-time code is shown once, to the caller that requested
+//! it.
 
 use api_contract::credentials::code;
 use api_contract::dto::accounts::{self, AccountEntry, Accounts, CodeIssued, SessionEntry, Sessions};
@@ -77,7 +78,7 @@ pub(super) async fn list(
     listed(ViewStamp::of(view.as_ref()), &params, next, |next| Accounts { accounts: entries, next })
 }
 
-/// The active sessions.
+/// Lists the active sessions.
 pub(super) async fn sessions(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,
@@ -151,7 +152,7 @@ async fn define_account(
     }
 }
 
-/// The account after a change, with its new code if one was issued.
+/// Builds the response to an account change: the updated account, and its new one-time code if one was issued.
 async fn code_issued(
     state: &HandlerState,
     username: &str,
@@ -162,7 +163,7 @@ async fn code_issued(
     Ok(CodeIssued { account: AccountEntry::of(&account), code })
 }
 
-/// A new account with a one-time code.
+/// Creates an account with a one-time code.
 pub(super) async fn create(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

@@ -1,8 +1,8 @@
 //! Keeps anonymous requests from delaying form submissions on the `officer` listener (P8 in `docs/start/promises.md`).
 //!
-//! Invariant: a handler runs on the officers' threads only if it needs an account or does a fixed amount of work. Every
-//! response to an anonymous request is paced: it is delayed if such responses exceed a rate limit. The exception is a
-//! request whose token the node could not check.
+//! Invariant: a handler runs on the threads that serve officers only if it needs an account or does a fixed amount of
+//! work. Responses to anonymous requests are paced, that is, delayed when they exceed a rate limit. A response is not
+//! paced if the node could not check the request's token.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -78,8 +78,8 @@ where
             let api = &state.api;
             let response = if is_public { on_readers(api, handler).await } else { handler.await };
             if response.extensions().get::<PacingExemption>().is_none() {
-                // Health checks have their own queue. Otherwise they would time out behind large pages, and a flood
-                // would make the officers' load balancer drop every node.
+                // Health checks have their own queue. Otherwise they would time out behind large pages during a flood
+                // of requests, and the officers' load balancer would drop every node.
                 let pacer = if is_check { &api.0.health_checks } else { &api.0.anonymous };
                 let bytes = response.body().size_hint().lower();
                 pacer.wait(address, bytes).await;

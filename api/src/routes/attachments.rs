@@ -97,8 +97,8 @@ pub(super) async fn download(
     let place = state.downloads().take(address)?;
     let wants_picture =
         request_headers.get(ACCEPT).is_some_and(|kinds| kinds.as_bytes().starts_with(b"image/"));
-    // Redirect to the CDN only for images in pages. API clients get verified bytes from the node, and need not follow
-    // redirects.
+    // Redirect to the CDN only when a browser loads an image for a page. API clients get verified bytes from the node,
+    // and need not follow redirects.
     if wants_picture && let Some(url) = state.ports().attachments.cdn_url(id).await {
         let headers = [(LOCATION, url.as_str()), (CACHE_CONTROL, "private, max-age=3600")];
         return Ok((StatusCode::FOUND, headers).into_response());

@@ -1,4 +1,4 @@
-//! The audit log: read page by page, or exported whole as CSV pages.
+//! Serves the audit log page by page, as JSON.
 
 use api_contract::dto::audit::AuditPage;
 use api_contract::error::{Code, Problem};
@@ -14,7 +14,7 @@ use super::params::Params;
 use super::{HandlerState, ViewStamp, listed};
 use crate::auth::Caller;
 
-/// `GET /audit`, for auditors and super admins of the whole country.
+/// `GET /audit`. Allowed for auditors, and for super admins whose scope is the whole country.
 pub(super) async fn read(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

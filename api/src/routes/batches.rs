@@ -40,7 +40,7 @@ struct ValidItem {
     item: Item,
 }
 
-/// Each item's key as sent, and the result of its checks.
+/// Two lists in item order: the idempotency keys as the client sent them, and the validation results.
 type Validated = (Vec<String>, Vec<Result<ValidItem, Problem>>);
 
 /// The path of this call. It is part of each item's fingerprint.
@@ -87,8 +87,8 @@ pub(super) async fn submit(
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
                 let view = view.as_deref().filter(|_| outcome.as_ref().is_ok_and(|answer| answer.replay));
                 let mut result = result(key, &ready, outcome, id);
-                // A replayed refusal carries the digest of the form that the station had when the request was first
-                // refused.
+                // A replayed refusal includes a form digest. It identifies the station's form at the time of the
+                // original refusal.
                 let named = || result.problem.as_ref()?.extra.digest.as_ref()?.as_ref();
                 let digest = result.receipt.as_ref().map(|receipt| &receipt.digest).or_else(named);
                 if let (Some(view), Some(digest)) = (view, digest) {
@@ -128,7 +128,8 @@ fn limit_write_rate(
     Ok(ready)
 }
 
-/// The error for the whole batch, if no item has an outcome and all must be sent again.
+/// Returns one error for the whole batch if every item failed with a temporary error, so that the client must resend
+/// all items.
 fn nothing_known(outcomes: &[Result<Answer, SubmitError>]) -> Option<SubmitError> {
     let passing = |outcome: &Result<Answer, SubmitError>| match outcome {
         Err(
@@ -142,12 +143,13 @@ fn nothing_known(outcomes: &[Result<Answer, SubmitError>]) -> Option<SubmitError
     if !outcomes.iter().all(passing) {
         return None;
     }
-    // "May be stored" takes precedence over "not stored".
+    // Prefer `Unknown` (the item may be stored) over errors that mean that the item is not stored.
     let errors = || outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
     errors().find(|error| **error == SubmitError::Unknown).or_else(|| errors().next()).cloned()
 }
 
-/// Validates each item. Refusals that newer data could overturn are checked again in a linearizable view.
+/// Validates each item. A 403 or 404 could be caused by stale local data, so such items are checked again in a
+/// linearizable view.
 async fn validate_all(
     state: &HandlerState,
     caller: &Caller,
@@ -177,8 +179,8 @@ fn validate(view: &dyn StateView, caller: &Caller, raw: &RawItem<'_>) -> Result<
     Ok(valid_item(request, target, named.if_revision, submission))
 }
 
-/// Validates a batch with the fast parser, `PlainBody`. `None` unless that parser reads every item and each item passes
-/// every check in the local view. The caller then falls back to `validate_all`.
+/// Validates a batch with the fast parser, `PlainBody`. Returns `None` if that parser cannot read an item, or if an
+/// item fails a check in the local view. In that case the caller falls back to `validate_all`.
 fn validate_plain(state: &HandlerState, caller: &Caller, bytes: &[u8]) -> Option<Validated> {
     let view = state.ports().queries.local().ok()?;
     let validate = |(named, body): &(PlainTarget<'_>, PlainBody<'_>)| {

@@ -1,4 +1,4 @@
-//! Reads the JSON body of a write, and its identity: the idempotency key and fingerprint.
+//! Reads the JSON body of a write request, and determines the request's idempotency key and fingerprint.
 
 use api_contract::error::Problem;
 use api_contract::limits::JSON_BYTES_MAX;

@@ -1,4 +1,4 @@
-//! Reads about contests.
+//! Read endpoints for contests.
 
 use std::sync::Arc;
 
@@ -24,8 +24,8 @@ use super::params::Params;
 use super::reading::{contest_or_election, station_by_code};
 use super::{HandlerState, ViewStamp, downloads, listed, page};
 
-/// The cached `/contests` body and its catalog version. It is 40 MB for a general election, so all clients share one
-/// copy.
+/// The cached `/contests` body and its catalog version. The body is 40 MB for a general election, so all clients share
+/// one copy.
 #[derive(Default)]
 pub(super) struct FullList(Arc<Mutex<Option<(u64, TaggedBody)>>>);
 
@@ -54,7 +54,8 @@ pub(super) async fn all(
 
 async fn full_list(state: &HandlerState) -> Result<Response, Problem> {
     let mut cache = Arc::clone(&state.api.0.contests.0).lock_owned().await;
-    // Pin the view under the lock, so that a waiting request never replaces the cached body with an older one.
+    // Take the view only after acquiring the lock. Otherwise a request that had to wait could replace the cached body
+    // with an older one.
     let view = state.ports().queries.local()?;
     let (pinned, version) = (ViewStamp::of(&*view), view.catalog().version());
     if let Some((_, body)) = cache.as_ref().filter(|(cached, _)| *cached == version) {

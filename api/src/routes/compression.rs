@@ -1,4 +1,4 @@
-//! Responses to reads, with entity tags, and gzip for clients that accept it.
+//! Adds entity tags to read responses, and compresses the responses for clients that accept gzip.
 //!
 //! Invariant: equal bytes have equal tags on every node, and each encoding has its own tag.
 
@@ -15,7 +15,8 @@ use super::downloads::{DownloadSlot, with_guard};
 
 /// Minimum body size for compression. A smaller body fits one packet anyway.
 const COMPRESSED_BYTES_MIN: usize = 1_024;
-/// Maximum body size for per-request compression. Compressing more would delay the thread's other requests.
+/// Maximum size of a body that is compressed per request. Compressing a larger body would delay the thread's other
+/// requests.
 const COMPRESSED_BYTES_MAX: usize = 512 * 1_024;
 /// Compression level for a body that many clients share.
 const SHARED_EFFORT: u32 = 6;

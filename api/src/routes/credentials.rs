@@ -1,4 +1,4 @@
-//! The credentials of accounts that are defined in bulk.
+//! Prepares the credentials when many accounts are defined in one request.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use tally::outcome::Refusal;
 
 use super::HandlerState;
 
-/// Accounts to define, and the names of existing accounts that keep their credential.
+/// The account definitions to propose. `kept` lists the existing accounts whose credential stays unchanged.
 pub(super) struct Credentials {
     pub(super) accounts: Vec<AccountDefinition>,
     pub(super) kept: BTreeSet<String>,
@@ -27,8 +27,8 @@ pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result
     if level < SMS_LEVEL { Err(Problem::of_refusal(&Refusal::LevelTooLow { level })) } else { Ok(()) }
 }
 
-/// Hashes plain passwords, keeping a stored hash that still matches. A one-time code is set only if the account is new
-/// or its definition has `reset`.
+/// Hashes plaintext passwords. If an account's stored hash already matches the password, that hash is reused. A
+/// one-time code is set only if the account is new or its definition has `reset`.
 pub(super) async fn credentials(
     state: &HandlerState,
     requests: Vec<AccountRequest>,
@@ -88,7 +88,7 @@ pub(super) async fn credentials(
             Secret::CodeDigest(_) if kept.contains(&request.username) => NewCredential::Kept,
             Secret::CodeDigest(digest) => NewCredential::Code(digest),
         };
-        // Sending a list again must not reactivate an account that was disabled in the meantime.
+        // Resending an account list must not reactivate an account that was disabled in the meantime.
         let active = request.active.unwrap_or_else(|| !inactive.contains(&request.username));
         accounts.push(AccountDefinition {
             username: request.username,

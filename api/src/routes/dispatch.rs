@@ -1,7 +1,7 @@
-//! The handler of each operation in the table of routes (`api_contract::routes`).
+//! Maps each operation in the route table (`api_contract::routes`) to its handler.
 //!
-//! Invariant: the matches are exhaustive, so a route without a handler does not compile. Paths and methods come only
-//! from the table.
+//! Invariant: the `match` expressions are exhaustive, so a route without a handler does not compile. Paths and methods
+//! come only from the table.
 
 use api_contract::routes::{Listener, OfficerCall, Operation, OpsCall, PublicCall, Verb};
 use axum::Router;
@@ -15,7 +15,7 @@ use super::{
 
 type Handler = MethodRouter<HandlerState>;
 
-/// A router for the given operations that the state's listener serves. Adds no layers.
+/// Builds a router for `operations`, skipping any that `state.listener` does not serve. Adds no middleware.
 pub(super) fn router(state: &HandlerState, operations: impl Iterator<Item = Operation>) -> Router {
     let served = operations.filter(|operation| operation.route().access(state.listener).is_some());
     let add = |router: Router<HandlerState>, operation: Operation| {

@@ -23,7 +23,8 @@ use tokio::time::Instant;
 
 use super::HandlerState;
 
-/// Minimum rate: the bytes that a client must read in each [`DOWNLOAD_MS_MAX`], about 1 Mbit/s.
+/// Minimum download rate: a client must read this many bytes in each [`DOWNLOAD_MS_MAX`] period. That is about 1
+/// Mbit/s.
 const PACE_BYTES: u64 = 32 * 1024 * 1024;
 
 // An attachment download must finish within one `DOWNLOAD_MS_MAX` period.
@@ -33,7 +34,7 @@ const _: () = assert!(UPLOAD_BYTES_MAX <= PACE_BYTES);
 struct Download {
     content: Arc<dyn Content>,
     offset: u64,
-    /// The offset that the download must reach by the deadline, unless it ends first.
+    /// The offset that an unfinished download must reach by the deadline in `ends`.
     due: u64,
     ends: Instant,
     _place: SlotPermit,
@@ -44,7 +45,7 @@ impl Download {
         Self { content, offset: 0, due: PACE_BYTES, ends: next_check(), _place: place }
     }
 
-    /// Advances past a chunk. A client that reached the due offset gets a new deadline.
+    /// Advances the offset past a chunk. Once the offset reaches `due`, sets the next target offset and deadline.
     fn advance(&mut self, part: &Bytes) {
         self.offset += units::to_u64(part.len());
         if self.offset >= self.due {

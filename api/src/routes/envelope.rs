@@ -29,7 +29,7 @@ use super::{HandlerState, Listener, PlainTextError, RequestId, ViewStamp, compre
 /// Public responses expire quickly, but caches may serve them while revalidating, and for a day if no node answers.
 const PUBLIC_CACHING: &str = "public, max-age=2, stale-while-revalidate=15, stale-if-error=86400";
 
-/// A node that returns 503, and has had no leader contact for this many milliseconds, counts as partitioned.
+/// A node counts as partitioned if it returns 503 and has had no contact with a leader for this many milliseconds.
 const CUT_OFF_MS: i64 = 1_500;
 
 const KEY: &str = "idempotency-key";
@@ -136,7 +136,7 @@ fn asks_to_wait(query: &str) -> bool {
     ["min_index", "wait_ms"].iter().any(|name| query.contains(name))
 }
 
-/// Writes a problem's body, and converts the router's own refusals to problems.
+/// Writes a `Problem` as the response body. Also converts the router's own error responses to problems.
 fn with_problem_body(mut response: Response, id: &str) -> Response {
     if let Some(problem) = response.extensions_mut().remove::<Problem>() {
         return replaced(&response, problem.respond(id));
@@ -196,7 +196,8 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     let is_cut_off = is_unavailable && !(0..CUT_OFF_MS).contains(&freshness.leader_age_ms);
     let headers = response.headers_mut();
     headers.reserve(8);
-    // Close the connection. A phone retries on its open connection, and only a new connection can reach another node.
+    // Close the connection so that the client can fail over. A phone retries on its open connection, and only a new
+    // connection can reach another node.
     if state.listener == Listener::Officer && (freshness.draining || is_cut_off) {
         headers.insert(CONNECTION, HeaderValue::from_static("close"));
     }

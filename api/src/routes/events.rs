@@ -34,11 +34,11 @@ const GREETING: &[u8] = b"retry: 3000\n\n";
 /// The keep-alive comment for an idle stream.
 const COMMENT: &[u8] = b":\n\n";
 
-/// The shortest `retry:` for a refused browser, in milliseconds. The longest is twice that.
+/// Minimum reconnect delay (`retry:`) after a browser's stream is refused, in milliseconds. The maximum is twice that.
 const BUSY_RETRY_MS: u32 = 15_000;
 
-/// Opens an event stream. A browser's `EventSource` stops reconnecting after any status but 200. So instead of a 429 or
-/// 503, it gets an empty stream with a long `retry:`.
+/// Opens an event stream. A browser's `EventSource` stops reconnecting after any status other than 200. So instead of a
+/// 429 or 503, a browser gets an empty stream with a long `retry:` delay.
 pub(super) async fn events(
     State(state): State<HandlerState>,
     params: Params,
@@ -76,7 +76,8 @@ async fn open_stream(state: HandlerState, params: Params, request: Request) -> R
     let contest = ContestId::parse(contest).ok_or_else(missing)?;
     let region = RegionCode::parse(region).ok_or_else(missing)?;
     let place = state.api.0.events.take(address)?;
-    // Wait for a view, so that the stream starts at least as fresh as requested.
+    // Wait until this node's data is as fresh as the client requested, so that the stream does not start with older
+    // data.
     drop(state.view(options).await?);
     let leaving = state.api.0.leaving.subscribe();
     let begun = state.api.0.publisher.follow(contest, region).await?;

@@ -56,8 +56,8 @@ pub(super) async fn download(
     let Ledger { epoch, master_data, .. } = view.ledger()?;
     let stamp = ViewStamp::of(view.as_ref());
     drop(view);
-    // Require a minimum log index as well as a minimum version of the sums. Changes to names or stations do not raise
-    // that version, so only a file's log index shows whether the file includes them.
+    // The file must have a minimum log index as well as a minimum version of the vote sums. Changes to names or
+    // stations do not raise the version of the sums. Only the file's log index shows whether it includes such changes.
     let index = match options.consistency {
         Consistency::Local => options.min_index.unwrap_or_default().max(master_data.index),
         Consistency::Bounded { .. } | Consistency::Linearizable => stamp.index,
@@ -70,7 +70,8 @@ pub(super) async fn download(
     let mut response = Response::new(Body::empty());
     describe(response.headers_mut(), &export, order);
     let (index, confirmed) = export.moment();
-    // If the file has the same log index as this request's view, use the view's confirmation time, which may be later.
+    // If the file has the same log index as this request's view, use the view's confirmation time, which may be later
+    // than the file's.
     let confirmed = if index == stamp.index { stamp.confirmed } else { confirmed };
     response.extensions_mut().insert(ViewStamp { index, confirmed });
     *response.body_mut() = downloads::body(export, place);
@@ -89,8 +90,8 @@ impl ExportQuota {
     }
 }
 
-/// Gets the requested file. A job that this request starts counts against its address until it finishes, even if the
-/// client disconnects. Waiting for a job that another request started is not counted.
+/// Gets the requested file. If this request starts an export job, the job counts against the client's address until the
+/// job finishes, even if the client disconnects. Waiting for another request's job is not counted.
 async fn get_or_build(
     state: &HandlerState,
     address: IpAddr,
@@ -110,7 +111,7 @@ async fn get_or_build(
     export.await.map_err(|failure| problem(failure, freshness.index))
 }
 
-/// The problem for a failed export. `index` is the minimum log index that the file had to have.
+/// Converts an export failure to a `Problem`. `index` is the minimum log index that the request required of the file.
 fn problem(failure: Failure, index: u64) -> Problem {
     let overloaded = |detail| {
         let problem = Problem::with_detail(Code::Overloaded, detail);
@@ -125,7 +126,8 @@ fn problem(failure: Failure, index: u64) -> Problem {
         Failure::Overloaded => overloaded(texts::exports_busy()),
         Failure::Unread => overloaded(texts::exports_unread()),
         Failure::NotYet if index == 0 => overloaded(texts::export_pending()),
-        // Tell the client which log index to retry with. While writes continue, no file is ever at the newest index.
+        // Give the client a fixed log index to request in its retry. While writes continue, a file can never catch up
+        // with the newest index.
         Failure::NotYet => overloaded(texts::export_pending_at(index)),
         Failure::DiskFull => Problem::new(Code::DiskFull),
         Failure::Failed => Problem::new(Code::Internal),

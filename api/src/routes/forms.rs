@@ -23,7 +23,7 @@ use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed};
 use crate::auth::Caller;
 
-/// Maximum number of a form's newest events to search for a review by the caller.
+/// To find a review by the caller, at most this many of a form's newest events are searched.
 const EVENTS_MAX: usize = 16;
 
 /// The filters of a list request.
@@ -72,7 +72,7 @@ impl FormFilter {
         })
     }
 
-    /// Whether a region with these sums and this station count can contain a matching form.
+    /// Whether a region can contain a form that passes this filter, given the region's sums and number of stations.
     fn possible_in(self, sums: Option<&Aggregate>, stations: u64) -> bool {
         let count = |count: fn(&Aggregate) -> u64| sums.map_or(0, count);
         let (held, certified) = (count(|sums| sums.held), count(|sums| sums.certified));
@@ -155,7 +155,7 @@ fn has_read(
     Ok(false)
 }
 
-/// The forms of one page.
+/// Collects the forms for one page of the list.
 struct FormCollector {
     filter: FormFilter,
     limit: usize,

@@ -59,7 +59,8 @@ pub(super) async fn answer(
     json(StatusCode::OK, &invitation)
 }
 
-/// Waits until the invitation expires. Then removes the new member if it did not finish joining and was never reached.
+/// Waits until the invitation expires. Then removes the new member if it has not finished joining and the cluster has
+/// never reached it.
 async fn remove_unfinished(
     operations: Arc<dyn Operations>,
     id: NodeId,

@@ -26,7 +26,8 @@ use super::{HandlerState, ViewStamp, page};
 
 const TEXT: &str = "text/plain; charset=utf-8";
 const BINARY: &str = "application/octet-stream";
-/// Tiles are cached for five minutes only. A tile never changes within a log, but a new log reuses its path.
+/// Tiles are cached for five minutes only. A tile never changes within one transparency log, but a new log reuses the
+/// same paths.
 const TILE_CACHING: &str = "public, max-age=300, stale-if-error=86400";
 /// The tlog-tiles specification lets caches keep a checkpoint for seconds only.
 const CHECKPOINT_CACHING: &str = "public, max-age=2";

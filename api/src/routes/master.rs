@@ -1,7 +1,8 @@
-//! Bulk definition of master data: regions with stations, contests, accounts.
+//! Bulk definition of master data: regions with their stations, contests, and accounts.
 //!
-//! Invariant: a body is split into ordered commands that each fit a log entry. Their idempotency keys are derived from
-//! the request's key. A retry replays the stored outcomes, however far the first attempt got.
+//! Invariant: a request body is split into ordered commands that each fit in a log entry. Their idempotency keys are
+//! derived from the request's key. A retry replays the stored outcome of every command that the first attempt
+//! completed.
 
 use std::collections::BTreeSet;
 
@@ -30,11 +31,11 @@ use super::credentials::{Credentials, credentials};
 use super::{HandlerState, json, precheck, replayed};
 use crate::auth::Caller;
 
-/// Limits for one command: the number of definitions, and the total bytes of their texts. Both keep a command far below
-/// the size limit of a log entry.
+/// Limits for one command: the number of definitions, and the total size of their text fields in bytes. Both limits
+/// keep a command far below the maximum size of a log entry.
 const CHUNK_ITEMS_MAX: usize = 500;
 const CHUNK_BYTES_MAX: usize = 64 * 1024;
-/// Size of a definition without its texts, in bytes.
+/// Size of a definition in bytes, excluding its text fields.
 const DEFINITION_BYTES: usize = 32;
 
 /// A command and the position of its definitions in the body.
@@ -57,8 +58,8 @@ impl Commands {
     }
 }
 
-/// Reads the idempotency key and the body. Computing the fingerprint copies the whole body, so that is left to
-/// [`define`], which runs only after the caller's role is checked.
+/// Reads the idempotency key and the body, but does not compute the fingerprint, because that copies the whole body.
+/// [`define`] computes the fingerprint later, after the caller's role is checked.
 pub(super) async fn read_request(request: Request) -> Result<(Parts, RequestKey, Value), Problem> {
     let (parts, body) = request.into_parts();
     let value = precheck::body(&parts.headers, body, BULK_BYTES_MAX).await?;
@@ -90,8 +91,9 @@ pub(super) async fn regions_by_operator(
     define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
-/// Parses the contests of a body. Parsing normalises names, but earlier releases stored them as sent. A stored contest
-/// that differs only in this way is kept, so that resending the same body changes nothing.
+/// Parses the contests in a request body. Parsing normalises names, but earlier releases stored names as sent. If a
+/// stored contest differs from the parsed one only by that normalisation, the stored contest is used. So resending the
+/// same body changes nothing.
 fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Problem> {
     let mut definitions = contests::Contests::parse(value)?;
     let Ok(view) = state.ports().queries.local() else { return Ok(definitions) };
@@ -234,7 +236,7 @@ fn account_parts(accounts: Vec<AccountDefinition>) -> Vec<Part> {
         .collect()
 }
 
-/// The key of a part: the request's key for the first part, a derived key for the others.
+/// The idempotency key of the command at `position`. Command 0 uses the request's key; the others use derived keys.
 fn part_key(key: RequestKey, position: usize) -> RequestKey {
     if position == 0 {
         return key;
@@ -292,8 +294,8 @@ pub(super) fn refused(refusal: &Refusal, list: &str, offset: usize) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     let Refusal::DefinitionConflict(conflict) = refusal else { return problem };
     let at = |position: u32| {
-        // For these lists, a command holds a single contest or amendment. `position` then refers to a part of that
-        // item, not to an entry of the body's list.
+        // A command holds only one contest or amendment. Its `position` points inside that item, so it is not an index
+        // into the request's list.
         let position = if matches!(list, "contests" | "amendments") { 0 } else { position as usize };
         format!("/{list}/{}", offset + position)
     };

@@ -47,7 +47,7 @@ pub(super) async fn remove(
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// Replaces the voter in the path with the learner that the body gives as `{"by": n}`.
+/// Replaces a voter with a learner. The path gives the voter's id, and the body gives the learner's id as `{"by": n}`.
 pub(super) async fn replace(
     State(state): State<HandlerState>,
     Path(id): Path<String>,

@@ -1,7 +1,7 @@
-//! Metrics of the listeners and the publisher.
+//! Metrics of the listeners and the page publisher.
 //!
-//! Invariant: only responses from handlers are counted here. Cached pages bypass this layer; their listener and the
-//! publisher count them.
+//! Invariant: only responses from handlers are counted here. Cached pages bypass this layer, and are counted by their
+//! listener and by the publisher.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -28,7 +28,8 @@ struct ResponseCounters {
     writes: Durations,
 }
 
-/// Response counters by listener and status class, complaint counters by outcome, and the listeners' own counters.
+/// The HTTP metrics. Responses are counted by listener and status class, and complaints by outcome. The listeners
+/// update their own counters in `listeners`.
 #[derive(Default)]
 pub(super) struct Meters {
     public: ResponseCounters,
@@ -91,8 +92,8 @@ impl Meters {
         }
     }
 
-    /// Counts a complaint by outcome: `taken`, `limited` by the address's rate limit, `shed` to protect officers'
-    /// writes, or `refused` by the rules.
+    /// Counts a complaint under one of four outcomes: `taken` (accepted), `limited` (over the address's rate limit),
+    /// `shed` (dropped to protect officers' writes) or `refused` (broke a rule).
     pub(super) fn record_complaint(&self, failure: Option<Code>) {
         let outcome = match failure.map(Code::status) {
             None => "taken",

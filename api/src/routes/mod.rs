@@ -1,7 +1,7 @@
-//! The three routers and what their handlers share.
+//! The three routers and the state that their handlers share.
 //!
-//! Invariant: a handler returns a value or a [`Problem`]. Only `envelope` adds common headers, problem bodies, 304 and
-//! counters.
+//! Invariant: a handler returns a value or a [`Problem`]. Only the `envelope` middleware adds common headers, writes
+//! problem bodies, returns 304 and counts responses.
 
 mod access;
 mod accounts;
@@ -103,7 +103,7 @@ const SUBMIT_MS_MAX: u64 = 6_000;
 pub struct ApiSettings {
     /// Limits per client address.
     pub address_limits: AddressLimits,
-    /// The URL of the `officer` listener that is common to all nodes, without a trailing slash.
+    /// One URL for the `officer` listeners of all nodes, without a trailing slash.
     pub common_url: Option<String>,
     /// The phone numbers of the SMS gateways. Without any, no SMS is accepted.
     pub sms_numbers: Vec<String>,
@@ -220,7 +220,8 @@ impl Api {
         Arc::clone(&shared.search).run(queries, shared.publisher.master_data())
     }
 
-    /// Keeps the trends current and saved. Call it before the listeners open, and run it in one task per node.
+    /// Keeps the trends up to date and saves them to `files`. Call it before the listeners open, and run the returned
+    /// future in one task per node.
     pub fn keep_trends(&self, files: Arc<dyn DerivedFiles>) -> impl Future<Output = ()> + Send + 'static {
         Arc::clone(&self.0.trends).keep(Arc::clone(&self.0.ports.queries), files)
     }
@@ -265,7 +266,8 @@ impl HandlerState {
         queries.view(options).await.map_err(|error| self.read_problem(error, options))
     }
 
-    /// The problem for a failed read. If an edge node lags behind `min_index`, the problem includes a voter's URL.
+    /// Converts a read error to a `Problem`. If this is an edge node that lags behind `min_index`, the problem includes
+    /// a voter's URL.
     fn read_problem(&self, error: ReadError, options: ReadOptions) -> Problem {
         let operations = &self.ports().operations;
         if error != ReadError::Stale || options.min_index.is_none() || operations.serves_officers() {
@@ -285,8 +287,8 @@ impl HandlerState {
         self.api.0.sightings.record_rejection(&self.ports().commands, sighting, username, from);
     }
 
-    /// Refuses a write above the account's rate limit (R30) and reports it to the audit log. A retry of a stored
-    /// request passes, so that its outcome is replayed.
+    /// Refuses a write that exceeds the account's rate limit (R30), and records the refusal in the audit log. A retry
+    /// of a stored request is allowed, so that its outcome is replayed.
     fn limit_write_rate(
         &self,
         account: &Account,
@@ -341,20 +343,21 @@ impl ViewStamp {
         Self { index: view.index(), confirmed: view.confirmed() }
     }
 
-    /// Runs `read` on current data, and returns a stamp and the value. `index` extracts the log index from the value.
+    /// Runs `read` on current data, and returns its result with a `ViewStamp`. `index` extracts the log index from that
+    /// result.
     fn now<T>(state: &HandlerState, read: impl FnOnce() -> T, index: impl FnOnce(&T) -> u64) -> (Self, T) {
         let confirmed = ConfirmationTime::by(|| state.ports().queries.freshness().leader_age_ms);
         let value = read();
         (Self { index: index(&value), confirmed }, value)
     }
 
-    /// The stamp for a past index, whose data age is unknown.
+    /// A `ViewStamp` for data at an earlier log index. The age of that data is unknown.
     fn past(index: u64) -> Self {
         Self { index, confirmed: ConfirmationTime::default() }
     }
 }
 
-/// The request id, for problems embedded in a response body.
+/// The request id. Handlers need it when they embed problems in a response body.
 #[derive(Clone, Debug)]
 struct RequestId(String);
 

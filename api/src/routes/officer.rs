@@ -36,8 +36,8 @@ pub(crate) fn router(api: &Api) -> Router {
     whole(calls().merge(pages))
 }
 
-/// The credential that a request must present. If the path does not support the method, the requirement of the path's
-/// first route applies.
+/// The credential that a request must present. If the path does not support the request's method, the first route
+/// defined for that path decides.
 fn required_access(route: Option<&str>, method: &Method, path: &str) -> Access {
     let of_row = route.and_then(|route| {
         let first = || routes::access_at(Listener::Officer, route).next().map(|(_, access)| access);
@@ -61,8 +61,8 @@ async fn authenticated(
         Access::SignIn => {
             let mut response = next.run(request).await;
             if response.status().is_success() {
-                // Exempt a successful sign-in from pacing: a district's officers may share their address with a
-                // flooding client.
+                // Exempt a successful sign-in from the rate limit for anonymous traffic. A district's officers may
+                // share their address with a client that floods the node.
                 response.extensions_mut().insert(access::PacingExemption);
             }
             Ok(response)
@@ -75,8 +75,8 @@ async fn authenticated(
             let mut response = match with_session(&state, request, run).await {
                 Ok(response) => response,
                 Err(problem) if problem.code == Code::Unauthenticated => return Err(problem),
-                // This node cannot check sessions. Do not pace this error: the officer's client needs it at once in
-                // order to fail over.
+                // This node cannot check sessions. Do not delay this error with the anonymous rate limit: the officer's
+                // client needs it at once in order to fail over.
                 Err(problem) => problem.into_response(),
             };
             response.extensions_mut().insert(access::PacingExemption);

@@ -1,4 +1,4 @@
-//! The `ops` listener: what the `rakit` command and its operators use.
+//! The `ops` listener, which serves operators and the `rakit` command.
 
 use std::net::IpAddr;
 

@@ -12,7 +12,7 @@ use tally::region::{RegionCode, StationCode};
 
 use super::{HandlerState, Listener};
 
-/// The largest integer in the contract: `i64::MAX`.
+/// The largest integer that the API accepts: `i64::MAX`.
 pub(super) const INTEGER_MAX: u64 = i64::MAX.unsigned_abs();
 
 /// A request's query parameters, URI and listener.
@@ -98,7 +98,8 @@ impl Params {
         HeaderValue::from_str(&format!("<{}?{}>; rel=\"next\"", self.uri.path(), query.join("&"))).ok()
     }
 
-    /// The read options; `local` by default on `public`, `linearizable` on `officer`.
+    /// Parses the read options. Consistency defaults to `local` on the `public` listener, and to `linearizable` on
+    /// `officer`.
     pub(super) fn read_options(&self) -> Result<ReadOptions, Problem> {
         let max_age_ms = self.number("max_age_ms", 0, INTEGER_MAX)?;
         let min_index = self.number("min_index", 0, INTEGER_MAX)?;

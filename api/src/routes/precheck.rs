@@ -143,7 +143,8 @@ pub(super) fn fingerprint_of_text(
     Fingerprint(hash.finalize().first_chunk().copied().unwrap_or_default())
 }
 
-/// Checks against the local view. A refusal that newer data could overturn is checked again in a linearizable view.
+/// Runs a check against the local view. If the check fails and stale data could be the cause, repeats it in a
+/// linearizable view.
 pub(super) async fn check_state<T: Send>(
     state: &HandlerState,
     check: impl Fn(&dyn StateView) -> Result<T, Problem> + Send + Sync,
@@ -157,9 +158,9 @@ pub(super) async fn check_state<T: Send>(
     }
 }
 
-/// The stored outcome of an account's request, or an `IdempotencyMismatch` refusal if the key was used for a different
-/// request. `None` if the view does not know the key. Also `None` if the request produced a form event, because that
-/// response can only be rebuilt from the command.
+/// Looks up the stored outcome of an account's request. Returns an `IdempotencyMismatch` refusal if the idempotency key
+/// was used for a different request. Returns `None` if the view has no record of the key. Also returns `None` if the
+/// request produced a form event, because rebuilding that response needs the command.
 pub(super) fn remembered(
     view: &dyn StateView,
     account: AccountId,

@@ -28,7 +28,8 @@ pub(crate) fn router(api: &Api) -> Router {
         .merge(lapor::redirects(&state))
         .fallback(api_site::web::fallback)
         .layer(from_fn_with_state(state.clone(), limit_per_address))
-        // The readiness check is exempt from the per-address limit, which a proxy's other requests may have used up.
+        // The readiness check is exempt from the per-address limit, because a proxy may use up that limit with its
+        // other requests.
         .route(ready.route().path, dispatch::handler(ready, Listener::Public).with_state(state.clone()))
         .layer(from_fn_with_state(state, envelope))
 }
@@ -36,7 +37,7 @@ pub(crate) fn router(api: &Api) -> Router {
 /// Query parameters that can make a read wait for the cluster.
 const WAITING: [&str; 2] = ["consistency", "min_index"];
 
-/// Limits concurrent requests per address, with a lower limit for those that wait for the cluster.
+/// Limits concurrent requests per address. Requests that wait for the cluster have a second, lower limit.
 pub(super) async fn limit_per_address(
     State(state): State<HandlerState>,
     request: Request,

@@ -1,4 +1,4 @@
-//! Reads of the state, the same on `public` and `officer`.
+//! Read endpoints that are the same on the `public` and `officer` listeners.
 
 use std::sync::{Arc, LazyLock};
 
@@ -52,7 +52,7 @@ pub(super) async fn region(
     params: Params,
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
-    // A malformed code cannot exist, so skip the store.
+    // No region has a malformed code, so return 404 without reading the store.
     let code = RegionCode::parse(&region).ok_or_else(not_found)?;
     let view = state.view(options).await?;
     let read = api_reads::regions::read(view.as_ref(), code)?.ok_or_else(not_found)?;

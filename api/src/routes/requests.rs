@@ -19,7 +19,8 @@ use super::params::Params;
 use super::{HandlerState, ViewStamp, page};
 use crate::auth::Caller;
 
-/// The outcome of a request by the caller or by an account that the caller administers.
+/// Returns the outcome of a request. The request's sender must be the caller, or an account that the caller
+/// administers.
 pub(super) async fn find(
     State(state): State<HandlerState>,
     Extension(caller): Extension<Caller>,

@@ -57,7 +57,7 @@ pub(super) fn no_store(mut response: Response) -> Response {
     response
 }
 
-/// The 204 of a command that returns no data, or its refusal.
+/// For a command that returns no data: 204 on success, or a `Problem` if refused.
 pub(super) fn no_content(answer: &Answer) -> Result<Response, Problem> {
     match &answer.outcome {
         Outcome::Done => Ok(replayed(StatusCode::NO_CONTENT.into_response(), answer.replay)),

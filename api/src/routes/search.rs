@@ -1,6 +1,7 @@
-//! Search for regions and stations, and the list of flagged or held forms.
+//! Searches for regions and stations, and lists flagged or held forms.
 //!
-//! Invariant: a search takes one of a limited number of slots, for a bounded time. No match gives an empty list.
+//! Invariant: a search takes one of a limited number of slots, for a bounded time. If nothing matches, the result is an
+//! empty list.
 
 use api_contract::dto::anomalies::AnomaliesPage;
 use api_contract::error::{Code, Problem};

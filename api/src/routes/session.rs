@@ -66,7 +66,8 @@ async fn sign_in(
         state.record_rejection(RejectionKind::SignInFailed, &offered.username, address);
         wrong_credential()
     };
-    // Always linearizable: a lookup that is slower for unknown names would reveal which names exist.
+    // Use a linearizable read for every username. If the lookup were slower for unknown names, its timing would reveal
+    // which names exist.
     let view = state.linearizable().await?;
     let account = view.account_named(&offered.username)?.filter(|account| account.active);
     drop(view);
@@ -86,7 +87,7 @@ async fn sign_in(
     open_session(&state, &account, proof, step, address).await?.ok_or_else(failed)
 }
 
-/// The client's key for this attempt, or a random key.
+/// The idempotency key of a sign-in attempt: the client's key if it sent one, or else a random key.
 fn attempt(headers: &HeaderMap) -> Result<RequestKey, Problem> {
     if headers.contains_key("idempotency-key") {
         return precheck::key(headers);
@@ -121,9 +122,10 @@ fn code_proof(username: &str, code: &str, account: Option<&Account>, attempt: Re
     digest.filter(|_| fits).map(|digest| Proof::Code { digest, attempt })
 }
 
-/// Whether the attempt has a valid one-time code. Such a code works even from a blocked address, because a whole
+/// Whether a sign-in attempt has a valid one-time code. Such a code works even from a blocked address, because a whole
 /// district may share the address. That is safe, because the code's 80 random bits cannot be guessed. A TOTP code can
-/// be guessed, so accounts with a second factor stay blocked. Reads only local state, so it costs the cluster nothing.
+/// be guessed, so accounts with a second factor stay blocked. This check reads only local state, so it puts no load on
+/// the cluster.
 fn has_right_code(state: &HandlerState, offered: &session::Credential, attempt: RequestKey) -> bool {
     let session::Secret::Code(code) = &offered.secret else { return false };
     let account = state.ports().queries.local().and_then(|view| view.account_named(&offered.username));

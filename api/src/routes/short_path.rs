@@ -16,8 +16,9 @@ use super::{HandlerState, RequestId, envelope, officer, tallies};
 const METHOD: Method = OfficerCall::PutTally.route().verb.method();
 const PREFIX: &str = OfficerCall::PutTally.route().prefix();
 
-/// The contest and the station, if the request is a `PUT /tallies` with a well-formed path. Always `None` while debug
-/// logs or traces are on, because they need the span that only the router creates.
+/// Extracts the contest id and station code from a well-formed `PUT /tallies` path. Returns `None` for any other
+/// request. Also returns `None` while debug logs or traces are on, because they need the tracing span that only the
+/// router creates.
 pub(super) fn names(request: &Request) -> Option<(String, String)> {
     if request.method() != METHOD || tracing::enabled!(tracing::Level::DEBUG) {
         return None;

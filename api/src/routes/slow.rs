@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// Threshold for logging a request: twice the delay that an officer notices.
+/// Duration at which a request is logged as slow. An officer starts to notice a delay at half this value.
 pub(super) const SLOW: Duration = Duration::from_secs(1);
 /// Limit on log lines per second.
 const LINES_MAX: u32 = 10;
@@ -26,7 +26,8 @@ struct LogWindow {
 }
 
 impl SlowRequests {
-    /// The number of lines suppressed before this one; `None` if this one is suppressed too.
+    /// Returns `None` to suppress this log line. Otherwise returns the number of lines suppressed since the last logged
+    /// one.
     pub(super) fn admit(&self, now: Instant) -> Option<u64> {
         let mut counts = self.0.lock();
         if counts.window.is_none_or(|began| now.duration_since(began) >= WINDOW) {

@@ -105,8 +105,8 @@ struct CheckedForm {
     submission: Submission,
 }
 
-/// Checks a request with the fast parser, `PlainBody`. `None` unless that parser reads the body and the request passes
-/// every check in the local view. The caller then falls back to `check`.
+/// Checks a request with the fast parser, `PlainBody`. Returns `None` if that parser cannot read the body, or if the
+/// request fails a check in the local view. In that case the caller falls back to `check`.
 fn check_plain(
     state: &HandlerState,
     caller: &Caller,

@@ -1,6 +1,8 @@
-//! Maintenance by admins on the node that receives the request: re-render its pages, rescan its attachments.
+//! Maintenance endpoints for admins. They re-render the pages or rescan the attachments of the node that receives the
+//! request.
 //!
-//! Invariant: nothing here changes the replicated state. Only this node acts, and the response names it.
+//! Invariant: nothing here changes the replicated state. Only the receiving node acts, and the response identifies that
+//! node.
 
 use api_contract::dto::upkeep::PagesReloaded;
 use api_contract::error::{Code, Problem};

@@ -2,7 +2,8 @@
 //! cosignatures.
 //!
 //! Invariant: an anonymous client cannot cause a write. A cosignature is proposed only if a registered witness made it.
-//! Its checkpoint must belong to this transparency log, and be newer than the witness's last cosigned checkpoint.
+//! The cosigned checkpoint must belong to this transparency log, and must be newer than the last one that the witness
+//! cosigned.
 
 use api_contract::dto::witnesses::WitnessBody;
 use api_contract::error::{Code, Problem};
@@ -23,7 +24,7 @@ use super::bodies::json_body;
 use super::log::in_pool;
 use super::{HandlerState, precheck};
 
-/// Longest verifier key of a witness, in bytes. Its name is repeated in every cosignature.
+/// Maximum length of a witness's verifier key, in bytes. The name in the key is repeated in every cosignature.
 const KEY_BYTES_MAX: usize = 255;
 
 async fn submit(state: &HandlerState, principal: Principal, command: LogCommand) -> Result<(), Problem> {
@@ -97,7 +98,7 @@ pub(super) async fn cosign(
     Ok(StatusCode::OK)
 }
 
-/// The commands that record a note's new cosignatures.
+/// Builds the commands that store the new cosignatures found in a signed checkpoint, `note`.
 fn cosignatures(
     view: &dyn StateView,
     statement: &Statement,

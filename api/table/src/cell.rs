@@ -20,7 +20,7 @@ pub fn begins_like_sum(text: &str) -> bool {
     SUM_WORDS.iter().any(|sum| word.eq_ignore_ascii_case(sum))
 }
 
-/// Whether a text is only the label of a sum, and not a name that begins like one.
+/// Whether the whole text is the label of a sum row. False for a name that only begins like such a label.
 pub fn is_sum_label(text: &str) -> bool {
     let text = crate::normalised(text);
     let marks_sum = |word: &str| SUM_WORDS.contains(&word) || VALIDITY_WORDS.contains(&word);
@@ -77,8 +77,8 @@ fn without_zero_fraction(text: &str) -> &str {
     [".0", ",0", ".00", ",00"].iter().find_map(|ending| text.strip_suffix(ending)).unwrap_or(text)
 }
 
-/// The digits of a whole number in scientific notation, such as `2.40E+02`. An error if rounding has lost digits;
-/// `None` for any other text.
+/// Converts a whole number in scientific notation, such as `2.40E+02`, to plain digits. Returns an error if rounding
+/// has lost digits, and `None` if the text is not such a number.
 fn scientific(text: &str) -> Option<Result<String, Cause>> {
     let (mantissa, exponent) = text.split_once("E+").or_else(|| text.split_once("e+"))?;
     let (first, rest) = mantissa.split_once(['.', ',']).unwrap_or((mantissa, ""));
@@ -99,9 +99,9 @@ pub fn is_unknown(text: &str) -> bool {
 
 /// Parses a whole number; `None` if the cell marks the number as unknown.
 ///
-/// In `1.234` and `1,234`, the mark could be a thousands separator or a decimal mark, so the file's cell separator
-/// decides. Locales with a decimal comma separate cells with semicolons, and locales with a decimal dot separate them
-/// with commas.
+/// In `1.234` and `1,234`, the dot or comma could be a thousands separator or a decimal mark. The file's cell separator
+/// decides which. Locales with a decimal comma separate cells with semicolons, and locales with a decimal dot separate
+/// cells with commas.
 pub fn count(text: &str, separator: u8) -> Result<Option<u64>, Cause> {
     if is_digits(text) {
         return Ok(Some(text.parse().unwrap_or(u64::MAX)));
@@ -180,7 +180,7 @@ fn map_parts(text: &str, map: impl Fn(&str) -> Cow<'_, str>) -> Cow<'_, str> {
     Cow::Owned(text.split_inclusive(CELL_BREAKS).map(map).collect())
 }
 
-/// A text for a CSV file, with an apostrophe wherever a spreadsheet could start a formula.
+/// Escapes a text for a CSV file. Inserts an apostrophe wherever a spreadsheet could see the start of a formula.
 pub fn escaped(text: &str) -> Cow<'_, str> {
     map_parts(
         text,

@@ -1,6 +1,6 @@
 //! Errors in a file, in Indonesian and in English.
 
-/// Limit on the characters of a cell that a message quotes.
+/// An error message quotes at most this many characters of a cell.
 const VALUE_CHARACTERS_MAX: usize = 60;
 
 /// The cause of an error and how to fix it.
@@ -61,7 +61,7 @@ impl Fault {
     }
 }
 
-/// The start of a text, without characters that a terminal would act on.
+/// Truncates a text, and blanks out control characters that a terminal would act on.
 pub(crate) fn shortened(text: &str) -> String {
     text.chars()
         .take(VALUE_CHARACTERS_MAX)

@@ -9,13 +9,13 @@ use crate::fault::shortened;
 use crate::records::Records;
 use crate::{Fault, Input, cause};
 
-/// The names of the first columns in a rejects file, which lists the refused rows of an import. The original columns
-/// follow them.
+/// The names of the first two columns of a rejects file. Such a file lists the rows that an import refused. The
+/// imported file's own columns come after these two.
 pub const REJECT_COLUMNS: [&str; 2] = ["reject_line", "reject_cause"];
 /// The last line number at which the header may start.
 const HEADER_LINE_MAX: u64 = 30;
 const SEPARATORS: [u8; 4] = *b",;\t|";
-/// Limit on columns listed in a message.
+/// Maximum number of columns listed in one error message.
 const LISTED_MAX: usize = 30;
 
 /// Converts a text to lower case and joins its words with a single `_`.
@@ -86,11 +86,12 @@ pub struct Header {
     /// The number of cells up to the last named column.
     pub(crate) width: usize,
     pub(crate) converted: bool,
-    /// In a file of rejects, the number of added columns that precede the original columns.
+    /// If the file is a rejects file from an earlier import, the number of columns that were added before the original
+    /// columns.
     pub(crate) reject_cells: usize,
 }
 
-/// The accepted names of each column of a `Shape`, normalised.
+/// For each column of a `Shape`, its accepted names in normalised form.
 pub(crate) struct Spellings(Vec<Vec<String>>);
 
 impl Spellings {

@@ -13,7 +13,8 @@ use flate2::bufread::MultiGzDecoder;
 use crate::spool::{Content, too_large};
 use crate::{Cause, Fault, cause, json, workbook};
 
-/// Maximum file size after unpacking. For comparison, all forms nationwide for one ballot take 500 MB as JSON.
+/// Maximum file size after unpacking. For comparison, the whole country's forms for one kind of ballot take 500 MB as
+/// JSON.
 const FILE_BYTES_MAX: u64 = 4 << 30;
 const CHUNK_BYTES: u64 = 64 * 1024;
 const GZIP: &[u8] = b"\x1f\x8b";
@@ -90,7 +91,8 @@ impl Input {
         Ok(start)
     }
 
-    /// Reads the whole file, so this is where a broken archive or an exceeded size limit is detected.
+    /// Detects the text encoding. This reads the whole file, so it also detects a broken archive or a file above the
+    /// size limit.
     fn detect_encoding(&self) -> io::Result<&'static Encoding> {
         let mut reader = BufReader::new(self.bytes().take(self.bytes_max.saturating_add(1)));
         let (mut chunk, mut invalid, mut multibyte) = (Vec::new(), false, false);
@@ -165,7 +167,8 @@ impl Input {
         convert().map_err(|error| limit.fault().unwrap_or_else(|| io_fault(&error)))
     }
 
-    /// A metadata value of a JSON export: `contest`, or a key below `as_of` such as `as_of.rehearsal`.
+    /// Looks up a metadata value of a JSON export. `name` is `contest`, or a key nested in `as_of`, such as
+    /// `as_of.rehearsal`.
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.facts.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }

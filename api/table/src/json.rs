@@ -20,8 +20,8 @@ const COLUMNS_MAX: usize = 16_384;
 /// Keys of the metadata that a JSON file may hold outside the list. The metadata describes the list's origin.
 const FACTS: [&str; 2] = ["contest", "as_of"];
 const FACTS_MAX: usize = 32;
-/// Maximum length of the dotted name of a flattened object. An object with a longer name stays in one cell, because
-/// flattening would copy that name for each of its keys.
+/// A nested object is flattened only if its dotted name has at most this many bytes. An object with a longer name stays
+/// in one cell, because flattening would copy that name for each of its keys.
 const NAME_BYTES_MAX: usize = 256;
 /// Size limit of one entry in bytes, the same as for a line of a text file.
 const ENTRY_BYTES_MAX: usize = 1 << 20;

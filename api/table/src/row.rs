@@ -8,15 +8,17 @@ use crate::header::Spellings;
 use crate::records::{Record, Records};
 use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause, cell, normalised};
 
-/// Limit on lines, because callers keep some data in memory for each row. The largest real table has 1.6 million.
+/// Maximum number of lines in a file. The limit exists because callers keep some data in memory for each row. The
+/// largest real table has 1.6 million lines.
 const LINE_MAX: u64 = 20_000_000;
 
-/// Yields the rows that hold data. An error ends the table; a faulty row does not, see [`Row::check`].
+/// Yields the rows that hold data. Iteration stops after an error, but continues after a faulty row; see
+/// [`Row::check`].
 pub struct Table {
     header: Arc<Header>,
     records: Option<Records>,
     spellings: Spellings,
-    /// The normalised column names by which a second header in the file is recognised.
+    /// Normalised column names, used to detect a second header line in the file.
     names: BTreeSet<String>,
 }
 
@@ -56,8 +58,8 @@ impl Table {
         Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
     }
 
-    /// Whether a row is a header, which means that most of its cells are column names. In a table with numeric keys,
-    /// the key column's name alone is enough.
+    /// Whether a row is a header, which means that most of its cells are column names. In a table with numeric keys, a
+    /// row that contains the key column's name also counts as a header.
     fn is_header(&self, row: &Row) -> bool {
         if is_number(row.cell(0)) {
             return false;

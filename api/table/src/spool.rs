@@ -27,8 +27,8 @@ impl Content {
         Self { storage: Arc::new(Storage::File(file)), position: 0 }
     }
 
-    /// An empty spool with the same kind of storage. Content in memory stays in memory, because a node has no directory
-    /// for temporary files.
+    /// Creates an empty `Spool` with the same kind of storage as this content. Content in memory is never spooled to a
+    /// file, because a node has no directory for temporary files.
     pub(crate) fn spool(&self, bytes_max: u64) -> io::Result<Spool> {
         let target = match *self.storage {
             Storage::Memory(_) => Target::Memory(Vec::new()),

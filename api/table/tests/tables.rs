@@ -243,7 +243,8 @@ fn second_header_row_must_match_the_first() {
         let read = rows(CLEAN.replace("1234\n", &format!("1234\n{other}\n")));
         assert!(matches!(&read[..], [Ok(_), Err(fault)] if fault.starts_with(refusal)), "{other}: {read:?}");
     }
-    // With two tables in one file, the second header fits better. The first table's data must be refused, not skipped.
+    // A file holds two tables, and the second table's header matches the expected columns better. The first table's
+    // data must be refused, not skipped.
     for first in ["kode,nama\n31,DKI", "TPS;p1;p2\n3101011001003;5;6"] {
         let read = rows(format!("{first}\n{CLEAN}"));
         assert!(

@@ -1,4 +1,5 @@
-//! Per-address limits on concurrent uncached requests, and their effect on other addresses.
+//! Tests the per-address limits on concurrent uncached requests, and whether one address at its limit affects other
+//! addresses.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -14,7 +15,7 @@ use tower::ServiceExt as _;
 
 use super::world::{STATION, World, form, refused, tally};
 
-/// A response whose body is still unread.
+/// Sends a GET and leaves the response body unread.
 async fn ask(world: &World, host: u8, path: &str) -> Response<Body> {
     let address = ClientAddress([192, 0, 2, host].into());
     let request = Request::get(path).extension(address).body(Body::empty()).unwrap();

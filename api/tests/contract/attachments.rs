@@ -1,4 +1,4 @@
-//! Attachments: every refusal of an upload, and downloads.
+//! Tests attachment downloads, and every way in which an upload can be refused.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

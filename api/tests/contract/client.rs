@@ -51,7 +51,8 @@ impl Transport for FakeTransport {
 
     fn pause(&self, milliseconds: u64) -> BoxFuture<'static, ()> {
         let now_ms = Arc::clone(&self.now_ms);
-        // A pause above 4 s is the client's timeout for one attempt: never let it fire. Other pauses advance the clock.
+        // The client also calls `pause` to time out an attempt. A pause above 4 s is such a timeout, so it never ends.
+        // Shorter pauses advance the clock.
         if milliseconds > 4_000 {
             return std::future::pending().boxed();
         }

@@ -155,7 +155,8 @@ async fn invalid_or_stale_complaint_is_refused() {
         let reply = complain_as(&world, 1, &uuid(), &body).await;
         refused(&reply, 400, "bad-request");
     }
-    // 1,000 is too large for a box at this station. The body parses, so the state machine must refuse it.
+    // A value of 1,000 is too large for a box on this station's form. The body still parses, so the refusal must come
+    // from the state machine.
     refused(&complain_as(&world, 1, &uuid(), &with("read", json!(1_000))).await, 400, "bad-request");
     refused(&complain_as(&world, 1, &uuid(), &with("contest", json!("tiada"))).await, 404, "not-found");
     refused(&complain_as(&world, 1, &uuid(), &with("contest", json!("pdpr-3201"))).await, 404, "not-found");

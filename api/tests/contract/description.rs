@@ -140,8 +140,8 @@ async fn example_requests_are_well_formed() {
     let skipped = [
         // The event stream never ends.
         Operation::Public(PublicCall::StreamResults),
-        // Each of the next three needs extra input: a file, a witness's signature, and a council's constituencies,
-        // respectively.
+        // The next three calls need extra input. The upload needs a file, the cosignature needs a witness's signature,
+        // and the seat definition needs a council's constituencies.
         Operation::Officer(OfficerCall::UploadAttachment),
         Operation::Officer(OfficerCall::SubmitCosignature),
         Operation::Officer(OfficerCall::DefineSeats),

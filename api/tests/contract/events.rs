@@ -105,8 +105,8 @@ async fn added_stations_appear_in_event_stream_before_and_after_failover() {
     let shown = build(&world, "3175091001101").await;
     let (second, event) = stream.event().await.unwrap();
     assert!(second > first && event["progress"] == shown && shown["stations"] == 4, "{second}: {event}");
-    // Fail over to another node. That node did not send the event with ID `second`, and it has one more station than
-    // the first node.
+    // Fail over to another node, which has one more station than the original node. The client resumes from event ID
+    // `second`, which the new node never sent.
     let other = World::over(world.node.copy());
     let shown = build(&other, "3175091001102").await;
     let mut stream = Stream::open(&other, NATION, Some(second)).await;

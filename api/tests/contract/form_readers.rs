@@ -1,5 +1,5 @@
-//! A form either bypasses the router and goes to the fast JSON parser (`PlainBody`), or takes the router and the
-//! general parser. Both ways must give the same response and store the same rows.
+//! A submitted form takes one of two paths. The fast path skips the router and uses the `PlainBody` JSON parser. The
+//! normal path uses the router and the general parser. Both paths must give the same response and store the same rows.
 
 use std::process::Command;
 

@@ -1,7 +1,8 @@
-//! Sends fuzzer requests to the routers of a small country. `tests/fuzz` generates them; a test replays the saved ones.
+//! Sends fuzzed requests to the routers of a test node that holds a small sample country. `tests/fuzz` generates the
+//! requests, and a test replays the saved ones.
 //!
-//! Invariant: every request, in any order, gets a response that is not an internal error and follows `docs/using/api.md`:
-//! common headers, and a problem body on refusal. The model checks its own invariants.
+//! Invariant: no sequence of requests causes an internal error. Every response follows `docs/using/api.md`: it has the
+//! common headers, and a refusal has a problem body. The in-memory `Model` checks its own invariants.
 
 use std::sync::{Arc, OnceLock};
 
@@ -37,7 +38,7 @@ fn token(account: u8) -> String {
     base64::engine::general_purpose::URL_SAFE_NO_PAD.encode([account; 32])
 }
 
-/// A fresh copy of the country, with all accounts signed in.
+/// A fresh test node with the sample country's data, and with all accounts signed in.
 async fn country() -> World {
     static TEMPLATE: OnceLock<Arc<ModelNode>> = OnceLock::new();
     if let Some(template) = TEMPLATE.get() {
@@ -122,7 +123,7 @@ async fn check(response: Response<Body>, summary: &str) {
     }
 }
 
-/// Sends a sequence of requests to a fresh country.
+/// Sends a sequence of requests to a fresh test node that holds the sample country.
 pub(crate) fn requests(data: &[u8]) {
     runtime().block_on(async {
         let requests: Vec<_> =

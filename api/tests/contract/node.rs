@@ -42,7 +42,7 @@ pub(crate) struct ModelNode {
     pub(crate) draining: AtomicBool,
     /// Injected error for the next submissions.
     pub(crate) submit_fault: Mutex<Option<SubmitError>>,
-    /// Whether the command is applied before the error is returned.
+    /// Whether the node still applies a command before it returns the injected `submit_fault` error.
     pub(crate) fault_after_effect: AtomicBool,
     /// Injected error for reads that wait for the cluster.
     pub(crate) read_fault: Mutex<Option<ReadError>>,

@@ -1,7 +1,8 @@
-//! Every call of the officer listener, by every role, in and out of scope.
+//! Makes every call of the `officer` listener with every role, on targets inside and outside the account's scope.
 //!
-//! Invariant: `rights.txt` matches the product. A call that is missing from it, or whose rights change, fails this
-//! test. Only authorization is checked: a permitted call may still fail for another reason.
+//! Invariant: the table of rights in `rights.txt` matches the product. This test fails if a call is missing from the
+//! table, or if a call's rights change. Only authorization is checked: a permitted call may still fail for another
+//! reason.
 
 use std::fmt::Write as _;
 
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::world::{FAR, STATION, World, call, form, tally, uuid};
 
-/// The roles, each with its account in the small country.
+/// Each role, with the username of a test account that has this role.
 const ROLES: [(&str, &str); 7] = [
     ("super_admin", "admin"),
     ("admin", "admin-jakarta"),
@@ -26,7 +27,7 @@ struct RightsCase {
     path: &'static str,
     headers: &'static [(&'static str, &'static str)],
     body: Option<Value>,
-    /// Whether the result depends on the target's scope.
+    /// Whether the call is tested twice: on a target inside the account's scope, and on one outside it.
     scoped: bool,
 }
 
@@ -190,7 +191,8 @@ fn calls() -> Vec<RightsCase> {
     reads().into_iter().chain(writes()).chain(maintenance()).collect()
 }
 
-/// `-` if the response is a refusal by role or scope, else `x`. For a batch, the first item's status decides.
+/// Returns `-` if the request was refused because of the account's role or scope, and `x` otherwise. For a batch, the
+/// first item's status decides.
 fn verdict(status: u16, body: &Value, path: &str) -> char {
     let status = if path.ends_with("/batches") && status == 200 {
         body["results"][0]["status"].as_u64().unwrap_or_default()
@@ -225,7 +227,8 @@ async fn ask(
     verdict(reply.status, &reply.body, &path)
 }
 
-/// A fresh country for each call, so that calls do not affect each other.
+/// Builds a fresh test node with the sample country. Each call under test gets its own, so that calls do not affect
+/// each other.
 async fn country() -> World {
     let world = World::new().await;
     world.read_names().await;

@@ -86,7 +86,8 @@ async fn five_failed_sign_ins_lock_account_for_one_address_only() {
 #[tokio::test]
 async fn abandoned_sign_ins_count_as_failures() {
     let world = World::new().await;
-    // These passwords are hashed at the node's normal cost, which is slow enough to abandon a sign-in midway.
+    // These passwords are hashed at the node's normal cost. Hashing then takes long enough for the test to abandon a
+    // sign-in midway.
     let account = |name| json!({"username": name, "password": PASSWORD, "role": "officer", "scope": "31"});
     world.define("accounts", &json!({"accounts": [account("lambat"), account("lain")]})).await;
     let wrong = json!({"username": "lambat", "password": "salah"});

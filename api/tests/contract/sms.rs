@@ -13,7 +13,8 @@ use super::world::{
     FAR, PASSWORD_HASH, Reply, SECOND, STATION, World, call, contest, form, misread, refused, tally, uuid,
 };
 
-/// A country at a feature level that supports SMS, with a gateway for Jakarta and an officer of one station.
+/// A test node at a feature level that supports SMS. It has an SMS gateway account for Jakarta, and an officer account
+/// for one station.
 struct Network {
     world: World,
     gateway: String,
@@ -43,7 +44,7 @@ impl Network {
         reply
     }
 
-    /// The printed code of a new officer.
+    /// Creates an officer account and returns its printed SMS code.
     async fn officer(&self, name: &str, scope: &str) -> String {
         let body = json!({"username": name, "role": "officer", "scope": scope});
         let issued = self.as_admin("/api/v1/accounts", &body).await.body;

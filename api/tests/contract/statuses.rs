@@ -1,4 +1,4 @@
-//! Writes of one form: every status of the contract, and the order of the checks.
+//! Tests writes of a single form: every HTTP status in the API contract, and the order in which a request is checked.
 
 use std::sync::atomic::Ordering;
 
@@ -59,8 +59,8 @@ async fn unconfirmed_form_that_breaks_a_rule_is_refused_with_422() {
         json!(["/valid", "/votes/100025", "/votes/100026", "/votes/100027"]),
         "all boxes of the sum"
     );
-    // The 68 may really be 60, or the 99 may really be 91. Either repair fixes the sum, so both are proposed and
-    // neither is applied.
+    // The vote count 68 may be a misread 60, or 99 may be a misread 91. Either change fixes the sum, so the response
+    // proposes both, and neither is applied.
     for (option, count) in [("100027", 60), ("100026", 91)] {
         let wanted = json!({ format!("/votes/{option}"): count });
         let proposals = reply.body["proposals"].as_array().expect("a list");

@@ -190,17 +190,18 @@ impl World {
         world
     }
 
-    /// The country with a clean form from `STATION`.
+    /// A test node with the sample country, where `STATION` has reported a form that breaks no rule.
     pub(crate) async fn reported() -> Self {
         Self::with_forms(&[(STATION, form())]).await
     }
 
-    /// The country with a clean form from `STATION` and a held one from `SECOND`.
+    /// A test node with the sample country and two forms. The form of `STATION` breaks no rule, and the form of
+    /// `SECOND` is on hold.
     pub(crate) async fn counted() -> Self {
         Self::with_forms(&[(STATION, form()), (SECOND, misread(91))]).await
     }
 
-    /// The country after the officer has reported these forms.
+    /// A test node with the sample country, after an officer has reported these forms.
     pub(crate) async fn with_forms(forms: &[(&str, Value)]) -> Self {
         let world = Self::new().await;
         let token = world.token("petugas").await;
@@ -247,7 +248,8 @@ impl World {
         call(&self.officer, method, path, &all, body).await
     }
 
-    /// A PUT with a fresh key: a first report for revision 0, else a correction.
+    /// Sends a PUT with a fresh idempotency key. It is the station's first report if `revision` is 0, and a correction
+    /// otherwise.
     pub(crate) async fn put(&self, token: &str, station: &str, revision: u32, body: &Value) -> Reply {
         self.put_with_key(token, station, revision, &uuid(), body).await
     }
@@ -266,7 +268,7 @@ impl World {
         self.by(token, "PUT", &path, &[("idempotency-key", key), condition], Some(body)).await
     }
 
-    /// A hold or release with a fresh key.
+    /// Puts a form on hold or releases it, using a fresh idempotency key.
     pub(crate) async fn step(&self, token: &str, step: &str, station: &str, revision: u32) -> Reply {
         let path = format!("/api/v1/tallies/ppwp/{station}/{step}");
         let revision = format!("\"{revision}\"");

@@ -7,7 +7,7 @@ use super::Violation;
 /// Identifies a write: station and revision.
 pub type WriteId = (u64, u32);
 
-/// The value of a write (the number that identifies its form) and its log index.
+/// A write's value and log index. The value is a number that identifies the form that was written.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct WriteRecord {
     pub value: u64,

@@ -3,8 +3,8 @@
 
 use super::Violation;
 
-/// Checks that the reported `age_ms` is at least `silent_ms`, the time for which no peer could reach the node. An age
-/// of -1 means that the node has never heard from a leader, and passes.
+/// Checks that the reported `age_ms` is at least `silent_ms`, which is how long the node was cut off from all peers. An
+/// age of -1 is accepted: it means that the node has never heard from a leader.
 pub fn check(node: u64, age_ms: i64, silent_ms: u64) -> Option<Violation> {
     let silent_ms = i64::try_from(silent_ms).unwrap_or(i64::MAX);
     let too_young = age_ms >= 0 && age_ms < silent_ms;

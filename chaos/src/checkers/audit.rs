@@ -1,8 +1,8 @@
-//! The audit log has exactly one line for each acknowledged action, in time order, and no other lines. A line that was
-//! read once never changes, on any node.
+//! The audit log has exactly one line for each acknowledged action, in time order, and no other lines. After a client
+//! has read a line, that line never changes on any node.
 //!
 //! Invariant: an unanswered action has one line or none, and a refused action has none. Failed sign-ins are the
-//! exception: one line counts several of them.
+//! exception: they are logged, and one line can stand for several failures.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +38,8 @@ pub struct Act {
     pub ended_us: Option<u64>,
 }
 
-/// Compares audit lines with actions. Both lists must be complete for the same set of accounts.
+/// Compares audit lines with the requested actions. Both lists must cover the same accounts, and must omit nothing for
+/// those accounts.
 pub fn check(acts: &[Act], lines: &[Line]) -> Option<Violation> {
     let mut by_content: BTreeMap<&LineContent, (Vec<&Act>, Vec<&Line>)> = BTreeMap::new();
     for act in acts {

@@ -1,8 +1,8 @@
-//! One-time codes: a code opens sessions for only one sign-in attempt, across all nodes. That attempt may retry if it
-//! got no answer. A revoked code opens nothing.
+//! One-time codes: across all nodes, only one sign-in attempt can succeed with a given code. The client may resend that
+//! attempt if it got no answer. A revoked code opens no session.
 //!
-//! Invariant: the caller reports each code's requests and answers in time order, concurrent ones in any order. An
-//! unanswered attempt may or may not have opened a session.
+//! Invariant: the caller reports each code's requests and answers in time order. It may report concurrent ones in any
+//! order. An unanswered attempt may or may not have opened a session.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,7 @@ impl Codes {
         self.0.entry(code).or_default()
     }
 
-    /// Records that an attempt sends or resends a code.
+    /// Records that a client sends or resends `code` as part of a sign-in attempt.
     pub fn sent(&mut self, code: u64, attempt: u64) {
         let code = self.code(code);
         code.sent.insert(attempt);

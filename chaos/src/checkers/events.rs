@@ -1,8 +1,8 @@
-//! Event streams (SSE): IDs rise within a connection. A client that reconnects to any node gets nothing older than it
-//! has seen. Each event has the correct totals for its log index.
+//! Event streams (SSE): event IDs increase within a connection. A client that reconnects to any node gets no event
+//! older than the last one it saw. Each event has the correct totals for its log index.
 //!
-//! Invariant: a client is checked only by the events it received. After a reconnect the last event may repeat with the
-//! same totals, because an event carries the state, not a change.
+//! Invariant: the checker uses only the events that a client received. After a reconnect the last event may repeat with
+//! the same totals, because an event carries the state, not a change.
 
 use super::pages::Pages;
 use super::{Violation, sum_reported};
@@ -80,8 +80,8 @@ impl Stream {
             .then(|| format!("event {id} says {numbers:?}, and said {shown:?} before"))
     }
 
-    /// Checks all events against the recomputed count. Also returns how many events could be compared with a `/results`
-    /// page of the same version.
+    /// Checks each event against the totals that `history` recomputed from the change feed. Also returns how many
+    /// events could be compared with a `/results` page of the same version.
     pub fn end(&self, region: &str, history: &CountHistory, pages: &Pages) -> (Option<Violation>, usize) {
         let mut met: usize = 0;
         for (id, numbers) in &self.seen {
@@ -157,7 +157,7 @@ mod tests {
         stream.connects();
         let wrong = EventNumbers { sums: [33, 0, 33], ..numbers(9, 2, [31, 2, 1]) };
         assert!(stream.saw(9, wrong).unwrap().contains("add up"));
-        // The event's numbers add up, but differ from the recomputed count.
+        // The event's numbers add up, but differ from the totals recomputed from the change feed.
         let mut stream = Stream::default();
         assert_eq!(stream.saw(5, numbers(5, 1, [10, 1, 0])), None);
         assert_eq!(stream.saw(8, numbers(8, 2, [30, 2, 0])), None);

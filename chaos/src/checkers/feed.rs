@@ -1,7 +1,7 @@
 //! The change feed: a reader sees every change once, in log order, whichever nodes it asks.
 //!
-//! Invariant: a reader is checked only by the pages it received. Each reader starts at the beginning of the feed, so it
-//! must see a station's revisions consecutively, and a gap shows at once.
+//! Invariant: the checker uses only the pages that a reader received. Each reader starts at the beginning of the feed,
+//! so it must see a station's revisions consecutively. A skipped revision is therefore detected at once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,8 @@ pub struct Feed {
     after: u64,
     seen: Writes,
     revisions: BTreeMap<u64, u32>,
-    /// Station and log index of each received life-cycle step, such as a review, hold or certification.
+    /// The life-cycle steps (reviews, holds, certifications and so on) that the reader has received, as (station, log
+    /// index).
     steps: BTreeSet<(u64, u64)>,
 }
 
@@ -59,7 +60,8 @@ impl Feed {
         violation
     }
 
-    /// Checks the steps (station, log index) of a page, in order. Call before [`Self::saw`] for that page.
+    /// Checks that the life-cycle steps on a page are in log order. Each step is a pair (station, log index). Call this
+    /// before [`Self::saw`] for the same page.
     pub fn stepped(&mut self, steps: &[(u64, u64)]) -> Option<Violation> {
         let mut last = self.after.saturating_add(1);
         let mut violation = None;
@@ -75,7 +77,8 @@ impl Feed {
         violation
     }
 
-    /// Reports an acknowledged step that the reader never received, although its cursor has reached the step's index.
+    /// Returns a violation if the reader's cursor has reached an acknowledged life-cycle step, but the reader never
+    /// received that step.
     pub fn lacks(&self, steps: &[(u64, u64)]) -> Option<Violation> {
         let lost = steps
             .iter()
@@ -114,7 +117,7 @@ mod tests {
         ((station, revision), WriteRecord { value, index })
     }
 
-    /// A feed that received these pages.
+    /// Passes these pages to a new `Feed` checker. Returns the checker and its first violation.
     fn after(pages: &[(&[(WriteId, WriteRecord)], u64)]) -> (Feed, Option<Violation>) {
         let mut feed = Feed::default();
         let mut violation = None;

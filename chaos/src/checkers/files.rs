@@ -1,8 +1,8 @@
 //! An export file lists every station of its region once. All rows show the state at the same log index. If the file
 //! claims an index, the rows must match that index.
 //!
-//! Invariant: each row is checked against the recomputed count. Correct totals are not enough, since two wrong rows can
-//! cancel out.
+//! Invariant: each row is checked against the station's form as rebuilt from the change feed. Correct totals are not
+//! enough, since two wrong rows can cancel out.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ pub struct File {
     /// A description of the file and its source, for violation messages.
     pub source: String,
     pub region: String,
-    /// The log index of the region's last change, if the file includes that index.
+    /// The log index of the region's last change, as claimed by the file. `None` if the file claims no index.
     pub index: Option<u64>,
     /// Codes of stations with their forms, in the order of the file.
     pub rows: Vec<(String, Row)>,
@@ -34,7 +34,7 @@ impl File {
         })
     }
 
-    /// Checks that all rows come from one index.
+    /// Checks that all rows show the state at the same log index.
     pub fn check(&self, history: &CountHistory) -> Option<Violation> {
         let sums = Sums::of(self.rows.iter().map(|(_, row)| row));
         let wrong = |index: u64| self.rows.iter().find(|(station, row)| *row != history.row(station, index));

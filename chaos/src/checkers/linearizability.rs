@@ -42,7 +42,8 @@ pub struct Operation {
 pub enum Linearizability {
     /// A valid order exists.
     Linearizable,
-    /// No valid order exists. Holds the position of the operation that could not extend the longest partial order.
+    /// No valid order exists. The value is the position of the operation at which the search got stuck, in its most
+    /// successful attempt.
     Violated(usize),
     /// The step budget ran out.
     Open,
@@ -197,7 +198,7 @@ pub fn check(operations: &[Operation], steps_max: u64) -> Linearizability {
         if done >= farthest {
             (farthest, blocked) = (done, event.map_or(0, |event| event.operation));
         }
-        // An operation returned before it could take effect: backtrack.
+        // The search reached the return of an operation that has not taken effect yet, so backtrack.
         let Some((call, before)) = path.pop() else { return Linearizability::Violated(blocked) };
         let Some(event) = events.at(call) else { return Linearizability::Violated(blocked) };
         (state, set) = (before, set ^ token(event.operation));

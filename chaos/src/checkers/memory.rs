@@ -2,8 +2,8 @@
 
 use super::Violation;
 
-/// Limit for a node with the small data set of a chaos run: twice the sum of its cache and buffer limits. A node uses
-/// about 110 MiB in a 30-second run.
+/// Resident memory limit for a node in a chaos run, where the data set is small. It is twice the sum of the node's
+/// cache and buffer limits. A node uses about 110 MiB in a 30-second run.
 pub const RESIDENT_KIB_MAX: u64 = 768 * 1024;
 
 /// Checks one sample of a node's resident memory.

@@ -1,18 +1,18 @@
-//! The checkers: one module checks one promise of `docs/start/promises.md` or one feature. A checker takes observations
-//! and returns a violation or nothing.
+//! The checkers: each module checks one promise of `docs/start/promises.md` or one feature. A checker takes
+//! observations and returns a violation or nothing.
 //!
-//! Invariant: a checker has no access to nodes or clocks, so simulated and live runs share the same rules. An undecided
-//! promise is reported as open, never as kept.
+//! Invariant: a checker has no access to nodes or clocks, so simulated and live runs share the same rules. If a checker
+//! cannot decide whether a promise was kept, the result is reported as open, never as kept.
 //!
 //! # Why features have checkers
 //!
 //! Ten checkers check features rather than replication: `audit`, `codes`, `events`, `files`, `photos`, `readings`,
-//! `revocation`, `search`, `sirekap` and `walks`. They take about 2,000 lines with their tests, and their clients
-//! about 3,400 more: nearly a quarter of this crate. They stay because the other checkers cannot replace them. Equal
-//! state hashes and a linearizable history say nothing about a photo's file, a truncated export, an event stream
-//! that goes back after a reconnect, or a closed token that one node still accepts. Of the 20 bugs that
-//! `make chaos` injects into `live` runs, 16 are caught by one of these ten and by no other checker. Most bugs alter
-//! what a client sees, so they show that a checker detects such a violation, not how often the product has one.
+//! `revocation`, `search`, `sirekap` and `walks`. They take about 2,000 lines with their tests, and their clients take
+//! about 3,400 more: nearly a quarter of this crate. The other checkers cannot replace them. Equal state hashes and a
+//! linearizable history do not reveal a damaged photo, a truncated export, an event stream that goes backwards after a
+//! reconnect, or a signed-out token that one node still accepts. Of the 20 bugs that `make chaos` injects into `live`
+//! runs, 16 are caught by one of these ten and by no other checker. Most of the injected bugs alter what a client sees.
+//! They show that a checker can detect such a violation, not how often the product commits one.
 
 pub mod acknowledged;
 pub mod age;

@@ -1,6 +1,6 @@
-//! Node logs: nothing panics, and every `ERROR` line has a known cause.
+//! Checks the nodes' logs: nothing panics, and every `ERROR` line has a known cause.
 //!
-//! Invariant: an error line is a violation unless the table of causes links it to a fault of the run.
+//! Invariant: an error line is a violation unless `CAUSES` links it to a fault that the run injected.
 
 use super::Violation;
 
@@ -17,16 +17,18 @@ const CAUSES: &[Cause] = &[
     // If the disk fails before the process is killed, the node logs its first failed flush and exits.
     Cause { text: "the disk failed; this process ends now", fault: "power loss" },
     Cause { text: "the state could not be flushed", fault: "power loss" },
-    // Reads can fail before the next flush does. The client is sent to another node.
+    // A read can hit the failed disk before a flush does. The client is then sent to another node.
     Cause { text: "the store could not be read", fault: "power loss" },
-    // The scan of all data after each start can also fail before the next flush.
+    // A node scans all its data after each start. After a power loss fault, this scan can hit the failed disk before a
+    // flush does.
     Cause { text: "the data could not be read to its end", fault: "power loss" },
     // Any other component that uses the failed disk logs its own error.
     Cause { text: "Input/output error", fault: "power loss" },
-    // A full disk fails the same way.
+    // A full disk causes the same errors as a power loss.
     Cause { text: "the disk failed; this process ends now", fault: "full disk" },
     Cause { text: "the state could not be flushed", fault: "full disk" },
-    // Operations in progress also log errors: both the write before the flush and the Raft call that issued the write.
+    // Operations in progress also log this error. It comes from the write that precedes the flush, and from the Raft
+    // call that issued that write.
     Cause { text: "No space left on device", fault: "full disk" },
     // Photos are on the same disk. The uploader is sent to another node.
     Cause { text: "the attachment store failed", fault: "power loss" },
@@ -35,10 +37,10 @@ const CAUSES: &[Cause] = &[
     // A disk that blocks writes without returning an error.
     Cause { text: "the disk failed; this process ends now", fault: "hangs" },
     Cause { text: "a log write timed out", fault: "hangs" },
-    // The same error as worded by release 0.3.0.
+    // Release 0.3.0 reports a timed-out log write with this text.
     Cause { text: "a write waited too long for the disk", fault: "hangs" },
-    // If the node reads the certificate files while they are being copied, they may not match each other. The next poll
-    // finds them complete.
+    // If the node reads the certificate files during a copy, the files may not match each other. They are complete by
+    // the node's next poll.
     Cause { text: "new certificates are not used", fault: "new authority" },
     // A node with a skewed clock must warn the operator.
     Cause { text: "this node's clock is wrong", fault: "clock" },

@@ -1,6 +1,6 @@
-//! Pages: one version of a region has one set of numbers, on every node, in both HTML and JSON.
+//! Results pages: for a given region and version, every node must show the same numbers, in both HTML and JSON.
 //!
-//! Invariant: a version seen only once is not compared, but every page must add up internally.
+//! Invariant: a version that was seen only once cannot be compared, but the numbers on each page must still add up.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ impl PageNumbers {
     }
 }
 
-/// All observed numbers by region and version, each with its first source.
+/// The numbers observed for each region and version, with the source that showed them first.
 #[derive(Clone, Debug, Default)]
 pub struct Pages(BTreeMap<(String, u64), (PageNumbers, String)>);
 
@@ -41,8 +41,8 @@ impl Pages {
         self.0.get(&(region.to_owned(), version)).map(|(shown, _)| shown)
     }
 
-    /// Records the numbers that `source` shows for a region at a version. Returns whether they were compared with
-    /// earlier ones.
+    /// Records the numbers that `source` shows for a region at a version. Returns `true` if that version was seen
+    /// before, so that the numbers could be compared.
     ///
     /// # Errors
     /// When the numbers do not add up, or differ from earlier ones.
@@ -116,7 +116,7 @@ mod tests {
         let mut wrong = shown(5);
         wrong.children.pop();
         assert!(pages.saw("page", "31", 7, wrong).is_err());
-        // The rows' own sums are wrong.
+        // The sum at the end of a row does not match the votes in that row.
         let mut wrong = shown(5);
         wrong.children = vec![vec![5, 1, 7], vec![0, 2, 2]];
         assert!(pages.saw("page", "31", 7, wrong).is_err());

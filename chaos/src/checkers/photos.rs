@@ -54,8 +54,8 @@ impl Photos {
         self.refused.iter()
     }
 
-    /// Checks an answer received under load. The request's `min_index` must be at least the log index of the photo's
-    /// form. `NoAnswer` is not a violation.
+    /// Checks a node's answer to a photo request during the load phase. The request's `min_index` must be at least the
+    /// log index of the form that refers to the photo. `NoAnswer` is not a violation.
     pub fn check_under_load(&self, node: u64, name: &str, shown: &PhotoAnswer) -> Option<Violation> {
         match shown {
             PhotoAnswer::NoAnswer(_) => None,

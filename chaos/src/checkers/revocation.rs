@@ -54,8 +54,8 @@ impl Tokens {
         self.0.insert(token, State::Closed);
     }
 
-    /// Checks that a healthy node does not accept a closed token for too long. `after_us` is the time from the
-    /// acknowledged end of the session to a read that the node still accepted.
+    /// Checks that a healthy node stops accepting a token soon after its session ends. The node still accepted a read
+    /// with the token `after_us` microseconds after the sign-out was acknowledged.
     pub fn outlives(&self, token: u64, node: u64, after_us: u64) -> Option<Violation> {
         let late = after_us > REVOCATION_US_MAX && self.0.get(&token) == Some(&State::Closed);
         late.then(|| {
@@ -63,8 +63,9 @@ impl Tokens {
         })
     }
 
-    /// Checks a node's answer to a request with the token. A lagging node may still accept a closed token for reads. So
-    /// for a closed token, check reads only after the node has answered a linearizable read with that token.
+    /// Checks a node's answer to a request that used `token`. A lagging node may still accept reads with a token whose
+    /// session has ended. For such a token, report reads only after the node has answered a linearizable read that used
+    /// it.
     pub fn used(&self, token: u64, node: u64, answer: &Answer) -> Option<Violation> {
         match (self.0.get(&token).copied().unwrap_or(State::Closed), answer) {
             (State::Open, Answer::Unauthenticated) => {

@@ -48,7 +48,7 @@ mod tests {
     fn resumed_rollout_must_not_restart_finished_nodes() {
         let mut round = Round::default();
         assert_eq!(round.check_resumed(&[1, 2], &[1], &[1, 2]), None);
-        // The node in progress may be restarted again.
+        // The node that the interrupted rollout was working on may be restarted again.
         assert_eq!(round.clone().check_resumed(&[2, 3], &[2, 3], &[2, 3]), None);
         assert!(round.check_resumed(&[1, 2, 3], &[1, 2, 3], &[1, 2, 3]).is_some());
     }

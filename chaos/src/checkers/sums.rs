@@ -1,4 +1,4 @@
-//! P5: a region's sums are those of its children, down to the stations.
+//! P5: a region's totals equal the sum of its children's totals, at every level down to the stations.
 
 use std::collections::BTreeMap;
 

@@ -28,7 +28,7 @@ pub struct Answer {
 /// The answers of one surviving node.
 #[derive(Clone, Debug, Default)]
 pub struct Survivor {
-    /// The last age for each URL and index, and when it arrived.
+    /// For each URL and log index: the data age in the latest answer, and the time when that answer arrived.
     ages: BTreeMap<(String, u64), (i64, u64)>,
 }
 

@@ -56,7 +56,7 @@ pub(super) fn ended_within(child: &Child, deadline_s: i64) -> Result<bool, Strin
 
 /// Kills and reaps a child.
 pub(super) fn kill(child: &mut Child) {
-    // Both fail only if the child has already exited.
+    // `kill` and `wait` fail only if the child has already exited.
     drop(child.kill());
     drop(child.wait());
 }

@@ -48,7 +48,8 @@ impl Mount {
         Self::new(target, &["-o", "loop", &image.display().to_string()])
     }
 
-    /// Unmounts synchronously. No file may be open on it; the loop device is free on return.
+    /// Unmounts the file system synchronously, so the loop device is free on return. The caller must close all files on
+    /// it first.
     pub(crate) fn end(self) -> Result<(), String> {
         let target = self.0.display().to_string();
         // Skip `drop`: its lazy unmount could leave the old mount alive next to a new mount of the same image.

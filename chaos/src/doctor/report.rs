@@ -27,7 +27,7 @@ impl Report {
         text
     }
 
-    /// A table of plain text and a closing count.
+    /// Formats the findings as a plain-text table. The last line counts the available and missing faults.
     pub fn to_table(&self) -> String {
         let width = self.findings.iter().map(|finding| finding.fault.len()).max().unwrap_or_default();
         let mut lines: Vec<String> = self

@@ -8,7 +8,7 @@ use rustix::ioctl::{Opcode, Setter, ioctl};
 
 /// `FS_IOC_SHUTDOWN`, `_IOR('X', 125, u32)`.
 const SHUTDOWN: Opcode = 0x8004_587d;
-/// Neither data nor journal is written out first.
+/// Flag for the shutdown `ioctl`: do not flush the data or the journal before shutting down.
 const NO_LOG_FLUSH: u32 = 2;
 
 /// Shuts down the file system that contains `folder`. Unflushed writes are lost.

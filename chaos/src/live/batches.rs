@@ -38,8 +38,8 @@ impl Form {
     }
 }
 
-/// Sends a batch for a few of the `count` stations that start at `first`. Retries until every form is answered or the
-/// retries run out.
+/// Picks a few stations from `first..first + count` and sends one batch with their forms. Retries until every form has
+/// an outcome or the retries run out.
 pub(super) async fn write(
     client: &HttpClient,
     record: &Record,

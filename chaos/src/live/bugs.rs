@@ -22,13 +22,14 @@ pub enum InjectedBug {
     Machine,
 }
 
-/// Environment variable with the path of the file whose presence blocks a node's flushes.
+/// Environment variable that names a control file. While that file exists, the node's flushes hang.
 const HANG_VARIABLE: &str = "RAKIT_CHAOS_HANG";
-/// Environment variable with the path of the file that holds a node's clock offset: eight bytes, little-endian.
+/// Environment variable that names a control file. That file holds the node's clock offset as eight bytes,
+/// little-endian.
 const CLOCK_VARIABLE: &str = "RAKIT_CHAOS_CLOCK";
 
-// The library blocks flushes itself instead of freezing the file system: a process that waits for a frozen file system
-// cannot be killed.
+// This preloaded library blocks flushes itself. Freezing the file system is not an option, because a process that waits
+// for a frozen file system cannot be killed.
 const MACHINE: &str = "#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <endian.h>

@@ -21,7 +21,7 @@ use crate::checkers::exactly_once;
 use crate::checkers::linearizability::{self, Linearizability};
 use crate::report::OperationOutcome;
 
-/// Marks a recorded finding as undecided rather than as a violation. It is the prefix of the finding's text.
+/// Prefix for the text of a recorded finding. It marks the finding as undecided rather than as a violation.
 pub(super) const OPEN: &str = "not decided:";
 /// Step budget of the linearizability search, per station.
 const STEPS_MAX: u64 = 20_000_000;

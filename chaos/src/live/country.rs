@@ -16,8 +16,8 @@ use crate::steps;
 pub(super) const STATIONS: u64 = 264;
 /// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 80;
-/// Number of distinct combinations of the three options' votes. Forms with higher numbers repeat these combinations,
-/// but differ in returned ballots.
+/// Number of distinct ways to assign votes to the three options. Forms numbered `TRIPLES` or higher repeat the same
+/// votes, but differ in their number of returned ballots.
 const TRIPLES: u64 = VOTES * VOTES * VOTES;
 /// Exclusive upper bound for returned ballots. It keeps used plus returned ballots within the ballots received.
 const RETURNED: u64 = 14;
@@ -96,7 +96,7 @@ pub(super) fn votes(number: u64) -> [u64; 3] {
     [1, VOTES, VOTES * VOTES].map(|power| number / power % VOTES)
 }
 
-/// Votes of a form as it came from a node, in ballot order.
+/// The votes on a form that a node returned, in ballot order.
 pub(super) fn votes_of(form: &api_contract::dto::form::Form) -> [u64; 3] {
     OPTIONS.map(|option| form.votes.of(option).unwrap_or_default())
 }

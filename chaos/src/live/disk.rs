@@ -1,7 +1,7 @@
-//! A per-node disk that can lose power: an ext4 image, stopped with the shutdown `ioctl`.
+//! A per-node disk that can lose power. It is an ext4 image, and the shutdown `ioctl` simulates the power loss.
 //!
-//! Invariant: after [`PowerDisk::restore`] the file system holds only the data flushed before [`PowerDisk::cut`] and
-//! any that the kernel wrote back by itself.
+//! Invariant: after [`PowerDisk::restore`], the file system holds only data that was flushed before [`PowerDisk::cut`]
+//! or that the kernel wrote back by itself.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -12,7 +12,8 @@ use crate::doctor::{Mount, without_flush};
 
 /// Size of a disk. The image is sparse.
 const SIZE_BYTES: u64 = 512 * 1024 * 1024;
-/// Name of the file that fills the disk. It grows in steps of `FILL_BYTES` down to `FILL_BYTES_MIN`.
+/// Name of the file that fills the disk. It grows by `FILL_BYTES` at a time. When that fails, the step is halved, down
+/// to `FILL_BYTES_MIN`.
 const FILLER: &str = "filler";
 const FILL_BYTES: u64 = 64 * 1024 * 1024;
 const FILL_BYTES_MIN: u64 = 4 * 1024;
@@ -63,8 +64,8 @@ impl PowerDisk {
         std::fs::remove_file(self.target.join(FILLER)).map_err(|error| error.to_string())
     }
 
-    /// Makes the device fail every write, or work again. It sets or clears the image file's immutable flag, which makes
-    /// the loop device's writes fail.
+    /// Makes every write to the disk fail, or succeed again. Sets or clears the image file's immutable flag, which
+    /// blocks writes through the loop device.
     pub(super) fn set_failing(&self, failing: bool) -> Result<(), String> {
         let change = |image: File| {
             let mut flags = ioctl_getflags(&image)?;

@@ -1,9 +1,9 @@
-//! The `flood` scenario: clients without an account must not delay forms, whichever listener they flood (P8).
+//! The `flood` scenario: clients without an account must not delay forms, whichever listener they flood (guarantee P8).
 //!
-//! Invariant: the run measures write latency during each flood, and in one quiet period before and one after the
-//! floods. Each flood is compared with the slower quiet period. A period is repeated if the harness's own flushes
-//! stalled, because the machine's disk is then the likely cause. The last attempt always counts, so a flood that causes
-//! such stalls still fails.
+//! Invariant: the run measures write latency during each flood and in two quiet periods, one before the floods and one
+//! after. Each flood is compared with the slower quiet period. The harness also flushes a file of its own. If those
+//! flushes stall, the machine's disk is the likely cause, so the measurement is repeated. The last attempt always
+//! counts, so a flood that causes such stalls still fails the run.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt as _;
@@ -31,7 +31,7 @@ const REQUESTS_PER_S_MIN: u64 = 20;
 /// The disk counts as stalled if a flush of the harness's own file takes longer than this. Virtual disks stall every
 /// few minutes.
 const STALL: Duration = Duration::from_millis(50);
-/// Maximum number of attempts to measure one period. The last attempt counts even if the disk stalled.
+/// Maximum number of attempts to measure a flood or a quiet period. The last attempt counts even if the disk stalled.
 const ATTEMPTS_MAX: u32 = 3;
 
 /// The arguments of `flood`.
@@ -44,10 +44,10 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Floods each listener, and reports each period to `say`.
+/// Floods each listener, and reports each flood and quiet period to `say`.
 ///
 /// # Errors
-/// The first broken promise, or a harness failure.
+/// The first violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
     let probe = Arc::new(tempfile::tempfile_in(plan.common.parent_dir()).map_err(harness)?);
     let scenario = async |stage: &mut Stage<'_>| play(stage, plan.seconds, &probe).await;
@@ -92,7 +92,7 @@ fn longest_flush(file: &File, seconds: u64) -> std::io::Result<Duration> {
     Ok(longest)
 }
 
-/// Measures one period, and repeats it if the disk stalled.
+/// Measures write latency for `seconds`. Repeats the measurement if the disk stalled.
 async fn steady_period(
     stage: &mut Stage<'_>,
     name: &str,

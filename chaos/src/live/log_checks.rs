@@ -47,7 +47,8 @@ pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, RunError> {
     Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)
 }
 
-/// Checks each member's latest checkpoint, and the whole log of the member that was added last. Returns that log.
+/// Checks each member's latest checkpoint. Then reads the whole transparency log from the newest member, checks it and
+/// returns it.
 async fn whole(
     fleet: &Fleet,
     record: &Record,

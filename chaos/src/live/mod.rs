@@ -1,11 +1,11 @@
 //! Injects faults into a cluster of real processes under load, and checks the result.
 //!
-//! Every scenario is a script for the `runner`: `officers` write, the `record` keeps their history, and `checks` pass
-//! it to the checkers.
+//! The `runner` module runs every scenario. `officers` generates the writes, `record` stores their history, and
+//! `checks` passes that history to the checkers.
 //!
-//! Invariant: a seed determines the plan, and the plan is printed. A broken promise is a [`RunError::Violation`]. A
-//! failure of this program is a [`RunError::Harness`] and proves nothing. A fault that this machine does not allow is
-//! reported as skipped.
+//! Invariant: a seed determines the plan, and the plan is printed. If the cluster breaks a guarantee, the result is a
+//! [`RunError::Violation`]. A failure of this program is a [`RunError::Harness`] and proves nothing. A fault that
+//! cannot be injected on this machine is reported as skipped.
 
 mod arguments;
 pub mod backup;
@@ -46,9 +46,9 @@ pub(crate) use window::percentile;
 /// Why a run failed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RunError {
-    /// The cluster broke a promise.
+    /// The cluster violated one of its guarantees.
     Violation(String),
-    /// This program failed; nothing is proven.
+    /// The test harness itself failed, so the run proves nothing about the cluster.
     Harness(String),
     /// The run had too few events to prove anything.
     TooLittle(String),
@@ -70,7 +70,7 @@ fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(
     runtime.map_err(harness).and_then(|runtime| runtime.block_on(played))
 }
 
-/// Wraps an error as a broken promise.
+/// Wraps an error in `RunError::Violation`, which means that the cluster broke a guarantee.
 fn violation(what: impl std::fmt::Display) -> RunError {
     RunError::Violation(what.to_string())
 }

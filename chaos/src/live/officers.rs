@@ -1,4 +1,4 @@
-//! Officers who report and correct forms: the write load of every live scenario.
+//! Simulated officers who submit and correct forms. They generate the write load of every live scenario.
 //!
 //! Invariant: a write with an unknown outcome is retried on any node, with the same idempotency key. It counts as
 //! unknown only when the retries run out. Every node receives requests.
@@ -20,7 +20,7 @@ use crate::rng::Rng;
 
 /// Concurrent officers.
 pub(super) const OFFICERS: u64 = 8;
-/// Number of shared stations, at which the officers' writes race.
+/// Number of stations that all officers write to, so that their writes race.
 pub(super) const RACED: u64 = 6;
 /// Number of stations that each officer has for exclusive use.
 pub(super) const OWN: u64 = 24;
@@ -37,7 +37,8 @@ const BATCH_PERCENT: u64 = 6;
 /// after a failover, so without this all clients would end up on one node and fail together.
 const HOME_PERCENT: u64 = 20;
 
-/// Writes single forms and batches until `stop` is set. Some race on the same stations, and some use a stale revision.
+/// Writes single forms and batches until `stop` is set. Some writes race with other officers for the same station, and
+/// some use a stale revision.
 pub(super) async fn contend(
     client: &HttpClient,
     record: &Record,
@@ -145,7 +146,8 @@ pub(super) async fn put(
     result
 }
 
-/// The outcome of a [`put`]. `None` for an error that a valid form must not get.
+/// Converts the result of a [`put`] to a `WriteOutcome`. Returns `None` for an error that a valid form should never
+/// cause.
 pub(super) fn outcome_of(result: &PutResult) -> Option<WriteOutcome> {
     match result {
         Ok(answer) => Some(WriteOutcome::Accepted(answer.value.receipt.revision, answer.value.receipt.index)),

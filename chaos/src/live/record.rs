@@ -1,7 +1,7 @@
 //! Collects all clients' observations during a run, as input for the checkers.
 //!
-//! Invariant: shared by the futures of one thread. A write is recorded when it ends, a violation when it arises, and
-//! neither changes afterwards.
+//! Invariant: all futures that share a `Record` run on one thread. A write is recorded when it ends, and a violation is
+//! recorded when it is found. Neither changes afterwards.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ const VIOLATIONS_MAX: usize = 5;
 pub(super) enum WriteOutcome {
     /// Accepted with this revision and log index.
     Accepted(u32, u64),
-    /// Refused as stale. Holds the current revision.
+    /// The write was refused because it used a stale revision. The value is the current revision.
     Stale(u32),
     Unknown,
 }
@@ -59,10 +59,10 @@ struct Inner {
     memory: BTreeMap<u64, u64>,
     excused: Vec<&'static str>,
     acts: Vec<Act>,
-    /// Lower and upper bound for each user's failed sign-ins. Only the upper bound counts attempts with an unknown
-    /// outcome.
+    /// For each user, a lower and an upper bound on the number of failed sign-ins. Attempts with an unknown outcome are
+    /// added only to the upper bound.
     refused: BTreeMap<String, (u64, u64)>,
-    /// When the last clock skew ended.
+    /// The time at which the last injected clock skew ended. `u64::MAX` while a skew is active.
     clocks_wrong_us: u64,
 }
 
@@ -97,7 +97,7 @@ impl Record {
         micros(self.began.elapsed())
     }
 
-    /// Returns an unused form number. The number is the value that the checkers track.
+    /// Returns an unused form number. The checkers treat this number as the value that was written.
     pub(super) fn next_form(&self) -> u64 {
         let mut inner = self.inner.borrow_mut();
         inner.forms += 1;
@@ -109,7 +109,7 @@ impl Record {
         self.inner.borrow().revisions.get(&station).copied().unwrap_or_default()
     }
 
-    /// Writes acknowledged so far.
+    /// Number of writes acknowledged so far.
     pub(super) fn writes(&self) -> u64 {
         self.inner.borrow().writes
     }
@@ -119,7 +119,7 @@ impl Record {
         self.inner.borrow().last_write_us
     }
 
-    /// Start and end of each write that was acknowledged after `after_us`, ordered by end.
+    /// Returns the start and end times of the writes that were acknowledged after `after_us`, sorted by end time.
     pub(super) fn writes_after(&self, after_us: u64) -> Vec<(u64, u64)> {
         let operations = &self.inner.borrow().operations;
         let later = operations.iter().skip(operations.partition_point(|one| one.ended_us <= after_us));
@@ -127,13 +127,13 @@ impl Record {
         accepted.map(|write| (write.called_us, write.ended_us)).collect()
     }
 
-    /// Records the failed attempts of a write that then succeeded.
+    /// Records how many attempts failed before a write succeeded.
     pub(super) fn retried(&self, attempts: u32) {
         let mut inner = self.inner.borrow_mut();
         inner.retries += u64::from(attempts);
     }
 
-    /// Total failed attempts of writes that then succeeded.
+    /// Total number of failed attempts, over all writes that eventually succeeded.
     pub(super) fn retries(&self) -> u64 {
         self.inner.borrow().retries
     }
@@ -143,7 +143,7 @@ impl Record {
         self.inner.borrow().index
     }
 
-    /// Records a write that ended or was given up.
+    /// Records a write once it has been answered or the client has given up.
     pub(super) fn wrote(&self, call: &Call, seen: u32, value: u64, outcome: WriteOutcome) {
         self.wrote_as("write", call, seen, value, outcome);
     }
@@ -197,13 +197,13 @@ impl Record {
         inner.note(call, "read-linearizable", now, (OperationOutcome::Done, revision, index));
     }
 
-    /// Records any other read, answered or not.
+    /// Records any read except an answered linearizable read. The read may be unanswered.
     pub(super) fn other_read(&self, call: &Call, kind: &'static str, result: (OperationOutcome, u32, u64)) {
         let now = self.now_us();
         self.inner.borrow_mut().note(call, kind, now, result);
     }
 
-    /// Records a finished operation that concerns no station.
+    /// Records a finished operation that is not tied to a station.
     pub(super) fn did(
         &self,
         (client, object, called_us): (String, String, u64),
@@ -235,8 +235,8 @@ impl Record {
         *most += 1;
     }
 
-    /// Lower and upper bound for each user's failed sign-ins. Only the upper bound counts attempts with an unknown
-    /// outcome.
+    /// For each user, returns a lower and an upper bound on the number of failed sign-ins. Attempts with an unknown
+    /// outcome are added only to the upper bound.
     pub(super) fn refusals(&self) -> BTreeMap<String, (u64, u64)> {
         self.inner.borrow().refused.clone()
     }
@@ -291,7 +291,7 @@ impl Record {
         self.checked("equality", first);
     }
 
-    /// Checks the log index and the data age that a node reported in its answer to a request sent at `asked_us`.
+    /// Checks the log index and data age in a node's response. The request was sent at `asked_us`.
     pub(super) fn age(&self, node: u64, index: u64, age_ms: i64, asked_us: u64) {
         let violation = self.inner.borrow().by_time.check(node, index, age_ms, asked_us);
         self.checked("age", violation);
@@ -311,7 +311,7 @@ impl Record {
         self.inner.borrow().memory.clone()
     }
 
-    /// A checker's number of checks, and its violations.
+    /// Returns how many checks `checker` has made, and the violations that it found.
     pub(super) fn checks(&self, checker: &str) -> (u64, Vec<String>) {
         let inner = self.inner.borrow();
         let checks = inner.checks.get(checker).copied().unwrap_or_default();
@@ -378,7 +378,8 @@ mod tests {
             let call = Call { client: "officer 1".to_owned(), station: 7, called_us: 0 };
             record.wrote_as(kind, &call, 0, 1, WriteOutcome::Unknown);
             let given_up = record.unknown_since(0);
-            // With or without retries, the write reaches the linearizability and exactly-once checkers.
+            // With or without retries, the write is passed to both the linearizability checker and the exactly-once
+            // checker.
             assert_eq!((record.stations().len(), record.sent().unknown.len()), (1, 1), "{kind}");
             assert!(record.take_operations().iter().all(Operation::is_write), "{kind}");
             given_up

@@ -1,6 +1,7 @@
-//! Recounts the votes in a node's transparency log, and compares the result with the signed and the served totals.
+//! Recounts the votes in a node's transparency log. Compares the result with the totals in the signed checkpoint and on
+//! the result pages.
 //!
-//! Invariant: the numbers come from the log's files alone. Call only after writes have stopped.
+//! Invariant: the recount uses only the log's files. Call only after writes have stopped.
 
 use api_contract::dto::results::ResultsPage;
 use tally::ids::ContestId;
@@ -17,8 +18,8 @@ use super::record::Record;
 use super::visitor::Visitor;
 use crate::checkers::Violation;
 
-/// Recounts the first `size` entries. `totals` is a checkpoint with a signed totals root. That root must match the
-/// recount of the entries that the checkpoint covers.
+/// Recounts the first `size` log entries. `totals` is a signed checkpoint that includes the root hash of the totals.
+/// That hash must match the recount at the checkpoint's tree size.
 async fn count(
     node: &Visitor,
     contest: ContestId,
@@ -60,8 +61,8 @@ async fn compare(node: &Visitor, contest: ContestId, recount: &mut Recount) -> R
     Ok(())
 }
 
-/// Checks the signed totals and the served totals against a recount. Retries on a mismatch with the served totals,
-/// because result pages and checkpoints lag.
+/// Compares a recount with the signed totals and with the result pages. Retries if the result pages differ, because
+/// pages and checkpoints are both updated with a delay.
 pub(super) async fn check(node: &Visitor, record: &Record) -> Result<(), Violation> {
     let (contest, began) = (ContestId::parse(country::CONTEST).ok_or("no contest")?, Instant::now());
     loop {

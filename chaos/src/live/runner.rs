@@ -21,21 +21,24 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// How the officers write during a script.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Load {
-    /// Single forms and batches, some racing or stale. Only the checkers decide what is a violation.
+    /// Officers send single forms and batches. Some writes race or use a stale revision. Only the checkers decide what
+    /// is a violation.
     Contended,
     /// Single forms at each officer's own stations. Every write must be accepted.
     Steady,
-    /// Like `Steady`, at one station per officer. Keeps the checks short in a run of many rounds.
+    /// Like `Steady`, but each officer writes to only one station. This keeps the checks fast in a run with many
+    /// rounds.
     Narrow,
-    /// Like `Steady`, with a pause after each form. Keeps the histories short in a long script.
+    /// Like `Steady`, with a pause after each form. This keeps the recorded history small in a long scenario.
     Paced,
     /// Like `Steady`, but each write gets only one try, limited by the client's deadline.
     Strict,
-    /// Like `Steady`, for a script that destroys the majority. Writes in flight at its end are abandoned.
+    /// Like `Steady`, for a script that destroys a majority of the nodes. Writes still in flight when the script ends
+    /// are abandoned.
     Abandoned,
 }
 
-/// A running cluster and its history.
+/// A running cluster and the recorded history of its clients' operations.
 pub(super) struct Stage<'r> {
     pub(super) fleet: Fleet,
     /// A signed-in officer client that can use any node.
@@ -67,7 +70,7 @@ pub(super) async fn run(
     result
 }
 
-/// [`run`] on a runtime of its own. Returns the scenario's report even if the scenario fails.
+/// Calls [`run`] on a new async runtime. Returns the scenario's report even if the scenario fails.
 pub(super) fn run_with_report<R: Default>(
     blueprint: &Blueprint,
     say: &mut dyn FnMut(&str),
@@ -79,7 +82,8 @@ pub(super) fn run_with_report<R: Default>(
 }
 
 impl Stage<'_> {
-    /// Runs `script` while the officers write, each starting at a different node. `seed` determines their choices.
+    /// Runs `script` while the officers write. Each officer starts at a different node. `seed` determines the officers'
+    /// random choices.
     pub(super) async fn under_load<T>(
         &mut self,
         load: Load,
@@ -118,8 +122,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Checks the history and the nodes' final state: P1, P2, P3, P6 and the transparency log. Call after writes have
-    /// stopped.
+    /// Checks the transparency log, and checks the history and the nodes' final state against guarantees P1, P2, P3 and
+    /// P6. Call after writes have stopped.
     pub(super) async fn check(&self) -> Result<(), RunError> {
         checks::equal_states(&self.fleet).await?;
         checks::all_writes(&self.fleet, self.record).await;

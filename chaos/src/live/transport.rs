@@ -17,7 +17,8 @@ use tokio::time::Instant;
 use super::{RunError, harness};
 use crate::checkers::maintenance::RequestFailure;
 
-/// Connect timeout, as in the `rakit` command. It allows for a resent SYN (one second) and for a planned restart.
+/// Connect timeout, the same as in the `rakit` command. It is long enough for a SYN retransmission (one second) and for
+/// a planned node restart.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
 
 /// HTTP over TCP, with TLS where the URL says so.
@@ -54,7 +55,7 @@ fn missed(error: &reqwest::Error) -> RequestFailure {
     }
 }
 
-/// The stable code and the detail of a problem response.
+/// Formats the `code` and `detail` fields of an error response (problem JSON) as one string.
 fn reason(body: &[u8]) -> String {
     let problem: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
     let text =
@@ -77,7 +78,8 @@ impl HttpTransport {
         })
     }
 
-    /// Makes every clone trust only these authorities from its next request on.
+    /// Replaces the trusted certificate authorities. The change applies to every clone of this transport, starting with
+    /// its next request.
     pub(super) fn trust(&self, authorities_pem: &[u8]) -> Result<(), RunError> {
         let client = trusting(authorities_pem)?;
         *self.client.write() = client;

@@ -92,7 +92,7 @@ impl Visit {
         self.header("rakit-index")?.parse().ok()
     }
 
-    /// The leader age that the response reports in `rakit-leader-age-ms`.
+    /// How long ago the node last heard from a leader, according to the `rakit-leader-age-ms` response header.
     pub(super) fn age_ms(&self) -> Option<i64> {
         self.header("rakit-leader-age-ms")?.parse().ok()
     }

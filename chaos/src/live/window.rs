@@ -1,4 +1,4 @@
-//! Measures the acknowledged writes during a part of a run, and waits for more of them.
+//! Measures the acknowledged writes in a time window of a run. Can also wait until more writes are acknowledged.
 //!
 //! Invariant: a gap is the time between two consecutive acknowledged writes, across all officers. The first gap of a
 //! window starts at the last write before that window.
@@ -24,7 +24,7 @@ pub(super) struct Window<'r> {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct WriteFigures {
     pub(super) writes: usize,
-    /// Attempts that failed before the write succeeded at another node.
+    /// Number of failed attempts, after which the write succeeded at another node.
     pub(super) retries: u64,
     /// Latency from the first attempt to the answer: the median, the 99th percentile and the maximum.
     pub(super) median: Duration,

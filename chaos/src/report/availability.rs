@@ -12,7 +12,7 @@ const WAIT_US: u64 = 100_000;
 /// A period in which writes were pending and none was answered.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Gap {
-    /// Start: the previous answer or, if no write was pending then, the next request.
+    /// When the gap began: at the previous answer. If no write was pending then, the gap began at the next request.
     pub from_us: u64,
     /// End: the next answer, or the end of the run.
     pub to_us: u64,
@@ -34,7 +34,7 @@ pub struct Availability {
     took_us: u64,
 }
 
-/// Tracks the pending writes while sweeping through time.
+/// Tracks which writes are pending, while the run's history is scanned in time order.
 struct PendingWrites<'w> {
     /// Writes not yet sent, in reverse order: the next write is at the end.
     later: Vec<&'w Operation>,
@@ -106,7 +106,7 @@ impl Availability {
         within.max_by_key(|gap| gap.length_us()).copied()
     }
 
-    /// Time in gaps of more than 100 ms.
+    /// Total length of all gaps that are longer than 100 ms.
     pub fn missing_us(&self) -> u64 {
         self.gaps.iter().map(Gap::length_us).sum()
     }

@@ -15,7 +15,7 @@ const LANE: u64 = 26;
 const TALL: u64 = 90;
 /// Number of time buckets in the rate and latency lanes.
 const COLUMNS: u64 = 540;
-/// Number of gaps that get a label, longest first.
+/// Maximum number of write gaps that get a label. The longest gaps are chosen.
 const LABELS_MAX: usize = 14;
 
 #[derive(Clone, Debug)]

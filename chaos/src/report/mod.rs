@@ -21,7 +21,7 @@ pub use self::operation::{Operation, OperationOutcome, WRITE_ONCE};
 pub use self::run::{FaultSpan, Role, RunReport, Stretch, Verdict, Waits};
 
 impl RunReport {
-    /// A few lines for a terminal.
+    /// Summarizes the report in a few lines of text for a terminal.
     pub fn to_text(&self) -> String {
         let availability = self.availability();
         let mut lines = vec![format!(

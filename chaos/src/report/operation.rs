@@ -16,7 +16,7 @@ pub struct Operation {
     pub client: String,
     /// The kind of operation: `write`, `read-local` and so on.
     pub kind: &'static str,
-    /// Its subject, such as a station or region.
+    /// What the operation reads or writes, such as a station or region.
     pub object: String,
     pub called_us: u64,
     pub ended_us: u64,
@@ -27,8 +27,8 @@ pub struct Operation {
     pub index: u64,
 }
 
-/// The `kind` of a write that is sent once, to one node, without retries. If it gets no answer, it counts as one failed
-/// attempt, not as a form that the client gave up on.
+/// The `kind` of a write that is sent once, to one node, without retries. An unanswered write of this kind counts as
+/// one failed attempt. It does not count as an abandoned form.
 pub const WRITE_ONCE: &str = "write-once";
 
 impl Operation {

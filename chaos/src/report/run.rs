@@ -49,19 +49,20 @@ pub struct Verdict {
     pub why: String,
 }
 
-/// The gaps around faults of one kind, in milliseconds. A gap is a period in which no write was answered.
+/// Statistics of the write gaps around one kind of fault, in milliseconds. A gap is a period in which no write was
+/// answered.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Waits {
     pub fault: String,
     /// How often the fault was injected.
     pub times: usize,
-    /// Median of `longest_ms`, which has the longest gap of each injection.
+    /// Median of `longest_ms`. That list has one value per injection of the fault: the longest write gap.
     pub median_ms: u64,
     pub percentile_99_ms: u64,
     pub worst_ms: u64,
     /// When the worst gap began, in microseconds since the start of the run.
     pub worst_from_us: u64,
-    /// The longest gap of each injection, ascending.
+    /// One value per injection of the fault: the longest write gap. Sorted in ascending order.
     pub longest_ms: Vec<u64>,
     /// The longest gap that is allowed for this fault, if there is a limit.
     pub must_ms: Option<u64>,

@@ -14,11 +14,11 @@ pub enum InjectedBug {
     UnsyncedAcknowledgement,
     /// A local read is returned as linearizable.
     StaleRead,
-    /// Some retries are not recognised.
+    /// Some retried requests are not recognised as duplicates.
     SkippedDeduplication,
     /// Rows survive a crash but the applied position does not, so entries are applied twice.
     DoubleApply,
-    /// Raft votes are not written, and the log's flushed position is not persisted.
+    /// Raft votes are not written to disk. Neither is the record of how far the log has been flushed.
     ForgottenVote,
     /// Snapshots lack the idempotency records.
     SnapshotLacksRequests,
@@ -26,11 +26,11 @@ pub enum InjectedBug {
     SnapshotLacksSums,
     /// Some sums are not written.
     WrongAggregate,
-    /// One node sometimes misses a row, as if applying were not deterministic.
+    /// One node sometimes fails to find a stored row, as if applying log entries were not deterministic.
     UnevenApply,
     /// An officer retries with a new idempotency key.
     RetryWithNewKey,
-    /// A node that has ever heard from a leader reports its data as fresh.
+    /// A node always reports its data as fresh once it has heard from a leader, however long ago that was.
     ForgottenAge,
     /// Elections start only after ten seconds without a leader.
     SlowElection,
@@ -39,7 +39,8 @@ pub enum InjectedBug {
 }
 
 impl InjectedBug {
-    /// The storage faults that cause this bug on `node`. Each comes with the name prefix of the affected databases.
+    /// The storage faults that cause this bug on `node`. Each fault is paired with a prefix, and affects the databases
+    /// whose names start with that prefix.
     pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
         const VOTE: [u8; 2] = [0, 3];
         const LEDGER: u8 = 0x10;
@@ -89,8 +90,8 @@ impl InjectedBug {
         Timers::LAN
     }
 
-    /// Whether this bug also needs a fault in the file that records the log's flushed position. An intact file would
-    /// reveal the bug.
+    /// Whether the `SYNCED` file must be faulty too. That file records how far the log has been flushed, so an intact
+    /// one would reveal this bug.
     pub(super) const fn lies_about_marks(self) -> bool {
         matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
     }

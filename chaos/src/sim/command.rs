@@ -17,7 +17,7 @@ use super::violations::Violations;
 
 /// A run counts as livelocked if its virtual time stands still for this long in real time.
 const STUCK: Duration = Duration::from_secs(20);
-/// Seeds tried before an injected bug counts as undetected.
+/// Number of seeds to try before an injected bug counts as undetected.
 const BUG_SEEDS_MAX: u64 = 40;
 
 /// The arguments of `sim`.

@@ -15,7 +15,7 @@ use crate::checkers::readings::life;
 use crate::steps;
 
 pub(super) const STATIONS: u64 = 9;
-/// Position of the first station whose forms the staff review and certify. Such stations come after the ordinary ones.
+/// Index of the first station that is used for review and certification. These stations come after the ordinary ones.
 pub(super) const READ_FIRST: u64 = STATIONS;
 pub(super) const READ: u64 = 3;
 pub(super) const ALL_STATIONS: u64 = STATIONS + READ;
@@ -54,7 +54,7 @@ pub(super) fn station(number: u64) -> Option<StationCode> {
     StationCode::new(village * 1_000 + number + 1)
 }
 
-/// All regions, the nation among them.
+/// All regions, including the nation.
 pub(super) fn regions() -> Vec<RegionCode> {
     REGIONS.iter().filter_map(|code| RegionCode::parse(code)).chain([RegionCode::NATION]).collect()
 }
@@ -66,7 +66,7 @@ pub(super) fn keyed(number: u64, command: Command) -> Item {
     Item { request: Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) }), command }
 }
 
-/// The commands that create the country, in order, each with its principal.
+/// The commands that set up the simulated country, in order. Each is paired with the principal that sends it.
 pub(super) fn founding() -> Vec<(Principal, Command)> {
     let mut country = Country::with_stations((0..ALL_STATIONS).filter_map(station));
     country.session_ms = LIFETIME_MS;
@@ -116,8 +116,8 @@ pub(super) fn unflagged_number(serial: u64) -> u64 {
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
-/// Builds the form for a result of `unflagged_number`. Its count of registered voters matches the register, and turnout
-/// is below 100 %.
+/// Builds a form that breaks no rule. `number` must come from `unflagged_number`. The form has as many registered
+/// voters as the register, and turnout is below 100 %.
 pub(super) fn unflagged_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);
@@ -127,7 +127,7 @@ pub(super) fn unflagged_form(number: u64) -> Form {
     Form { registered: people(REGISTERED), ballots: Some(ballots), ..form }
 }
 
-/// A report or correction with `unflagged_form(number)`, with or without a reason.
+/// A command that reports or corrects a form, using `unflagged_form(number)`. If `reason` is set, it includes a reason.
 pub(super) fn unflagged_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
     let reason = reason.then(|| "sesuai formulir".to_owned());
     let submission = Submission { form: unflagged_form(number), reason, ..Submission::default() };
@@ -147,7 +147,7 @@ pub(super) fn number_of(form: &Form) -> u64 {
         .fold(0, |number, votes| number.saturating_mul(VOTES).saturating_add(u64::from(*votes)))
 }
 
-/// A report or correction with the form of `number`, based on revision `seen`.
+/// A command that submits the form that encodes `number`: a first report, or a correction of revision `seen`.
 pub(super) fn submission(at: u64, seen: u32, number: u64) -> Option<Command> {
     let submission = Submission {
         form: form(number),

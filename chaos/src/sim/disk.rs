@@ -18,7 +18,7 @@ use crate::rng::Rng;
 
 /// A disk with plenty of free space.
 const AMPLE_SPACE: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
-/// The file that records the flushed position.
+/// The file that records how far the Raft log has been flushed.
 const MARKS: &str = "SYNCED";
 /// Small segments, so that a run fills and recycles many.
 const SEGMENT_BYTES: u32 = 8 * 1024;
@@ -67,7 +67,8 @@ impl DiskState {
         *content = left;
     }
 
-    /// Draws how many of the `count` unflushed writes or bytes at `path` survive a crash.
+    /// Randomly chooses how much unflushed data at `path` survives a crash. `count` is the number of unflushed writes
+    /// or bytes.
     fn surviving(&self, path: &str, count: usize) -> usize {
         // The state database has no write-ahead log. It is persisted only by a flush, which writes whole tables.
         if path.starts_with("state") || (path == MARKS && self.marks_lie) {
@@ -113,7 +114,7 @@ impl DiskState {
         self.content.lock().inject_fault(begin, bug);
     }
 
-    /// Injects a bug: the file that records the flushed position is never flushed again.
+    /// Injects a bug: the `SYNCED` file, which records how far the log is durable, is itself never flushed again.
     pub(super) fn inject_lying_marks(&mut self) {
         self.marks_lie = true;
         self.content.lock().inject_lying_sync(MARKS);
@@ -122,7 +123,7 @@ impl DiskState {
     /// The store's options for this disk. Flushes are performed by [`DiskState::drive`]. A failed flush calls `fatal`.
     pub(super) fn options(&self, work: &Arc<Notify>, fatal: impl Fn() + Send + Sync + 'static) -> Options {
         let work = Arc::clone(work);
-        // Each start draws random cache and buffer sizes, to check that the state does not depend on them.
+        // Choose random cache and buffer sizes at each node start, to check that the state does not depend on them.
         let rows = || match self.rng.lock().below(4) {
             _ if self.injected => 0,
             0 => 4,
@@ -154,7 +155,7 @@ impl DiskState {
         }
     }
 
-    /// Performs a log's flushes while its process lives.
+    /// Performs the flushes that `log` requests, for as long as the node's process runs.
     pub(super) async fn drive(self, log: Log<MemoryEngine>, work: Arc<Notify>) {
         loop {
             work.notified().await;

@@ -21,7 +21,8 @@ pub(super) struct History {
     pub(super) acknowledged: Writes,
     pub(super) by_time: age::AckTimeline,
     pub(super) counts: Counts,
-    /// The staff's review and certification steps, by station. `snapshots` holds the staff's view of those forms.
+    /// The review and certification actions of the simulated staff, by station. `snapshots` is what the staff last saw
+    /// of each station's form.
     pub(super) steps: BTreeMap<u64, Vec<Step>>,
     pub(super) snapshots: BTreeMap<u64, FormSnapshot>,
 }

@@ -25,8 +25,8 @@ type Ways = BTreeSet<(u64, u64)>;
 /// Number of injected faults, by kind.
 pub(super) type FaultCounts = BTreeMap<&'static str, u64>;
 
-/// When a paused node resumes, this percentage of its tasks wake one millisecond after the previous task instead of at
-/// once.
+/// The tasks of a paused node resume one by one. This percentage of them is delayed by one millisecond after the
+/// previous task.
 const LATE_WAKE_PERCENT: u64 = 40;
 /// Largest cluster size. More nodes would add no new case.
 const NODES_MAX: usize = 6;
@@ -166,7 +166,7 @@ async fn all_down(world: &Arc<World>, down_ms: u64, mut rng: Rng) {
     }
 }
 
-/// Pauses a node. Its tasks resume staggered and in random order, as threads do.
+/// Pauses a node. Afterwards its tasks resume in random order and at slightly different times, as real threads do.
 async fn pause(world: &World, who: FaultTarget, during_ms: u64, mut rng: Rng) {
     let Some(node) = target(world, who).and_then(|id| world.node(id)) else { return };
     node.process.pause();
@@ -202,7 +202,8 @@ async fn surround(world: &World, who: FaultTarget, out: bool, into: bool, during
     cut(world, ways.unwrap_or_default(), during_ms).await;
 }
 
-/// The links to cut so that the nodes form two halves, connected only through one remaining node.
+/// Returns the links to cut for a bridge partition: two halves of the cluster cannot reach each other, but one node
+/// still reaches both.
 fn bridge(world: &World, mut rng: Rng) -> Ways {
     let mut ids = world.ids();
     rng.shuffle(&mut ids);
@@ -246,7 +247,7 @@ async fn flap(world: &World, who: FaultTarget, during_ms: u64) {
 async fn hand_over(world: &World, mut rng: Rng) {
     let nodes = world.nodes();
     let Some((_, node)) = rng.pick(&nodes) else { return };
-    // Transfer leadership to the best voter or to a random node. A refusal is acceptable.
+    // Transfer leadership to a random node, or let the leader choose the best voter. A refusal is acceptable.
     let to = if rng.coin() { None } else { rng.pick(&nodes).map(|(id, _)| NodeId(*id)) };
     asked(node, move |cluster| async move { cluster.transfer(to).await.is_ok() }).await;
 }

@@ -39,7 +39,7 @@ impl Links {
         Self { state, rng: Arc::new(Mutex::new(rng)), trace }
     }
 
-    /// Sets the maximum normal latency and the percentage of lost segments.
+    /// Sets the maximum latency, not counting retransmissions, and the percentage of TCP segments that are lost.
     pub(super) fn set_quality(&self, latency_ms: u64, loss_percent: u64) {
         let mut state = self.state.lock();
         (state.latency_ms, state.loss_percent) = (latency_ms.max(1), loss_percent);

@@ -19,7 +19,7 @@ use super::world::World;
 use crate::checkers::Violation;
 use crate::checkers::log::{Revisions, check_entries, head_of};
 
-/// Interval between checks of the leader's progress. Also the timeout of one `Extend` command.
+/// Interval for polling whether the leader's transparency log is complete. Also the timeout of one `Extend` command.
 const POLL_MS: u64 = 200;
 
 /// Whether the leader's feature level includes the transparency log, and whether that log is complete.
@@ -28,7 +28,8 @@ fn progress(world: &World) -> Option<(bool, bool)> {
     Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
 }
 
-/// Backfills the transparency log with the events from before it was enabled. On a real leader, the signer does this.
+/// Adds to the transparency log the events that happened before that log was enabled. In a real cluster, the leader's
+/// checkpoint signer does this.
 pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
     loop {
@@ -46,7 +47,8 @@ pub(super) async fn completed(world: &World, give_up_ms: u64) {
     }
 }
 
-/// Checks that a node's tree head matches its entries, and that each stored revision appears in the entries once.
+/// Checks a node's transparency log: the Merkle tree head must match the entries, and each stored revision must appear
+/// in the entries once.
 pub(super) fn check(view: &View<MemoryEngine>) -> Result<(), Violation> {
     let log = view.log().map_err(|error| error.to_string())?.ok_or("there is no complete log")?;
     let mut entries = Vec::new();

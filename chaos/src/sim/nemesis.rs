@@ -23,7 +23,7 @@ pub enum Fault {
     Kill(FaultTarget, u64),
     /// A machine loses its power and gets it back.
     Power(FaultTarget, u64),
-    /// All machines lose their power and get it back one after the other.
+    /// All machines lose power. They then get it back one at a time.
     PowerAll(u64),
     /// The leader's flushes hang, then the leader loses power and restarts before an election. Fields: duration of the
     /// hang, downtime.
@@ -67,7 +67,7 @@ pub enum Fault {
     RaiseLevel,
     /// All nodes restart with the new release in turn, then an operator requests the new feature level.
     RollOut,
-    /// A node is downgraded for a while. The node must refuse to start if the new feature level is active.
+    /// A node is downgraded to the old release for a while. It must refuse to start if the new feature level is active.
     GoBack(FaultTarget, u64),
 }
 
@@ -126,7 +126,7 @@ pub struct Plan {
     pub nodes: u64,
     /// The time by which all faults have ended.
     pub end_ms: u64,
-    /// Maximum normal network latency, in milliseconds.
+    /// Maximum network latency in milliseconds, not counting faults and retransmissions.
     pub latency_ms: u64,
     /// Percentage of lost segments.
     pub loss_percent: u64,
@@ -138,13 +138,13 @@ pub struct Plan {
 
 /// No fault starts before this time, so that the master data can be loaded.
 const BEGIN_MS: u64 = 4_000;
-/// Number of plans that together contain every kind of fault.
+/// Number of plans to generate, so that every kind of fault appears in at least one of them.
 const PLANS_WITH_EVERY_KIND: u64 = 200;
 /// Maximum duration of a fault.
 const LAST_MS: u64 = 6_000;
 
 impl Plan {
-    /// The plan of `seed` for a run of `seconds`.
+    /// Generates the plan from `seed`. `seconds` is the length of the fault phase.
     pub fn of(seed: u64, seconds: u64) -> Self {
         let mut rng = Rng::of(seed, 77);
         let nodes = if rng.percent(70) { 3 } else { 5 };
@@ -169,8 +169,8 @@ impl Plan {
     }
 }
 
-/// Draws a `PowerDip`. Every plan gets one, because other faults seldom make a leader lose entries that its followers
-/// have committed.
+/// Creates a `PowerDip` fault at a random time. Every plan gets one, because other faults seldom make a leader lose
+/// entries that its followers have committed.
 fn power_dip(seed: u64, end_ms: u64) -> Step {
     let mut rng = Rng::of(seed, 79);
     let at_ms = rng.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));
@@ -181,7 +181,7 @@ fn power_dip(seed: u64, end_ms: u64) -> Step {
 /// the old release.
 fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeSet<u64> {
     let mut rng = Rng::of(seed, 78);
-    // Every third run has no old nodes, and raises the feature level before its first fault.
+    // In every third run, all nodes start with the new release, and the feature level is raised before any other fault.
     if seed.is_multiple_of(3) {
         steps.insert(0, Step { at_ms: BEGIN_MS, fault: Fault::RaiseLevel });
         return BTreeSet::new();
@@ -202,7 +202,7 @@ fn releases(seed: u64, nodes: u64, end_ms: u64, steps: &mut Vec<Step>) -> BTreeS
     (1..=nodes).filter(|_| rng.percent(70)).collect()
 }
 
-/// Every kind of fault that plans draw.
+/// All kinds of fault that a generated plan can contain.
 pub fn kinds() -> BTreeSet<&'static str> {
     (0..PLANS_WITH_EVERY_KIND)
         .flat_map(|seed| Plan::of(seed, 60).steps)

@@ -65,7 +65,7 @@ impl Network {
         self.reopen();
     }
 
-    /// Closes a dead node's connections. With `silently`, as after a power loss, peers get no reset.
+    /// Closes a dead node's connections. If `silently` is set, the peers get no TCP reset, as after a power loss.
     pub(super) fn close(&self, node: u64, silently: bool) {
         self.sockets.lock().accepting.remove(&node);
         for connection in self.connections() {

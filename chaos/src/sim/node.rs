@@ -22,8 +22,8 @@ pub(super) const CLUSTER: [u8; 16] = [0xc1; 16];
 const RETENTION: LogRetention =
     LogRetention { entries_max: 400, bytes_max: u64::MAX, entries_kept: 60, bytes_kept: u64::MAX };
 
-/// The newest feature level that the old release supports. `LEVEL_NEW` is the same for the new release. The two
-/// simulated releases differ in nothing else.
+/// The newest feature level that the old release supports. The new release supports up to `LEVEL_NEW`. This is the only
+/// difference between the two simulated releases.
 pub(super) const LEVEL_OLD: u32 = LEVEL_NEW - 1;
 pub(super) const LEVEL_NEW: u32 = tally::LEVEL_NEWEST;
 

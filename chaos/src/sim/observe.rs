@@ -10,10 +10,11 @@ use super::world::World;
 use crate::checkers::age;
 
 const ROUND_MS: u64 = 20;
-/// Number of rounds between checks of sums, feature levels and hash points.
+/// The slow checks run once in this number of polling rounds. They cover sums, feature levels and recorded state
+/// hashes.
 const SLOW_ROUNDS: u64 = 25;
 
-/// Tolerance between two clocks with millisecond resolution.
+/// Allowed difference between readings of two clocks, because each clock counts whole milliseconds.
 const RESOLUTION_MS: u64 = 2;
 
 /// Observes until the run ends.

@@ -1,4 +1,5 @@
-//! Simulated staff who review and certify forms, at stations that no other client uses. Two steps run concurrently.
+//! Simulated staff who review and certify forms, at stations that no other client uses. Two workers run concurrently,
+//! each sending one staff action (a step) at a time.
 //!
 //! Invariant: each person has a separate account and session, and a retried step keeps its idempotency key. At the end,
 //! the outcomes are checked against every node's stored forms.
@@ -25,11 +26,11 @@ use crate::rng::Rng;
 
 /// Concurrent steps.
 const WORKERS: u64 = 2;
-/// Shortest and longest pause between two steps of a worker.
+/// Shortest and longest time that a worker pauses between two staff actions.
 const PAUSE_MS: (u64, u64) = (20, 250);
-/// How long a step is retried.
+/// How long a worker retries one review or certification request.
 const PATIENCE_MS: u64 = 8_000;
-/// Percentage of steps taken by a random person, whatever their role.
+/// Percentage of actions for which a random staff member is chosen, even one whose role does not allow the action.
 const ANY_ROLE_PERCENT: u64 = 15;
 /// Base of the staff's idempotency keys. It is high enough to avoid the keys of the other clients.
 const KEYS_FIRST: u64 = 1 << 40;
@@ -82,7 +83,7 @@ async fn take(
     match &outcome {
         StepOutcome::Done { state, revision, .. } => snapshot.learn(&asked, state, *revision),
         StepOutcome::Refused(_) | StepOutcome::Unknown => {
-            // Another worker may have been faster. Re-read the form from any node.
+            // Another worker may have changed the form first. Re-read the form from any node.
             let (_, node) = world.nodes().into_iter().next().unzip();
             let held = node.and_then(|node| held(&node.cluster.view(), station).ok());
             if let Some(held) = held.filter(|held| held.revision >= snapshot.revision) {
@@ -94,7 +95,7 @@ async fn take(
     history.steps.entry(station).or_default().push(Step { asked, called_us, ended_us, outcome });
 }
 
-/// Tries one node after another until one answers. `None` if the step certainly had no effect.
+/// Sends `item` to one node after another until one answers. Returns `None` if the request certainly had no effect.
 async fn retry(world: &World, principal: Principal, item: &Item, rng: &mut Rng) -> Option<StepOutcome> {
     let give_up_ms = now_ms() + rng.between(2_000, PATIENCE_MS);
     let mut perhaps = false;
@@ -177,7 +178,7 @@ fn held(view: &View<MemoryEngine>, at: u64) -> Result<NodeForm, String> {
     Ok(held)
 }
 
-/// Checks all recorded steps against the forms that a node stores.
+/// Checks all recorded review and certification actions against the forms that a node stores.
 pub(super) fn check_node(
     node: u64,
     view: &View<MemoryEngine>,

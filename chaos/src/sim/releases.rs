@@ -21,7 +21,8 @@ fn is_in_force(cluster: &Cluster<MemoryEngine>) -> bool {
     cluster.view().ledger().is_ok_and(|ledger| ledger.level >= LEVEL_NEW)
 }
 
-/// Requests the new level at least once, until it is active or `give_up_ms` is reached. Returns whether it is active.
+/// Requests the new feature level, and retries until it is active or `give_up_ms` is reached. Always tries at least
+/// once. Returns whether the level is active.
 pub(super) async fn raise_level(world: &World, give_up_ms: u64) -> bool {
     world.ask_for_level();
     loop {

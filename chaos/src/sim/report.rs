@@ -1,6 +1,6 @@
 //! Formats a run's result as text or JSON, and chooses the exit code.
 //!
-//! Invariant: a broken promise is always reported as broken, and an undecided run never as kept.
+//! Invariant: a broken promise is always reported as broken. An undecided run is never reported as a success.
 
 use std::fmt::Write as _;
 use std::io::Write as _;

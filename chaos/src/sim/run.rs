@@ -29,9 +29,9 @@ use crate::checkers::acknowledged::{self, WriteId, WriteRecord};
 use crate::checkers::linearizability::{Linearizability, check};
 use crate::checkers::{exactly_once, liveness};
 
-/// Step budget of the linearizability search, per station.
+/// Maximum number of search steps that the linearizability checker may take per station.
 const STEPS_MAX: u64 = 5_000_000;
-/// A run with fewer acknowledged writes or linearizable reads than these proves nothing.
+/// A run needs at least these numbers of acknowledged writes and linearizable reads. Otherwise it is inconclusive.
 const ACKNOWLEDGED_MIN: u64 = 100;
 const READS_MIN: u64 = 50;
 /// A run with fewer review and certification steps than this proves nothing.
@@ -51,7 +51,8 @@ pub struct Summary {
     pub events: u64,
     /// Virtual time that passed.
     pub virtual_ms: u64,
-    /// After the last fault: the time until a write succeeded, and the further time until all nodes had caught up.
+    /// Two recovery times: from the end of the last fault until a write succeeded, and from that write until all nodes
+    /// had caught up.
     pub healed_ms: (Option<u64>, Option<u64>),
     /// Number of faults, by kind.
     pub fault_counts: BTreeMap<&'static str, u64>,
@@ -137,7 +138,8 @@ async fn found(world: &Arc<World>, plan: &Plan) -> Result<(), String> {
     Ok(())
 }
 
-/// Ends all faults. Returns the times until the first write and until all nodes caught up.
+/// Ends all faults. Returns how long it took until a write succeeded, and how much longer until all nodes had caught
+/// up.
 async fn heal(world: &Arc<World>) -> (Option<u64>, Option<u64>) {
     world.heal().await;
     let begun_ms = now_ms();
@@ -152,7 +154,7 @@ async fn heal(world: &Arc<World>) -> (Option<u64>, Option<u64>) {
     (written_ms, caught_up_ms)
 }
 
-/// The nodes that are members, as the leader knows them.
+/// The cluster's members, according to the leader.
 fn members(world: &World) -> Option<Vec<(u64, Node)>> {
     let leader = world.leader_node()?;
     let known = leader.cluster.status().members;

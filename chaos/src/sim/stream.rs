@@ -22,7 +22,7 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// A sender breaks the connection when its data stays unacknowledged for this long (`TCP_USER_TIMEOUT`).
 const UNACKNOWLEDGED_MS: u64 = 1_000;
 
-/// Bytes in flight. An empty part marks the end of the stream.
+/// A chunk of bytes in flight. An empty chunk marks the end of the stream.
 #[derive(Debug)]
 struct Part {
     /// Arrival time; `None` while the link is cut.
@@ -38,7 +38,7 @@ struct Pipe {
     last_due_ms: u64,
     reader: Option<Waker>,
     writer: Option<Waker>,
-    /// Since when sent data has been unacknowledged.
+    /// The time at which sent data stopped being acknowledged.
     stalled_since: Option<u64>,
     ended: bool,
 }
@@ -114,7 +114,7 @@ impl Connection {
             let pipe = self.pipe(side);
             pipe.stalled_since = None;
             if gone && !pipe.parts.is_empty() {
-                // The restarted peer does not know this connection.
+                // The peer's side of the connection is gone, as after a restart, so sending to it breaks this side too.
                 self.break_side(side);
                 continue;
             }
@@ -131,7 +131,7 @@ impl Connection {
         let (from, to) = (self.end(side), self.end(other(side)));
         let due_ms = links.due_ms(from, to);
         let pipe = self.pipe(side);
-        // Data behind stalled data stalls too.
+        // If earlier data in the pipe is stalled, the new data must stall too.
         let held = pipe.parts.back().is_some_and(|part| part.due_ms.is_none());
         let due_ms = due_ms.filter(|_| !held).map(|due_ms| due_ms.max(pipe.last_due_ms));
         pipe.last_due_ms = due_ms.unwrap_or(pipe.last_due_ms);

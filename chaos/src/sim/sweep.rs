@@ -127,7 +127,8 @@ impl Child {
         Outcome { code: HARNESS, summary: json!({"harness": harness}), ..first }
     }
 
-    /// The first seed at which `checker` finds a violation, and the names of all checkers that find one at that seed.
+    /// Finds the first seed for which `checker` reports a violation. Returns that seed and the names of all checkers
+    /// that report a violation in its run.
     pub(super) fn first_detected(
         self,
         checker: &str,

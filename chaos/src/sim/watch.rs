@@ -23,7 +23,7 @@ pub(super) struct Watch {
     agreement: Agreement,
     states: States,
     levels: Levels,
-    /// The index up to which each node's log was compared.
+    /// For each node, the log index up to which its entries have been checked against earlier observations.
     compared: BTreeMap<u64, u64>,
     led: BTreeSet<(u64, u64)>,
     applied: BTreeMap<u64, u64>,
@@ -96,7 +96,8 @@ impl Watch {
             let known = self.agreement.last_committed().map(|(_, seen)| seen.term);
             let has = |index: u64| {
                 let found = entries.iter().find(|entry| entry.id.index == index);
-                // Entries compared earlier are known to equal the committed ones.
+                // Entries up to `compared` were checked in an earlier round, so they are known to match the committed
+                // entries.
                 found.map(|entry| entry.id.term).or_else(|| known.filter(|_| index <= compared))
             };
             checked("agreement", self.agreement.leads(id, vote.term, has))?;

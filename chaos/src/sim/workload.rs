@@ -36,7 +36,7 @@ struct Client {
     number: u64,
     rng: Rng,
     session: Session,
-    /// The node that this client uses until a request fails.
+    /// The node that this client sends its requests to. The client keeps it until a request fails.
     node: Option<u64>,
 }
 
@@ -107,7 +107,7 @@ impl Client {
             self.think().await;
             let station = self.place();
             let Some(seen) = self.seen(station).await else { continue };
-            // Sometimes delay the write, so that officers race on one form.
+            // Sometimes pause between the read and the write, so that officers race to update the same form.
             if self.rng.percent(10) {
                 sleep_ms(self.rng.between(10, 400)).await;
             }
@@ -115,7 +115,7 @@ impl Client {
         }
     }
 
-    /// The revision of a station as this officer's node shows it.
+    /// Reads the station's current revision from the node that this officer is connected to.
     async fn seen(&mut self, station: u64) -> Option<u32> {
         let asked = self.session.min_index();
         let (_, node) = self.ask().await?;

@@ -40,7 +40,7 @@ pub(super) struct World {
     pub(super) violations: Violations,
     sites: Mutex<BTreeMap<u64, Site>>,
     running: Mutex<BTreeMap<u64, Node>>,
-    /// Nodes that faults keep down, with the number of such faults.
+    /// For each node, the number of active faults that prevent its restart.
     kept_down: Mutex<BTreeMap<u64, u32>>,
     /// Nodes that had a disk fault and may therefore exit.
     excused: Mutex<BTreeSet<u64>>,
@@ -151,7 +151,8 @@ impl World {
         *self.level_asked.lock() = true;
     }
 
-    /// Whether the message `why` is the expected error of an old release that refuses to run at the new feature level.
+    /// Whether the error message `why` is an expected refusal: the node runs the old release, which cannot start at the
+    /// new feature level.
     fn is_outdated(&self, id: u64, why: &str) -> bool {
         let old = self.site(id).is_some_and(|site| site.level_newest() < LEVEL_NEW);
         old && *self.level_asked.lock() && why.contains("needs feature level")

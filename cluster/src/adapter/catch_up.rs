@@ -1,5 +1,5 @@
-//! Answers openraft's request to send a snapshot by sending log entries instead, if the log still has every entry that
-//! the peer lacks. That happens when an earlier leader has sent the peer an older snapshot.
+//! Sends log entries when openraft asks for a snapshot to be sent, provided that the log still has every entry that the
+//! peer lacks. This case arises when an earlier leader has sent the peer an older snapshot.
 //!
 //! openraft repeats a snapshot call until it succeeds, and then assumes that the peer has the snapshot's last entry.
 //! openraft never falls back to log replication by itself.
@@ -30,7 +30,8 @@ pub(super) async fn send<E: Engine>(
         return Ok(None);
     };
     let mut previous = raft_log_id(start);
-    // Even a peer that has all entries gets one append: its response reports whether it accepts this leader.
+    // Send at least one append request, even if the peer has all entries. The response shows whether the peer accepts
+    // this leader.
     loop {
         progressed(previous.index);
         let entries = LogStore(log.clone()).limited_get_log_entries(previous.index + 1, last.index + 1).await;

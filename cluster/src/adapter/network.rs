@@ -1,8 +1,8 @@
 //! openraft's network traits, implemented on the peer connections.
 //!
-//! Invariant: votes, heartbeats and leadership transfers use the control connection, entries the append connection, and
-//! snapshots the bulk connection. Calls use this crate's timeouts, not openraft's. The one exception is how long
-//! openraft waits for the response to a heartbeat.
+//! Invariant: votes, heartbeats and leadership transfers use the control connection. Log entries use the append
+//! connection, and snapshots use the bulk connection. Calls use this crate's timeouts, not openraft's. The one
+//! exception is how long openraft waits for the response to a heartbeat.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -125,8 +125,8 @@ impl<E: Engine> Client<E> {
         answer.map_err(|error| rpc_error(&error, action, &self.control))
     }
 
-    /// Brings the peer up to the snapshot's index. Sends log entries if the log has all that the peer lacks, and the
-    /// snapshot otherwise.
+    /// Brings the peer up to the snapshot's index. If the log still has every entry that the peer lacks, sends those
+    /// entries. Otherwise sends the snapshot.
     async fn send_state(
         &self,
         vote: RaftVote,

@@ -1,9 +1,10 @@
 //! The queue in front of Raft, with load shedding.
 //!
 //! Invariant: at most [`SLOTS`] proposals are inside Raft at once, and the others wait in FIFO order. A queue that
-//! never empties would make every request late. So if every wait in a whole interval exceeds the target, proposals that
-//! waited too long are refused before anything is written. This is CoDel (Nichols and Jacobson, "Controlling Queue
-//! Delay", ACM Queue 2012) as adapted for servers (Maurer, "Fail at Scale", ACM Queue 2015).
+//! never empties would make every request late. So if every proposal during one `INTERVAL` waits longer than `TARGET`,
+//! the queue starts to refuse proposals that waited too long. Nothing is written for a refused proposal. This is CoDel
+//! (Nichols and Jacobson, "Controlling Queue Delay", ACM Queue 2012) as adapted for servers (Maurer, "Fail at Scale",
+//! ACM Queue 2015).
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -15,7 +16,7 @@ use crate::runtime::{self, Instant};
 
 /// Maximum number of proposals inside Raft at once. It is enough for several flushes, so that the disk never idles.
 const SLOTS: usize = 256;
-/// A wait up to this length counts as short.
+/// CoDel's target delay: a proposal may wait this long without indicating overload.
 const TARGET: Duration = Duration::from_millis(50);
 /// Shedding starts when all waits exceed `TARGET` for this long. The backlog after an election clears in less time than
 /// this.
@@ -76,10 +77,11 @@ impl Queue {
 }
 
 impl Delay {
-    /// Records a wait and returns whether to refuse the proposal.
+    /// Records how long a proposal waited in the queue, and returns whether to refuse it.
     fn note(&mut self, now: Instant, waited: Duration) -> bool {
         if self.ends.is_none_or(|ends| now >= ends) {
-            // An interval that ended long ago says nothing about the current queue.
+            // Use the previous interval's waiting times only if it ended recently. Older ones say nothing about the
+            // current queue.
             let just_ended = self.ends.is_some_and(|ends| now < ends + INTERVAL);
             self.is_standing = just_ended && self.shortest > TARGET;
             self.ends = Some(now + INTERVAL);

@@ -28,8 +28,8 @@ const PART_DEADLINE: Duration = Duration::from_secs(5);
 /// Timeout for a whole fetch, including queueing and all peers.
 const FETCH_DEADLINE: Duration = Duration::from_mins(2);
 
-/// Maximum number of running and queued fetches. It is enough when a few peers ask this node to store attachments at
-/// once.
+/// Maximum number of running and queued fetches. The limit is high enough for a few peers to ask this node to store
+/// attachments at the same time.
 const PENDING_FETCHES_MAX: usize = 8_192;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

@@ -1,5 +1,5 @@
-//! Replicates attachments to a majority, and records which nodes hold them, before a command references the
-//! attachments.
+//! Replicates attachments to a majority and records which nodes store them. This happens before a command references
+//! the attachments.
 //!
 //! Invariant: a node counts as a holder only if it has just confirmed that it stores the whole attachment durably.
 
@@ -22,17 +22,18 @@ use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_RENEW_MS};
 /// Timeout of a hold request, which asks a peer to store attachments. It includes the time to fetch them.
 pub(super) const HOLD_DEADLINE: Duration = Duration::from_secs(20);
 
-/// Timeout for the fetches that this node makes to serve a hold request. Shorter than [`HOLD_DEADLINE`], so that the
-/// response arrives in time.
+/// When a peer asks this node to store attachments, fetching the missing ones may take this long. The timeout is
+/// shorter than [`HOLD_DEADLINE`], so that the response reaches the peer in time.
 const LOCAL_FETCH_DEADLINE: Duration = Duration::from_secs(15);
 
-/// How long to retry voters that were unreachable or could not fetch. Long enough for a restart and reconnect.
+/// How long to retry voters that were unreachable or could not fetch an attachment. Long enough for a voter to restart
+/// and reconnect.
 const RETRY_MAX: Duration = Duration::from_secs(3);
 
-/// Delay before a hold request to a voter is retried.
+/// Delay before the voters are asked again to store the attachments.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// The holders of each attachment, from the responses that arrived in time.
+/// For each attachment, the nodes that confirmed that they store it. Only responses that arrived in time count.
 #[derive(Debug, Default)]
 pub(crate) struct Holders {
     holders: BTreeMap<AttachmentId, BTreeSet<u64>>,

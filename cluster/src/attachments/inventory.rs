@@ -1,7 +1,8 @@
-//! Finds out which members store the referenced attachments, for membership changes and the list of lost attachments.
+//! Finds out which members store the attachments that forms reference. Membership changes use the result, and so does
+//! the list of lost attachments.
 //!
-//! Invariant: an attachment counts as missing on a node unless the node confirms it. An attachment that no member
-//! confirms cannot be fetched, so no membership change waits for it.
+//! Invariant: an attachment counts as missing on a node unless the node confirms that it has a copy. If no member
+//! confirms a copy, the attachment cannot be fetched, so no membership change waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,10 +20,10 @@ use crate::rpc::route::Route;
 use crate::rpc::wire;
 use crate::settings::ATTACHMENT_NAMES_MAX;
 
-/// Timeout for a peer to check one page of ids.
+/// Timeout for a peer to check one page of attachment ids.
 const CHECK_DEADLINE: Duration = Duration::from_secs(5);
 
-/// The attachments that a set of voters lacks and could fetch.
+/// Counts of the attachments that some voters lack but could fetch from another member.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct MissingAttachments {
     /// Number of attachments that are referenced by accepted forms.
@@ -88,7 +89,7 @@ impl<E: Engine> Attachments<E> {
         Ok(LostAttachmentPage { lost, silent, next })
     }
 
-    /// The `names` that are not stored here.
+    /// Returns the attachment ids in `names` that are not stored on this node.
     pub(super) async fn absent(
         &self,
         names: Vec<AttachmentId>,

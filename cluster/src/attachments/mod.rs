@@ -105,7 +105,7 @@ fn increment(counter: &AtomicU64) {
 pub(crate) struct Attachments<E: Engine> {
     node: Arc<LocalNode<E>>,
     disk: Arc<DiskMonitor<E>>,
-    /// Limits foreground fetches.
+    /// Limits concurrent fetches that a caller is waiting for.
     fetches: Semaphore,
     /// Limits background fetches.
     pulls: Semaphore,
@@ -115,7 +115,8 @@ pub(crate) struct Attachments<E: Engine> {
     missing: Mutex<BTreeSet<AttachmentId>>,
     /// Requests a sweep, which is a scan of all referenced attachments. Set when `missing` may be incomplete.
     sweep: AtomicBool,
-    /// Number of attachments that the last sweep found on no peer. They also count as `lost` if every peer answered.
+    /// Number of attachments that the last sweep could not find on any peer. If every peer answered, these attachments
+    /// also count as `lost`.
     unavailable: AtomicU64,
     lost: AtomicU64,
     scrubbed: AtomicU64,
@@ -224,8 +225,8 @@ impl<E: Engine> Attachments<E> {
         blocking(move || work(machine.attachment_files())).await
     }
 
-    /// The timestamp for a new attachment: the later of log time and this node's clock. Log time is stale on a node
-    /// that lags.
+    /// The timestamp for a new attachment: log time or this node's clock, whichever is later. Log time alone would be
+    /// stale on a node that lags.
     fn storing_time(&self) -> LogTime {
         let ledger = self.node.machine().view().ledger().unwrap_or_default();
         ledger.log_time.max(self.node.now())

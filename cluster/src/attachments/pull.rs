@@ -1,7 +1,7 @@
 //! Background replication: every member that is not an edge eventually stores every referenced attachment.
 //!
 //! Invariant: if a referenced attachment is not stored here, it is in the set of missing attachments, or a pending
-//! sweep will find it. The set has a size limit, so it omits attachments that no peer can send.
+//! sweep (a full scan) will find it. Space in the set is limited, so attachments that no peer can send are left out.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,7 +33,8 @@ const SWEEP_REPEAT_MIN: Duration = Duration::from_secs(5);
 struct Sweep {
     began: Instant,
     after: Option<AttachmentId>,
-    /// Number of attachments that were found on no peer. They also count as `lost` if every peer answered.
+    /// Number of attachments that this sweep could not find on any peer. If every peer answered, these attachments also
+    /// count as `lost`.
     unavailable: u64,
     lost: u64,
     /// Members that failed to answer. They are skipped for the rest of this sweep, because each request would cost a
@@ -96,7 +97,8 @@ impl<E: Engine> Attachments<E> {
         Ok(())
     }
 
-    /// Begins a sweep if one is due. Continues it while the set of missing attachments can take another page of ids.
+    /// Starts a sweep of all referenced attachments if one is due. The sweep advances only while the set of missing
+    /// attachments has capacity for another page of ids.
     async fn sweep(&self, sweeps: &mut Sweeps) -> Result<(), AttachmentFailure> {
         let now = runtime::now();
         if sweeps.running.is_none()

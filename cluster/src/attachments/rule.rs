@@ -1,7 +1,7 @@
-//! Which nodes must hold an attachment. Pure functions on sets.
+//! The rule for which nodes must store an attachment, as pure functions on sets of nodes.
 //!
-//! Invariant: the holders must be more than half of the voters of every active configuration. An empty list of holders
-//! means that the attachment is in the bucket.
+//! Invariant: the nodes that store an attachment (its holders) must be a majority of the voters in every active Raft
+//! configuration. An empty list of holders means that the attachment is in the bucket.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ use tally::station::Submission;
 use crate::error::ProposeError;
 use crate::quorum::is_majority;
 
-/// For each attachment, the result of the caller's check in the bucket. If a check failed, every item that references
-/// that attachment is refused with the check's error.
+/// The caller checks each attachment in the bucket and passes the results in this map. If a check failed, every item
+/// that references that attachment is refused with the check's error.
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
 /// Every attachment that the items reference.
@@ -22,7 +22,7 @@ pub fn referenced_by(items: &[Item]) -> BTreeSet<AttachmentId> {
     items.iter().filter_map(attachment_refs).flat_map(|refs| refs.attachments.iter().copied()).collect()
 }
 
-/// The attachments that an item references, and their claimed holders.
+/// The attachments that an item references, and the nodes that store them according to the item.
 pub(crate) struct AttachmentRefs<'a> {
     pub(crate) attachments: &'a [AttachmentId],
     holders: &'a [NodeId],
@@ -47,13 +47,13 @@ pub(crate) fn attachment_refs(item: &Item) -> Option<AttachmentRefs<'_>> {
     }
 }
 
-/// The form that an item reports or corrects.
+/// If the item submits or corrects a form, returns that form's contest and station.
 pub(crate) fn form(item: &Item) -> Option<(ContestId, StationCode)> {
     let Command::OnForm { contest, station, step } = &item.command else { return None };
     step.submission().map(|_| (*contest, *station))
 }
 
-/// Records the holders of the item's attachments in the item.
+/// Writes `holders`, the nodes that store the item's attachments, into the item.
 pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
     if let Command::OnForm { step, .. } = &mut item.command
         && let FormStep::Report { submission: Submission { holders: named, .. } }
@@ -64,8 +64,8 @@ pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
     }
 }
 
-/// Whether an item may be proposed: it references no attachment, its holders are a majority, or its attachments are in
-/// the bucket.
+/// Whether an item may be proposed. True if it references no attachment, or if its attachments are on a majority of the
+/// voters or in the bucket.
 pub(crate) fn admits(configurations: &[BTreeSet<u64>], writes_to_bucket: bool, item: &Item) -> bool {
     attachment_refs(item).is_none_or(|refs| {
         let holders: BTreeSet<u64> = refs.holders.iter().map(|node| node.0).collect();

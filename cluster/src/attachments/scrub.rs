@@ -21,7 +21,7 @@ use crate::settings::ATTACHMENT_UNNAMED_MS;
 const PAGE: usize = 256;
 /// Bytes that the rate limit charges for each checked attachment, in addition to its size.
 const CHECK_COST_BYTES: u64 = 4_096;
-/// Number of directories whose attachments are counted between two pauses.
+/// A recount of the attachments pauses after each batch of this many directories.
 const COUNTED_AT_ONCE: usize = 16;
 const COUNT_PAUSE: Duration = Duration::from_millis(10);
 /// Interval between saves of the attachments' total count and size.
@@ -34,7 +34,7 @@ impl<E: Engine> Attachments<E> {
             if let Err(error) = self.scrub_all().await {
                 tracing::warn!(%error, "scrubbing the attachments failed; retrying later");
             }
-            // Request a sweep: files can disappear without this process noticing.
+            // Request a scan for missing attachments: files can disappear without this process noticing.
             self.sweep.store(true, Ordering::Relaxed);
         }
     }

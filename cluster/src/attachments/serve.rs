@@ -17,7 +17,7 @@ use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PART_BYTES};
 const SLOT_DEADLINE: Duration = Duration::from_secs(4);
 
 impl<E: Engine> Attachments<E> {
-    /// Reads one part for a peer. Returns `None` if the attachment is missing or damaged.
+    /// Reads one part of an attachment for a peer. Returns `None` if the attachment is missing or damaged.
     pub(crate) async fn read_for_peer(
         &self,
         part: wire::attachments::Part,
@@ -25,8 +25,8 @@ impl<E: Engine> Attachments<E> {
         let slot = runtime::timeout(SLOT_DEADLINE, self.answers.acquire()).await;
         let _slot =
             slot.map_err(|_| unavailable("too many concurrent attachment requests"))?.map_err(unavailable)?;
-        // Verify the whole file when the first part is read. Otherwise, if this is the only copy and it is damaged, it
-        // would count as available until the scrubber finds the damage.
+        // Verify the whole file when the first part is read. Without this check, an attachment whose only copy is
+        // damaged would count as available until the scrubber finds the damage.
         if part.offset == 0 && self.open_here(part.id).await?.is_none() {
             return Ok(None);
         }

@@ -1,7 +1,7 @@
-//! Decides from state hashes which state is correct when the nodes' states differ.
+//! Compares the nodes' state hashes to decide which state is correct when they differ.
 //!
-//! Invariant: a node counts as differing only if more than half of the voters agree on a hash other than that node's,
-//! at the same index. Without such a majority, no node is blamed.
+//! Invariant: a node counts as differing only if more than half of the voters agree on a hash at some index, and the
+//! node has a different hash at that index. Without such a majority, no node is blamed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,8 @@ pub(crate) type HashHistory = BTreeMap<u64, u128>;
 pub(crate) struct Comparison {
     /// Newest index at which a majority of the voters have the same hash.
     pub(crate) agreed: Option<u64>,
-    /// The nodes whose latest comparison with the majority failed, each with the index of that comparison.
+    /// The nodes whose hash differed from the majority's in their latest comparison. The value is the log index of that
+    /// comparison.
     pub(crate) differing: BTreeMap<u64, u64>,
     /// Newest index at which voters differ and no hash has a majority. `None` once a majority agrees at a later index.
     pub(crate) split: Option<u64>,

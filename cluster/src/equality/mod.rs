@@ -39,7 +39,8 @@ pub struct EqualityStatus {
     pub agreed: Option<u64>,
     /// Index at which voters differ and no state has a majority, so the correct state is unknown.
     pub split: Option<u64>,
-    /// The applied index at the scrubber's last pass that found no damage, or 0 before the first such pass.
+    /// The log index that was applied when the scrubber last completed a pass without finding damage. 0 before the
+    /// first such pass.
     pub scrubbed_index: u64,
     /// Number of scrubber passes since startup that found no damage.
     pub scrub_passes: u64,
@@ -103,20 +104,21 @@ impl<E: Engine> Equality<E> {
         }
     }
 
-    /// The hash points that this node reports to peers.
+    /// The recent state hashes that this node reports to peers, each with its log index.
     pub(crate) fn own_points(&self) -> Points {
         let quarantined = self.node.machine().is_quarantined();
         let points = self.node.machine().hash_points().iter().map(SumsPoint::hash_point).collect();
         Points { quarantined, points }
     }
 
-    /// The checksums of each part of the state at a hash point, if this node still has them.
+    /// The checksums of each part of the state at log index `index`, if this node recorded them and still has them.
     pub(crate) fn own_sums(&self, index: u64) -> Option<StateSums> {
         let points = self.node.machine().hash_points();
         points.iter().find(|point| point.index == index).map(|point| point.sums.clone())
     }
 
-    /// Collects the hash points of all peers, compares them, and quarantines this node's state if it differs.
+    /// Collects the state hashes of all peers and compares them. Quarantines this node's state if it differs from the
+    /// majority's.
     pub(crate) async fn compare_states(self: &Arc<Self>) {
         let myself = self.node.id();
         let metrics = self.node.metrics();
@@ -128,7 +130,8 @@ impl<E: Engine> Equality<E> {
         {
             let mut peer_points = self.peer_points.lock();
             peer_points.retain(|node, _| answers.iter().any(|(member, _)| member == node));
-            // If a peer did not answer, keep its earlier hash points: a hash at a given index never changes.
+            // If a peer did not answer, keep the hashes that it reported earlier: a hash at a given index never
+            // changes.
             peer_points.extend(answers.into_iter().filter_map(|(node, points)| Some((node, points?))));
             // Ignore the hashes of quarantined peers.
             for (node, points) in peer_points.iter().filter(|(_, points)| !points.quarantined) {

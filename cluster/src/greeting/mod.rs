@@ -1,8 +1,8 @@
-//! Greetings: this node polls each peer for its release, feature levels, progress, disk space and clock. A round of
-//! greetings runs every two seconds and on demand.
+//! Greetings are status requests: this node asks each peer for its release, feature levels, progress, disk space and
+//! clock. A round of greetings runs every two seconds and on demand.
 //!
-//! Invariant: missing or stale data is never guessed. The error of a clock reading grows with the round trip time. At
-//! most one round runs at a time, even if many callers request one.
+//! Invariant: missing or stale data is never guessed. A reading of a peer's clock is less accurate the longer the round
+//! trip takes. At most one round runs at a time, even if many callers request one.
 
 mod presence;
 
@@ -35,12 +35,12 @@ use crate::types::matched;
 pub(crate) const INTERVAL: Duration = Duration::from_secs(2);
 /// Minimum delay between two rounds.
 const PAUSE: Duration = Duration::from_millis(100);
-/// A round that ended within this time counts as current.
+/// The peers' reports count as current for this long after a round of greetings ends.
 const RECENT: Duration = Duration::from_millis(200);
-/// Longest wait for a requested round. One unreachable peer stretches a round to a second.
+/// Longest wait for a requested round of greetings. A round takes a second if a peer is unreachable.
 const POLL_WAIT_MAX: Duration = Duration::from_millis(1_500);
-/// Maximum number of rounds that skip the usual interval while no peers are known. A starting node learns of its peers
-/// only after a delay.
+/// While no peers are known, up to this many rounds of greetings run without the usual interval. A starting node learns
+/// of its peers only after a delay.
 const EARLY_ROUNDS: u32 = 20;
 /// Clock readings older than this are ignored.
 const CLOCK_AGE_MAX: Duration = Duration::from_secs(10);
@@ -54,14 +54,14 @@ const ANSWER_PAUSE: Duration = Duration::from_millis(100);
 pub(crate) struct PeerReport {
     pub(crate) release: String,
     pub(crate) levels: Levels,
-    /// Whether it runs with an edge certificate.
+    /// Whether the peer runs with an edge certificate.
     pub(crate) edge: bool,
     pub(crate) obstacles: u8,
     pub(crate) pressure: DiskLevel,
     pub(crate) applied: u64,
     /// The peer's clock minus this node's, in milliseconds.
     pub(crate) clock_offset_ms: i64,
-    /// The largest error of that offset: half the round trip time.
+    /// The maximum measurement error of `clock_offset_ms`: half the round trip time.
     clock_error_ms: i64,
     /// The peer's clock when the report arrived, in milliseconds since 1970.
     clock_ms: u64,
@@ -95,7 +95,8 @@ impl PeerReport {
         (since <= CLOCK_AGE_MAX).then(|| self.clock_ms.saturating_add(passed_ms))
     }
 
-    /// The clock offset, moved towards zero by the measurement error. `None` if the report is stale.
+    /// The peer's clock offset, with the measurement error subtracted from its magnitude. `None` if the report is
+    /// stale.
     pub(crate) fn clock_offset_at_least_ms(&self) -> Option<i64> {
         if runtime::since(self.at) > CLOCK_AGE_MAX {
             return None;
@@ -105,7 +106,7 @@ impl PeerReport {
     }
 }
 
-/// Counts of rounds, and when the last one ended.
+/// How many rounds of greetings have begun and ended, and when the last one ended.
 #[derive(Clone, Copy, Debug, Default)]
 struct Rounds {
     begun: u64,
@@ -150,7 +151,8 @@ impl<E: Engine> Greetings<E> {
         self.rounds.send_modify(|rounds| rounds.begun += 1);
         let mut peers = self.node.members();
         peers.retain(|member| member.id != self.node.id());
-        // Concurrently, so that an unreachable peer does not delay the others. Each call has its own deadline.
+        // Greet the peers concurrently, so that an unreachable peer does not delay the others. Each call has its own
+        // deadline.
         futures_util::future::join_all(peers.iter().map(|peer| self.greet(peer))).await;
         self.rounds.send_modify(|rounds| {
             rounds.ended = rounds.begun;
@@ -172,13 +174,14 @@ impl<E: Engine> Greetings<E> {
         select(requested, std::pin::pin!(self.node.pause(INTERVAL.saturating_sub(PAUSE)))).await;
     }
 
-    /// Whether a round ended so recently that another would add nothing.
+    /// Whether a round of greetings ended so recently that another round would bring no new information.
     pub(crate) fn polled_recently(&self) -> bool {
         let ended_at = self.rounds.borrow().ended_at;
         ended_at.is_some_and(|at| runtime::since(at) < RECENT)
     }
 
-    /// Requests a round that begins after this call and waits for its end, for at most [`POLL_WAIT_MAX`].
+    /// Requests a new round of greetings, which begins after this call. Waits at most [`POLL_WAIT_MAX`] for that round
+    /// to end.
     pub(crate) async fn poll_peers(&self) {
         let mut rounds = self.rounds.subscribe();
         let begun = rounds.borrow_and_update().begun;
@@ -202,7 +205,7 @@ impl<E: Engine> Greetings<E> {
                 self.reports.lock().insert(member.id, report.clone());
                 return Some(report);
             }
-            // A removed node is refused in every round, two seconds apart, so log only the first refusal.
+            // Peers refuse a removed node every two seconds, each time it greets them, so log only the first refusal.
             Err(PeerError::Refused(why)) => {
                 // The protocol has no error code for "not a member", so match the text. It starts with these words in
                 // every release.

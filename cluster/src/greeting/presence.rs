@@ -37,7 +37,8 @@ pub(super) struct Presence {
 }
 
 impl Presence {
-    /// Records an unanswered greeting. Returns whether a warning was logged. The first miss in a row is never logged.
+    /// Records that a peer did not answer a greeting. Returns whether a warning was logged. A warning needs at least
+    /// two consecutive misses.
     pub(super) fn missed(&self, member: &Member, name: Option<&str>, reason: &str) -> bool {
         let mut absences = self.absences.lock();
         let Some(absence) = absences.get_mut(&member.id) else {

@@ -45,7 +45,7 @@ impl<E: Engine> Cluster<E> {
         self.features().attachments.describe(ids, deadline).await
     }
 
-    /// Lists about `limit` local attachments after `after`, in order.
+    /// Lists up to `limit` local attachment ids that follow the id `after`, in order.
     pub async fn list_attachments(
         &self,
         after: Option<AttachmentId>,
@@ -83,7 +83,8 @@ impl<E: Engine> Cluster<E> {
         self.features().proposals.propose(principal, items, &BucketChecks::new()).await
     }
 
-    /// Like [`Self::propose`], for items with attachments that the caller has checked in the bucket.
+    /// Like [`Self::propose`], for attachments in the bucket. The caller checks them first and passes the results in
+    /// `checked`.
     pub async fn propose_checked(
         &self,
         principal: Principal,

@@ -41,7 +41,7 @@ use crate::timekeeper::Timekeeper;
 use crate::watchdog::Watchdog;
 use crate::{release, sweeper};
 
-/// The state that openraft's network adapter shares with the features. It is created before Raft starts.
+/// The state that openraft's network adapter shares with the node's components. It is created before Raft starts.
 pub(super) struct Replication {
     pub(super) freshness: Arc<Freshness>,
     pub(super) fence: Arc<Fence>,
@@ -62,7 +62,7 @@ impl Replication {
     }
 }
 
-/// The features of a running node. Only the facade and this crate's tests see all of them.
+/// The components of a running node. Only `Cluster` and this crate's tests have access to all of them.
 pub(crate) struct Features<E: Engine> {
     pub(crate) raft: RaftHandle<E>,
     pub(crate) node: Arc<LocalNode<E>>,
@@ -155,7 +155,7 @@ impl<E: Engine> Features<E> {
         }
     }
 
-    /// Builds the server through which peers reach the features.
+    /// Builds the server that passes requests from peers to this node's components.
     pub(super) fn peer_server(&self) -> PeerServer<E> {
         let Self { raft, node, disk, contact, .. } = self;
         let freshness = self.replication.freshness.clone();
@@ -181,7 +181,8 @@ impl<E: Engine> Features<E> {
         SnapshotReceiver::new(raft.clone(), node.clone(), disk.clone(), equality.clone(), transfers)
     }
 
-    /// Starts all background tasks and threads. Reordering them changes the run that a simulation's seed produces.
+    /// Starts all background tasks and threads. If the start order changes, the same simulation seed produces a
+    /// different run.
     pub(super) fn spawn_tasks(&self, configured_election_max_ms: u64) -> io::Result<()> {
         let Self { node, proposals, .. } = self;
         let monitor = || Monitor::new(node.clone(), self.fitness.clone(), self.transfer.clone());

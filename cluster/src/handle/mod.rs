@@ -63,7 +63,7 @@ impl<E: Engine> Cluster<E> {
         self.features().node.view()
     }
 
-    /// The state machine, for hashes, dirty regions and snapshots.
+    /// The state machine. Callers use it for state hashes, snapshots and the list of changed regions.
     pub fn machine(&self) -> &Machine<E> {
         self.features().node.machine()
     }

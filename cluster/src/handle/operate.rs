@@ -28,8 +28,8 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and `items`.
-    /// `items` must be a few commands of feature level 1. Call this on one node only. Give the members the lowest ids,
-    /// because later nodes get ids above the highest member id.
+    /// `items` may hold only a few commands, all of feature level 1. Call this on one node only. Give the members the
+    /// lowest ids, because nodes that join later get ids above the highest member id.
     pub async fn initialize(
         &self,
         members: Vec<Member>,

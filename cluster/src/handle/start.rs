@@ -1,7 +1,7 @@
 //! Startup and shutdown of a node.
 //!
-//! Invariant: the identity in the settings matches both databases. A planned shutdown flushes the state, so that the
-//! next start replays almost nothing.
+//! Invariant: the node's identity is the same in the settings, the log database and the state database. A planned
+//! shutdown flushes the state, so that the next start replays almost nothing.
 
 use std::io;
 use std::sync::Arc;
@@ -111,7 +111,7 @@ impl<E: Engine> Cluster<E> {
         let machine = self.features().node.machine().clone();
         let flushed = TypeConfig::spawn_blocking(move || {
             if let Err(error) = machine.attachment_files().save_totals() {
-                // The next start recounts the attachments.
+                // A warning is enough: the next start recounts the attachments.
                 tracing::warn!(%error, "the attachment totals could not be saved");
             }
             if machine.bytes_since_flush() > REPLAYED_BYTES_MAX { machine.flush().map(drop) } else { Ok(()) }
@@ -136,8 +136,9 @@ impl<E: Engine> Cluster<E> {
     }
 }
 
-/// Injects the leader-restore bug, if the simulated process has it. Normally Raft demotes a restarted leader. This
-/// function resends the stored, committed vote to Raft, so the node leads again in the same term without an election.
+/// Injects the leader-restore bug, if the simulation enables it for this process. Normally Raft demotes a restarted
+/// leader. This function passes the node's stored, committed vote back to Raft, so the node leads again in the same
+/// term without an election.
 async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64) {
     if !simulation::restores_leaders() {
         return;
@@ -178,7 +179,7 @@ fn myself(settings: &Settings) -> LocalIdentity {
     }
 }
 
-/// Checks that both databases belong to this node and to each other.
+/// Checks that the log and the state both belong to this node and are consistent with each other.
 fn check_data<E: Engine>(settings: &Settings, log: &Log<E>, machine: &Machine<E>) -> Result<(), StartError> {
     check_identity(settings, &log.identity(), &machine.identity())?;
     store::check_together(log, machine).map_err(storage)
@@ -192,8 +193,8 @@ fn check_identity(settings: &Settings, log: &Identity, state: &Identity) -> Resu
         incarnation: settings.incarnation,
         edge: settings.edge,
     };
-    // Ignore the stored role, because the certificate decides it. An edge that gets a voter's certificate thus keeps
-    // its data.
+    // Ignore the stored `edge` flag, because the certificate decides the node's role. An edge can thus keep its data
+    // when it gets a voter's certificate.
     let same = |found: &Identity| Identity { edge: wanted.edge, ..*found } == wanted;
     if !same(log) || !same(state) {
         return Err(StartError::Settings(format!(

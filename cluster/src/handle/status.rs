@@ -51,9 +51,9 @@ impl<E: Engine> Cluster<E> {
     /// Whether this node is a member. Membership begins when this node's log has the entry that adds the node, and ends
     /// when the node is removed. A network partition does not affect the result.
     pub fn is_member(&self) -> bool {
-        // A removed node seldom receives the entry that removes it, so this node counts as removed once a leader
-        // refuses it as a non-member. But a deposed leader may wrongly refuse a new member. The refusal is therefore
-        // ignored if a leader has confirmed this node's state since then.
+        // A removed node seldom receives the entry that removes it. So this node counts as removed once a leader
+        // answers "not a member". But a deposed leader may wrongly give that answer to a new member. The answer is
+        // therefore ignored if a leader has confirmed this node's state since then.
         let is_confirmed_since = |since: Duration| {
             u64::try_from(self.leader_age_ms()).is_ok_and(|age_ms| Duration::from_millis(age_ms) < since)
         };

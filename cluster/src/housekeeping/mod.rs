@@ -24,8 +24,8 @@ use crate::runtime::{self, Instant};
 use crate::settings::LogRetention;
 use crate::types::{RaftLogId, RaftMetrics, TypeConfig};
 
-/// Buffered bytes that trigger a flush of the state. A node may hold three such buffers: the open one, one that is
-/// being flushed, and one that a long scan still reads.
+/// The state is flushed when its write buffer reaches this size. A node may hold three write buffers: the active one,
+/// one that is being flushed, and one that a long scan still reads.
 const FLUSH_BYTES: u64 = 20 * 1024 * 1024;
 /// Number of unflushed entries at which the state is flushed.
 const FLUSH_ENTRIES: u64 = 20_000;
@@ -93,7 +93,8 @@ impl<E: Engine> Housekeeping<E> {
         marks
     }
 
-    /// Sleeps for one round. Samples the applied index and bytes several times, for accuracy during a burst of writes.
+    /// Sleeps for `ROUND`. Meanwhile records the applied index and `applied_bytes` in `marks` several times, so that
+    /// `marks` stays accurate during a burst of writes.
     async fn sample_for_one_round(&self, marks: &mut Marks) {
         let (end, mut applied) = (runtime::now() + ROUND, self.node.applied());
         while runtime::now() < end && self.node.pause(ROUND / NOTES_PER_ROUND).await {
@@ -103,8 +104,8 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Stops this node because it is a clone, its epoch was abandoned, or its data is damaged. One damaged block is
-    /// reason enough, because the same fault may have hit other blocks that still read without error.
+    /// Stops this node because it is a clone of another node, a newer epoch has begun, or its data is damaged. One
+    /// damaged block is reason enough, because the same fault may have hit other blocks that still read without error.
     async fn stop_after_failure(&self) {
         tracing::error!(why = self.node.failure(), "this node stops");
         if let Err(error) = self.raft.shutdown().await {
@@ -112,7 +113,7 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Switches the log to segments once the feature level allows them.
+    /// Switches the log's storage format to segment files once the feature level allows that format.
     async fn begin_segments_when_due(&self) {
         let (log, machine) = (self.node.log().clone(), self.node.machine().clone());
         if !log.can_begin_segments()
@@ -192,7 +193,8 @@ impl<E: Engine> Housekeeping<E> {
             let metrics = self.raft.wait(Some(SNAPSHOT_DEADLINE)).metrics(ended, "snapshot built").await;
             let metrics = metrics
                 .map_err(|_| OperateError::failed("the snapshot was not built; see the node's log"))?;
-            // Repeat if the snapshot is too old. Raft builds one at a time, and an earlier build may have been running.
+            // Repeat if the snapshot ends before `target`. Raft builds one snapshot at a time, so this one may come
+            // from a build that was already running.
             if reached(metrics.snapshot) {
                 break metrics;
             }
@@ -201,8 +203,8 @@ impl<E: Engine> Housekeeping<E> {
         Ok(metrics.snapshot.map_or(0, |id| id.index))
     }
 
-    /// Purges log entries that the snapshot covers, except those that `retention` keeps. `surplus` is the last index
-    /// that must be purged to meet the byte limit of `retention`.
+    /// Purges log entries that the snapshot covers, except those that `retention` keeps. To meet the byte limit of
+    /// `retention`, the log must be purged up to index `surplus`.
     async fn purge(&self, retention: LogRetention, surplus: u64) {
         let Some(snapshot) = self.snapshot_index() else { return };
         let persisted = self.node.machine().persisted_applied().map_or(0, |id| id.index);

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use store::{Engine, Log};
 use tally::units;
 
-/// Number of samples that `Marks` keeps per `bytes_kept` bytes of log.
+/// `Marks` keeps up to this many samples for every `bytes_kept` bytes of log.
 const MARKS: u64 = 64;
 
 /// Number of entries that `estimate` reads.
@@ -62,7 +62,7 @@ impl Marks {
         }
     }
 
-    /// The last index that must be purged to keep the log within `bytes_kept`, or 0 if the log is within it.
+    /// Returns the index up to which the log must be purged to fit in `bytes_kept`, or 0 if the log already fits.
     pub(super) fn surplus_through(&self, bytes: u64) -> u64 {
         let oldest = self.marks.front().filter(|(_, at)| bytes.saturating_sub(*at) >= self.bytes_kept);
         oldest.map_or(0, |(index, _)| *index)

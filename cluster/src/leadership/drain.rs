@@ -1,6 +1,6 @@
 //! Draining: an operator keeps this node from leading, usually before stopping it.
 //!
-//! Invariant: a drain never leaves the cluster without a leader. It ends if no other node can lead.
+//! Invariant: a drain never leaves the cluster without a leader. The drain is cancelled if no other node can lead.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -20,7 +20,7 @@ use crate::runtime::{self, Instant};
 /// How long a draining follower waits until a leader is known.
 const DRAIN_LEADER_DEADLINE: Duration = Duration::from_secs(5);
 
-/// A drained node may resume after this many election timeouts without a leader.
+/// A drained node may end its drain after this many election timeouts without a leader.
 const LEADERLESS_ELECTIONS: u64 = 10;
 
 /// Number of consecutive checks that must find no leader before a drained node resumes.
@@ -71,7 +71,7 @@ impl<E: Engine> Drain<E> {
         if self.node.is_leader() {
             let transferred = self.transfer.transfer_here(None).await;
             if transferred.is_err() {
-                // No other node can lead, so stay eligible.
+                // No other node took over, so cancel the drain to let this node keep leading.
                 self.resume();
             }
             return transferred;
@@ -84,8 +84,8 @@ impl<E: Engine> Drain<E> {
     }
 
     /// Ends this node's drain if a majority is reachable but has no leader, because this node may be the only one with
-    /// the whole log. Several consecutive checks must agree, because a stall of this node can also look like a silent
-    /// leader.
+    /// the whole log. Several consecutive checks must find no leader, because a leader also seems silent when this node
+    /// itself has stalled.
     pub(crate) fn end_drain_without_leader(&self) {
         let timers = self.node.settings().timers;
         let timeout = Duration::from_millis(LEADERLESS_ELECTIONS * timers.election_max_ms);

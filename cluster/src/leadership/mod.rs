@@ -69,7 +69,8 @@ impl<E: Engine> LeaderTransfer<E> {
         Self { raft, node, eligibility, followers, admission, requests: Notify::new() }
     }
 
-    /// Asks for a transfer without blocking, from any thread. The monitor executes it.
+    /// Requests a leadership transfer, which the `Monitor` task then executes. Does not block, and can be called from
+    /// any thread.
     pub(crate) fn request(&self) {
         self.requests.notify_one();
     }
@@ -158,9 +159,10 @@ impl<E: Engine> LeaderTransfer<E> {
             .any(|id| wanted(id) && silent(id) && self.eligibility.unfit(NodeId(id)).is_none())
     }
 
-    /// Returns this node and the peers that acknowledged a heartbeat sent within the minimum election timeout. That
-    /// time spans at least three heartbeats, so a peer that missed them all is stopping or still starting. Peers
-    /// without a control connection are omitted: the transfer message is sent only once, and would not reach them.
+    /// Returns this node and its responsive peers. A peer is responsive if it acknowledged a heartbeat sent within the
+    /// minimum election timeout. That time spans at least three heartbeats, so a peer that missed them all is stopping
+    /// or still starting. Peers without a control connection are omitted: the transfer message is sent only once, and
+    /// would not reach them.
     pub(crate) fn answering(&self, metrics: &RaftMetrics) -> BTreeSet<u64> {
         let within = Duration::from_millis(self.node.settings().timers.election_min_ms);
         let mut answering = self.followers.within(metrics.current_term, within);
@@ -222,10 +224,10 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 }
 
-/// Ends a leadership transfer that the successor has not completed within an election timeout. In openraft, the old
-/// leader ends a transfer only by standing for election. A node that must not lead cannot stand, so it would remain
-/// leader and refuse all proposals. This node therefore votes for the successor in the next term, and so becomes a
-/// follower.
+/// Makes this node step down if the successor has not taken over within an election timeout. In openraft, the old
+/// leader can abandon a transfer only by standing for election. A node that must not lead cannot stand, so it would
+/// remain leader and refuse all proposals. This node therefore votes for the successor in the next term, which makes
+/// this node a follower.
 async fn step_down_after_transfer<E: Engine>(
     transfer: Weak<LeaderTransfer<E>>,
     led: store::Vote,

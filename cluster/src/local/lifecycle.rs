@@ -20,7 +20,7 @@ const FAILURE_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Lifecycle {
     recovered: AtomicBool,
     stopping: AtomicBool,
-    /// Set when a leader proved that this node lost entries.
+    /// The failure reason, set when a leader's message proves that this node has lost log entries.
     lost_entries: OnceLock<String>,
     /// Set when a flush of the state or of a received snapshot failed.
     failed_flush: OnceLock<String>,

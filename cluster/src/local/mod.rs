@@ -1,6 +1,7 @@
 //! The base that every component builds on: this node's settings, storage, peer links and view of Raft.
 //!
-//! Invariant: `LocalNode` only observes Raft. A component that sends commands to Raft receives its own `RaftHandle`.
+//! Invariant: `LocalNode` only reads Raft's status. A component that sends commands to Raft is given its own
+//! `RaftHandle`.
 
 mod lifecycle;
 
@@ -86,13 +87,13 @@ impl<E: Engine> LocalNode<E> {
         self.machine.view()
     }
 
-    /// Whether attachments are stored on the nodes or in a bucket. If the state is unreadable, assumes the nodes,
-    /// because storage on the nodes has the stricter checks.
+    /// Whether attachments are stored on the nodes or in a bucket. If the state is unreadable, returns storage on the
+    /// nodes, because that mode has the stricter checks.
     pub(crate) fn storage(&self) -> tally::storage::Storage {
         tally::query::StateQueries::storage(&self.view()).unwrap_or_default().storage
     }
 
-    /// The state machine, for hashes, dirty regions and snapshots.
+    /// The state machine. Callers use it for state hashes, snapshots and the list of changed regions.
     pub(crate) const fn machine(&self) -> &Machine<E> {
         &self.machine
     }

@@ -1,4 +1,4 @@
-//! Conditional writes of membership changes.
+//! Writes a membership change only if the membership has not changed in the meantime.
 //!
 //! Invariant: a change applies only to the membership that it was planned on, and every change of voters passes through
 //! a joint configuration. openraft accepts a change only from a leader that has committed an entry of its own term.
@@ -96,12 +96,13 @@ impl<E: Engine> Membership<E> {
     }
 }
 
-/// The joint configuration that leads to `target`, or `None` if `target` is one of the current configurations. Also
-/// `None` if `target` names an unknown node: openraft then refuses the change, and reports the cause.
+/// Returns the joint configuration for a change to the voters in `target`. Returns `None` if `target` is already one of
+/// the current configurations. Also returns `None` if `target` contains an unknown node: openraft then refuses the
+/// change, and reports the cause.
 ///
-/// Without this step, openraft would add or remove one voter in a single entry. Half of the old voters could then be
-/// enough to acknowledge writes. A node that missed the entry would still have the old voter list. After a disaster,
-/// `recovery` would use that list and wrongly report that no write is lost.
+/// Without a joint configuration, openraft would add or remove one voter in a single entry. Half of the old voters
+/// could then be enough to acknowledge writes. A node that missed the entry would still have the old voter list. After
+/// a disaster, `recovery` would use that list and wrongly report that no write is lost.
 fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool) -> Option<RaftMembership> {
     if membership.get_joint_config().contains(target) {
         return None;

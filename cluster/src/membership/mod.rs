@@ -142,8 +142,8 @@ impl<E: Engine> Membership<E> {
             return Err(OperateError::Precondition(texts::replacement_votes(new.0, old.0)));
         }
         if !removes_old && !adds_new && membership.get_joint_config().len() == 1 {
-            // The replacement is already complete, so this is a retry. Another change in between may have left the old
-            // voter as a learner.
+            // The replacement is already complete, so this request is a retry. Remove the old node in case another
+            // change since then has left it as a learner.
             return self.remove_learner(&basis, old).await;
         }
         // Check all configurations: a voter whose removal was interrupted still votes, and may be replaced.
@@ -178,7 +178,7 @@ impl<E: Engine> Membership<E> {
         let basis = self.basis().await?;
         let membership = basis.membership();
         if membership.get_node(&id.0).is_none() {
-            // A retry of a completed removal succeeds, unless the id was never allocated.
+            // This may be a retry of a completed removal, so fail only if the id was never allocated.
             return self.refuse_unallocated_id(id);
         }
         if !voters(membership).contains(&id.0) {
@@ -211,8 +211,8 @@ impl<E: Engine> Membership<E> {
         self.change_members(basis, ChangeMembers::RemoveNodes(BTreeSet::from([id.0])), false).await
     }
 
-    /// Prepares an edge for promotion: if the edge runs with a voter's certificate, changes its role in the membership.
-    /// Returns the resulting basis.
+    /// Prepares an edge for promotion: if the edge runs with a voter's certificate, changes its role to `Voter`.
+    /// Returns the committed membership after that change.
     async fn make_eligible(&self, basis: Basis, id: NodeId) -> Result<Basis, OperateError> {
         let member = basis.membership().get_node(&id.0).cloned().ok_or_else(|| not_a_member(id))?;
         if member.role == MemberRole::Voter {

@@ -13,7 +13,8 @@ use crate::quorum::is_majority;
 use crate::runtime::Instant;
 
 impl<E: Engine> Proposals<E> {
-    /// Proposes items that reference attachments. Each item either gets its list of holders or is refused here.
+    /// Proposes items that reference attachments. Records in each item which nodes store its attachments, or refuses
+    /// the item if that fails.
     pub(super) async fn propose_with_attachments(
         &self,
         principal: Principal,
@@ -30,8 +31,8 @@ impl<E: Engine> Proposals<E> {
         };
         let configurations = self.node.configurations();
         let mut refusals = Vec::with_capacity(items.len());
-        // Forms that already have a refused item. Later items for such a form depend on the refused item, so the state
-        // machine would refuse them permanently. Refuse them here instead, with a retryable error.
+        // The forms for which an item in this batch was refused. Later items for such a form depend on the refused
+        // item, so the state machine would refuse them permanently. Refuse them here instead, with a retryable error.
         let mut waiting = BTreeSet::new();
         for item in &mut items {
             let form = rule::form(item);

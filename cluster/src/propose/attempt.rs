@@ -1,4 +1,4 @@
-//! How one attempt to write a chunk ended.
+//! The outcome of one attempt to write a chunk of items as one log entry.
 
 use tally::outcome::Answer;
 

@@ -41,7 +41,7 @@ impl<E: Engine> WriteChecks<E> {
     /// written.
     pub(super) async fn refuse(&self, proposal: &Proposal, deadline: Instant) -> Option<Attempt> {
         if self.fitness.has(Obstacle::Clock) {
-            // Leadership is moving to a node with a correct clock.
+            // This node's clock is wrong, so leadership is being transferred to a node with a correct clock.
             return Some(Attempt::NotWritten);
         }
         if !self.disk.allows_write_by(proposal.header.principal, deadline).await {
@@ -76,7 +76,8 @@ impl<E: Engine> WriteChecks<E> {
         let answer = refused_for_level(ledger.level, proposal)?;
         Some(match proposal.items.as_slice() {
             [_] => Attempt::Answered(vec![answer]),
-            // `TooLarge` makes the caller halve the chunk until the refused item is alone. The others are then written.
+            // Return `TooLarge` so that the caller keeps halving the list of items until the refused item is alone. The
+            // other items are then written.
             _ => Attempt::Refused(ProposeError::TooLarge),
         })
     }

@@ -75,8 +75,8 @@ impl<E: Engine> Proposals<E> {
         }
     }
 
-    /// Whether the feature level allows streams of forwarded writes. `true` is cached, because the level never goes
-    /// down.
+    /// Whether the feature level allows forwarding writes over one stream. Once true, the result is cached, because the
+    /// level never goes down.
     fn may_stream(&self) -> bool {
         if self.streams.load(Ordering::Relaxed) {
             return true;
@@ -97,7 +97,7 @@ impl<E: Engine> Proposals<E> {
     }
 }
 
-/// Combines the leader's results for a chunk into the outcome of the attempt.
+/// Combines the leader's results for the forwarded items into one `Attempt`.
 fn attempt_outcome(results: wire::forward::Results) -> Attempt {
     let mut errors = results.iter().filter_map(|result| result.as_ref().err());
     let Some(first) = errors.next().copied() else {

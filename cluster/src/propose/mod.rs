@@ -1,7 +1,8 @@
 //! The write path: proposes items locally on the leader, or forwards them to the leader in one hop.
 //!
 //! Invariant: items are split into chunks of one log entry each. A chunk is proposed only after the previous one is
-//! answered. A chunk with an unknown outcome is retried only if every item has a request key, so none is applied twice.
+//! answered. A chunk with an unknown outcome is retried only if every item has an idempotency key, so no item is
+//! applied twice.
 
 mod attachments;
 mod attempt;
@@ -137,7 +138,7 @@ impl<E: Engine> Proposals<E> {
                     chunks.push(second);
                     chunks.push(proposal.items);
                 }
-                // Nothing of this item was written, and later items do not depend on it.
+                // Fail only this item and continue: it was not written, and later items do not depend on it.
                 Err(ProposeError::TooLarge) => results.push(Err(ProposeError::TooLarge)),
                 Err(error) => {
                     results.extend(std::iter::repeat_n(Err(error), count));
@@ -182,7 +183,8 @@ impl<E: Engine> Proposals<E> {
                 Attempt::Refused(error) => return Err(error),
                 Attempt::Unknown if !may_repeat || !may_forward => return Err(ProposeError::Unknown),
                 Attempt::Unknown => maybe_written = true,
-                // These items were forwarded here. Their sender finds the new leader itself.
+                // A peer forwarded these items to this node. Return an error, so that the peer finds the new leader
+                // itself.
                 Attempt::NotWritten if !may_forward && !self.admission.is_held() => {
                     return Err(ProposeError::NoLeader);
                 }
@@ -258,13 +260,13 @@ pub(crate) fn system_outcome(result: Result<Answer, ProposeError>) -> Result<Out
     Ok(outcome)
 }
 
-/// The first request key of a chunk, for tracing. `None` unless debug logging is enabled.
+/// The first idempotency key in `items`, for tracing. `None` unless debug logging is enabled.
 fn first_key(items: &[Item]) -> Option<String> {
     let key = |item: &Item| item.request.as_ref().map(|request| tally::ids::hex(&request.key.0));
     tracing::enabled!(tracing::Level::DEBUG).then(|| items.iter().find_map(key)).flatten()
 }
 
-/// Logs the log index of each request key, so that a request can be traced across nodes.
+/// Logs each item's idempotency key with its Raft log index, so that a request can be traced across nodes.
 fn trace_written(items: &[Item], index: u64) {
     if !tracing::enabled!(tracing::Level::DEBUG) {
         return;

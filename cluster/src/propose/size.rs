@@ -1,5 +1,5 @@
-//! Estimates the encoded size of items, and splits them into chunks of one log entry each.
-//! It does not ask the codec, because encoding an item only to measure it would copy every form.
+//! Estimates the encoded size of items, and splits a list of items into chunks that each become one log entry. The
+//! estimate does not use the codec, because encoding an item only to measure it would copy every form.
 
 use tally::amendment::Amendment;
 use tally::command::{Command, FormStep, Item, NewCredential, Proof};
@@ -27,7 +27,7 @@ pub(super) fn split(items: Vec<Item>) -> Vec<Vec<Item>> {
     chunks
 }
 
-/// Estimates an item's encoded size. A chunk that turns out too large is halved.
+/// Estimates an item's encoded size. If a chunk of items is too large despite this estimate, it is split in half later.
 pub(super) fn weight(item: &Item) -> usize {
     const FIXED: usize = 64;
     let contest_bytes = |contest: &Contest| {

@@ -52,8 +52,8 @@ impl<E: Engine> Reads<E> {
         true
     }
 
-    /// Sends an extra heartbeat to a voter. openraft drops a response that arrives after the next heartbeat is due, so
-    /// on a slow link none of openraft's own heartbeats completes.
+    /// Sends an extra heartbeat to a voter. openraft's own heartbeats never complete on a slow link, because openraft
+    /// drops a response that arrives after the next heartbeat is due.
     async fn ask_voter(&self, voter: NodeId, term: u64) -> Answer {
         // A fenced voter may have lost its vote along with its entries, so it cannot confirm a leader.
         let member = self.node.member(voter).filter(|member| self.fence.lost(member).is_none());

@@ -33,7 +33,7 @@ use crate::types::store_log_id;
 pub enum ReadMode {
     /// The local state, however old.
     Local,
-    /// The local state, if a leader with a majority confirmed it recently enough.
+    /// The local state, if it was confirmed within `max_age_ms` by a leader that a majority followed.
     Bounded { max_age_ms: u64 },
     /// A state that includes every write acknowledged before the call.
     Linearizable,
@@ -148,7 +148,7 @@ impl<E: Engine> Reads<E> {
         round
     }
 
-    /// Closes the pending round as it starts. Later reads join a new one.
+    /// Stops reads from joining the pending round, which is about to start. Later reads join a new round.
     fn close_round(&self) {
         *self.pending.lock() = None;
     }

@@ -46,7 +46,7 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// The freshness data for the next append.
+    /// The `Pulse` to send with the next append. The follower uses it to tell how stale its state may be.
     pub(crate) fn pulse(&self) -> Pulse {
         self.echo.pulse(&self.freshness)
     }
@@ -89,7 +89,7 @@ impl Session {
         }
     }
 
-    /// Notifies the fenced peer, which checks its log and stops.
+    /// Notifies the peer that it is fenced. The peer then checks its log, and stops if it lacks the entry at `index`.
     fn notify_fenced(&self, index: u64) {
         let (link, deadline) = (Arc::clone(&self.link), self.deadline);
         runtime::spawn(async move {
@@ -138,7 +138,7 @@ pub(crate) fn rpc_error(error: &PeerError, action: RPCTypes, session: &Session) 
     }
 }
 
-/// Sends the requests of `input` as the window allows, and yields the responses in order.
+/// Sends the requests from `input`, with a limited number in flight, and yields the responses in order.
 pub(crate) async fn pipelined(
     session: Session,
     mut input: Requests,
@@ -236,7 +236,7 @@ impl Pipeline {
         Ok(Some(answer))
     }
 
-    /// Splits openraft's append and sends the parts that fit the window.
+    /// Splits openraft's append into parts, and sends parts until the limit on appends in flight is reached.
     fn take(&mut self, request: AppendEntriesRequest<TypeConfig>) {
         self.waiting = self.session.batch.split(request);
         self.send_waiting();

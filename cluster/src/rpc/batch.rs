@@ -21,12 +21,13 @@ const ENTRY_BYTES: usize = 64;
 
 /// A response that takes longer than this means that the appends in flight saturate the link.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(600);
-/// Link speed (40 Mbit/s) used to compute timeouts while the append size limit is at its maximum.
+/// Assumed link speed (40 Mbit/s) for computing timeouts. It applies while the append size limit is at its maximum.
 const FAST_BYTES_PER_MS: usize = 5_000;
-/// Link speed (400 kbit/s) used to compute timeouts once a failure or a slow response has lowered the append size
-/// limit.
+/// Assumed link speed (400 kbit/s) for computing timeouts. It applies after a failure or a slow response has lowered
+/// the append size limit.
 const SLOW_BYTES_PER_MS: usize = 50;
-/// Longest transfer time that is allowed at the slow rate. The keep-alive ends a silent connection by then anyway.
+/// Upper bound for a transfer time computed from `SLOW_BYTES_PER_MS`. After this time, the keep-alive closes a silent
+/// connection anyway.
 const SLOW_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// The append size limit of one peer, in bytes. It drops to the minimum after a failure, and fast responses double it.
@@ -164,7 +165,7 @@ mod tests {
         limit.failed(300);
         assert_eq!(limit.bytes(), APPEND_BYTES_MAX);
         limit.failed(APPEND_BYTES_MAX);
-        // At 2 Mbit/s four appends in flight take half a second.
+        // The allowed time must suffice for a 2 Mbit/s link, where four appends in flight take half a second.
         assert!(limit.transfer_time(4 * BYTES_MIN) > Duration::from_millis(524));
         limit.answered(10, Duration::ZERO);
         limit.answered(BYTES_MIN, Duration::from_millis(524));

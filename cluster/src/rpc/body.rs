@@ -87,7 +87,7 @@ impl Frames {
             }
             match self.body.frame().await {
                 Some(part) => {
-                    // Trailers carry nothing here.
+                    // Ignore HTTP trailers: the peer protocol does not use them.
                     if let Ok(data) = part?.into_data() {
                         self.buffer.extend_from_slice(&data);
                     }

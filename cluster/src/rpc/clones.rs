@@ -21,13 +21,14 @@ const NAME_HEADER: &str = "rakit-name";
 /// The response header that marks a refusal as caused by a clone.
 pub(crate) const CLONE_HEADER: &str = "rakit-clone";
 const NAME_BYTES_MAX: usize = 64;
-/// Minimum overlap of two processes before one counts as a clone. A dead process's last greeting may arrive late.
+/// Two processes must both run for at least this time before one counts as a clone. The margin is needed because a dead
+/// process's last greeting may arrive late.
 const OVERLAP_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 struct PeerRuns {
     name: Option<String>,
-    /// The run id of the process that answered at the member's address, and when it was asked.
+    /// The run id of the process that answered a greeting at the member's address, and when that greeting was sent.
     original: Option<(u64, Instant)>,
     /// The run id of another process that sends greetings as this member, and the time of its first greeting.
     other: Option<(u64, Instant)>,
@@ -92,7 +93,7 @@ impl Runs {
         self.refused_by.get().copied()
     }
 
-    /// The name in the peer's settings, if it has answered since this node started.
+    /// The peer's configured name. `None` until the peer has answered a greeting since this node started.
     pub(crate) fn name(&self, peer: NodeId) -> Option<String> {
         self.peers.lock().get(&peer)?.name.clone()
     }

@@ -231,7 +231,7 @@ impl Link {
         result
     }
 
-    /// Records the result of a connect attempt, once.
+    /// Records the result of a connect attempt. Further calls for the same attempt do nothing.
     fn settle(&self, connecting: &Connecting, result: &Result<Sender, PeerError>) {
         let mut state = self.state.lock();
         if !state.connecting.as_ref().is_some_and(|current| current.ptr_eq(connecting)) {
@@ -270,7 +270,8 @@ impl Link {
 async fn handshake(io: BoxedIo) -> Result<Sender, PeerError> {
     let mut builder = hyper::client::conn::http2::Builder::new(Executor);
     if simulation::current().is_some() {
-        // hyper expires reset streams by the real clock, which would make a simulation nondeterministic.
+        // hyper uses the real clock to decide when to forget an HTTP/2 stream that was reset. That would make a
+        // simulation nondeterministic, so disable the expiry.
         builder.max_concurrent_reset_streams(usize::MAX).reset_stream_duration(Duration::MAX);
     }
     let (sender, connection) = builder

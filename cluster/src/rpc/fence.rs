@@ -13,13 +13,13 @@ use crate::member::Member;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Acknowledgements {
-    /// The term of `acknowledged`.
+    /// The term in which the peer acknowledged the index in `acknowledged`.
     term: u64,
-    /// Highest index acknowledged in that term.
+    /// Highest index that the peer acknowledged in `term`.
     acknowledged: u64,
     /// Highest index acknowledged and known to be committed, in any term.
     committed: u64,
-    /// The index that the peer lost, if any.
+    /// The index of an entry that the peer acknowledged and then lost, if any.
     lost: Option<u64>,
 }
 
@@ -34,7 +34,8 @@ impl Acknowledgements {
     }
 }
 
-/// The acknowledgements of all peers, by incarnation. A member that rejoins starts with none.
+/// Tracks which entries each peer has acknowledged, by node id and incarnation. A member that rejoins starts with no
+/// acknowledgements.
 #[derive(Debug, Default)]
 pub(crate) struct Fence(Mutex<BTreeMap<(NodeId, [u8; 16]), Acknowledgements>>);
 

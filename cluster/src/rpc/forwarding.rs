@@ -149,8 +149,8 @@ impl Stream {
         Ok(())
     }
 
-    /// Delivers the next group's responses. If no group is in flight, this call only detects the end of the stream.
-    /// Cancel safe.
+    /// Receives the responses for the oldest group in flight, and passes them to the callers. If no group is in flight,
+    /// this call only detects the end of the stream. Cancel safe.
     async fn receive(&mut self) -> Result<(), PeerError> {
         let frame = match self.in_flight.front() {
             None => self.responses.next().await,

@@ -1,4 +1,4 @@
-//! The greeting request, which asks a peer to report on itself.
+//! The greeting: a request for a peer's status, such as its release, applied index and clock.
 
 use std::time::Duration;
 

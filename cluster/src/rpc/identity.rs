@@ -115,8 +115,8 @@ impl LocalIdentity {
     }
 }
 
-/// The highest epoch that a voter of this cluster has reported. Any lower epoch is abandoned, and nodes that are still
-/// in one must stop.
+/// The highest epoch that a voter of this cluster has reported. All lower epochs are obsolete, and a node that still
+/// runs in a lower epoch must stop.
 #[derive(Debug, Default)]
 pub(crate) struct NewestEpoch(AtomicU64);
 
@@ -126,7 +126,7 @@ impl NewestEpoch {
         self.0.fetch_max(epoch, Ordering::Relaxed);
     }
 
-    /// Records the epoch in the headers of a refusal.
+    /// Records the epoch that a peer reported in the headers of its refusal.
     pub(crate) fn record_header(&self, headers: &HeaderMap) {
         if let Some(epoch) = headers.get(EPOCH_HEADER).and_then(|value| value.to_str().ok()?.parse().ok()) {
             self.record(epoch);
@@ -152,7 +152,8 @@ impl Envelope {
         writer.u64(self.to.0);
         writer.fixed(&self.to_incarnation);
         let digits = tally::ids::hex(&writer.into_bytes());
-        // Hex digits are always a valid header value. The peer would refuse the empty fallback.
+        // Hex digits are always a valid header value, so the empty fallback is never used. If it were, the peer would
+        // refuse the request.
         HeaderValue::from_str(&digits).unwrap_or_else(|_| HeaderValue::from_static(""))
     }
 

@@ -31,13 +31,14 @@ struct Pacer {
     entries_at: Option<Instant>,
     /// The commit index that the follower has, and when it was sent.
     sent: Option<(Option<RaftLogId>, Instant)>,
-    /// A delayed empty append that carries a newer commit index, and when it is due. It is dropped if an append with
-    /// entries delivers that index first.
+    /// A delayed empty append that carries a newer commit index, and the time at which to send it. This append is
+    /// dropped if an append with entries delivers that commit index first.
     owed: Option<(Request, Instant)>,
 }
 
 impl Pacer {
-    /// Returns what to send now.
+    /// Returns the append to send now, possibly with an older commit index. Returns `None` if `request` is an empty
+    /// append that is delayed.
     fn pace(&mut self, mut request: Request, now: Instant) -> Option<Request> {
         if self.entries_at.is_none_or(|at| now > at + GAP_MAX) {
             self.streak = 0;

@@ -81,8 +81,8 @@ impl Route {
         }
     }
 
-    /// An edge may read, fetch attachments, greet and compare its state. It may not vote, forward, change members or
-    /// lead.
+    /// Whether an edge may send this request. An edge may read, fetch attachments, send greetings and compare state
+    /// hashes. It may not vote, forward writes, change the membership or lead.
     pub(crate) const fn is_open_to_edges(self) -> bool {
         matches!(self, Self::ReadIndex | Self::Hello | Self::Points | Self::Sums | Self::AttachmentRead)
     }

@@ -31,9 +31,10 @@ const FINISH_DEADLINE: Duration = Duration::from_mins(10);
 
 /// Initial and minimum chunk size.
 const CHUNK_BYTES_MIN: usize = 16 * 1024;
-/// Maximum number of consecutive retries of a broken transfer without progress.
+/// If sending a chunk takes longer than this, the chunk size is halved. Pings queue behind a chunk, and time out after
+/// a second.
 const CHUNK_TIME_MAX: Duration = Duration::from_millis(300);
-/// Most retries of a broken transfer that make no progress.
+/// A broken transfer is retried at most this many times in a row without progress.
 const RETRIES_MAX: u32 = 10;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// Interval at which a former leader checks that its transfer is still needed.
@@ -78,7 +79,8 @@ pub(crate) async fn send<E: Engine>(
     receiver.await.unwrap_or_else(|_| Err(PeerError::Unreachable("this node is stopping".into())))
 }
 
-/// Whether the receiver has already reached this snapshot's index, for example through the next leader's log.
+/// Whether the receiver has already applied up to this snapshot's index, for example because a later leader sent it the
+/// log entries.
 async fn has_state_of<E: Engine>(link: &Link, handle: &SnapshotHandle<E>) -> bool {
     let index = handle.manifest().meta.applied.map_or(0, |id| id.index);
     hello::request(link).await.is_ok_and(|hello| hello.applied >= index)
@@ -158,7 +160,8 @@ async fn send_files<E: Engine>(
     wire::snapshot::RESPONSE.decode(response).map_err(PeerError::broken)
 }
 
-/// Adapts the chunk size to the link. The short last chunk of a file is no evidence of a fast link.
+/// Returns the next chunk size, adapted to the link's speed. Only a full chunk can increase the size: a file's short
+/// last chunk may be sent quickly even on a slow link.
 fn next_chunk_bytes(limit_bytes: usize, sent_bytes: usize, took: Duration) -> usize {
     if took > CHUNK_TIME_MAX {
         (limit_bytes / 2).max(CHUNK_BYTES_MIN)

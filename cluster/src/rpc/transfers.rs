@@ -89,9 +89,9 @@ impl Transfers {
     pub(crate) async fn begin(self: &Arc<Self>, peer: NodeId, index: u64) -> Option<Transfer> {
         let fresh =
             LogHold { index, progress_at: runtime::now(), active: false, installed: false, warned: false };
-        // A repeated transfer keeps the peer's hold, including its progress timer. The hold moves to the new snapshot's
-        // index only if the peer has made no progress, has installed the earlier snapshot, or has exceeded the hold's
-        // limits.
+        // If the log is already held for this peer, keep that `LogHold` and its progress timer. Restart it at the new
+        // snapshot's index only if the peer has made no progress, has installed the earlier snapshot, or has exceeded
+        // `HOLD_MAX` or `HOLD_ENTRIES_MAX`.
         let renew = |hold: &mut LogHold| {
             if hold.index != index && (!hold.active || hold.installed || hold.warned) {
                 *hold = fresh;
@@ -156,14 +156,14 @@ impl Transfers {
         SnapshotBytes { sent, received, resumed }
     }
 
-    /// Whether the peer waits for a snapshot.
+    /// Whether a snapshot transfer to the peer has begun, and the peer has not installed the snapshot yet.
     pub(crate) fn is_sending(&self, peer: NodeId) -> bool {
         self.holds.lock().get(&peer).is_some_and(|hold| !hold.installed)
     }
 
-    /// Advances each hold to its receiver's last index in `matched`. A hold ends if its receiver is not in `matched`.
-    /// It also ends once the receiver is past `snapshot`, the current snapshot's index, because later entries are not
-    /// purged anyway.
+    /// Releases log entries as snapshot receivers catch up. `matched` gives each receiver's last index, and its
+    /// `LogHold` advances to that index. The hold is removed if the receiver is not in `matched`. It is also removed
+    /// once the receiver is past `snapshot`, the current snapshot's index, because later entries are not purged anyway.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };

@@ -1,4 +1,4 @@
-//! Dispatches each peer request to the feature that serves it.
+//! Dispatches each peer request to the component that serves it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +31,7 @@ use crate::space::DiskLevel;
 /// Timeout for receiving a whole request.
 const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
 
-/// The features that serve peer requests.
+/// The components that serve peer requests.
 pub(crate) struct Handlers<E: Engine> {
     pub(crate) raft: Arc<RaftHandlers<E>>,
     pub(crate) snapshots: SnapshotReceiver<E>,
@@ -46,7 +46,7 @@ pub(crate) struct Handlers<E: Engine> {
 }
 
 impl<E: Engine> Handlers<E> {
-    /// Decodes a request, calls the feature that serves it, and encodes the result.
+    /// Decodes a request, calls the component that serves it, and encodes the result.
     #[expect(clippy::cognitive_complexity, reason = "one flat arm per route; the lint counts each await")]
     pub(super) async fn dispatch(
         &self,

@@ -59,8 +59,9 @@ impl<E: Engine> RaftHandlers<E> {
                 let frame = frames.next().await.ok().flatten()?;
                 match wire::append::decode_request(frame) {
                     Ok(append) if !reader.disk.accepts(&append.request.entries) => {
-                        // The disk is full, which is already logged. Close the stream after a pause, because the leader
-                        // retries at once. A longer pause would look like a dead link.
+                        // The disk is full, which is already logged. Pause before closing the stream, because the
+                        // leader retries as soon as it closes. Keep the pause short, or the leader would consider the
+                        // link dead.
                         let pause_ms = reader.node.settings().timers.election_min_ms / 2;
                         runtime::sleep(Duration::from_millis(pause_ms)).await;
                         None
@@ -152,7 +153,8 @@ impl<E: Engine> RaftHandlers<E> {
         last
     }
 
-    /// Updates this node's freshness from the sender's pulse, unless Raft rejected the sender as a stale leader.
+    /// Uses the sender's `Pulse` to record how fresh this node's state is, unless Raft rejected the sender as a stale
+    /// leader.
     fn note_leader(&self, result: &AppendResult<TypeConfig>, pulse: Pulse) {
         if !matches!(result, Err(AppendError::HigherVote(_))) {
             self.freshness.count(pulse);

@@ -30,10 +30,11 @@ type Response = SnapshotResponse<TypeConfig>;
 
 /// Minimum time that a sender must be silent before another node may start a new transfer.
 const SILENCE_MIN: Duration = Duration::from_secs(3);
-/// The sender must also be silent for at least this many election timeouts.
+/// Another node may start a new transfer only after the current sender has been silent for this many election timeouts.
+/// `SILENCE_MIN` applies as well.
 const SILENT_ELECTIONS: u64 = 10;
 
-/// The one transfer that this node accepts.
+/// The snapshot transfer that this node is receiving. It accepts only one at a time.
 struct IncomingTransfer<E: Engine> {
     sender: NodeId,
     active_at: Instant,
@@ -104,7 +105,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         Ok(offsets)
     }
 
-    /// Refuses snapshots while the voters' states differ and none has a majority.
+    /// Refuses snapshots while the voters' states differ and no state is shared by a majority of the voters.
     fn refuse_while_split(&self) -> Result<(), String> {
         if self.equality.is_split() {
             return Err("states differ and none has a majority; nothing is installed".into());
@@ -146,7 +147,8 @@ impl<E: Engine> SnapshotReceiver<E> {
         let meta = meta(&received.manifest().meta).map_err(|error| error.to_string())?;
         let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Box::new(received)) };
         let installed = self.raft.install_full_snapshot(self.vote_for_install(vote).await, snapshot).await;
-        // Refuse other senders a little longer, until a greeting has shown them this node's new state.
+        // Keep refusing other senders a little longer, so that they can learn from a greeting that this node has
+        // installed a snapshot.
         self.put(sender, None);
         installed.map_err(|error| error.to_string())
     }
@@ -165,7 +167,8 @@ impl<E: Engine> SnapshotReceiver<E> {
         SILENCE_MIN.max(Duration::from_millis(SILENT_ELECTIONS * self.node.settings().timers.election_min_ms))
     }
 
-    /// Accepts `sender` unless another sender is active, because a new offer deletes the files received so far.
+    /// Accepts a transfer from `sender`. Refuses it while another sender is active, because a new transfer would delete
+    /// the files received so far.
     fn admit(&self, sender: NodeId) -> Result<Arc<()>, String> {
         let mut incoming = self.incoming.lock();
         let is_active = |incoming: &IncomingTransfer<E>| {

@@ -120,8 +120,8 @@ async fn attachment_is_replicated_before_its_form_is_accepted() {
     for node in world.all().iter().filter(|node| stored.holders.contains(&node.settings().node)) {
         assert!(holds(node, id));
     }
-    // The leader refuses an item unless the attachment's listed holders are a majority of the voters, even if a peer
-    // forwarded the item.
+    // An item lists the nodes that store its attachment. The leader refuses the item unless those nodes are a majority
+    // of the voters, even if a peer forwarded it.
     for few in [&[][..], &[leader.settings().node.0], &[1, 8, 9], &[2, 2, 2]] {
         let results =
             leader.features().proposals.propose_forwarded(OFFICER, vec![report(2, &[id], few)]).await;
@@ -219,7 +219,7 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
         checked == store::attachments::Condition::Whole && back.attachment_status().damaged == 0
     })
     .await;
-    // The next pass notices a deleted file.
+    // The scrubber's next pass notices a deleted file.
     disk.remove_tree(&path(ids[1])).unwrap();
     until("it is back", || holds(&back, ids[1])).await;
     let missing = leader.features().attachments.missing_for(&[1, 2, 3].into()).await.unwrap();

@@ -17,7 +17,7 @@ use crate::{Cluster, OperateError, Role, runtime};
 type Disk = StepDisk<MemoryDisk>;
 type Node = Cluster<StepEngine<MemoryDisk>>;
 
-/// The test tries at least this many durable steps of a change, cutting the power at one step in each round.
+/// Each test round cuts the power at a later durable step of the membership change. At least this many steps are tried.
 const STEPS_MIN: u64 = 5;
 /// Maximum number of steps that are tried. Later steps are unrelated to the change.
 const STEPS_MAX: u64 = 16;
@@ -86,7 +86,7 @@ async fn retry_until_done(world: &World<Disk>, operation: Operation, id: u64, wh
         match execute(&find_leader(world, what).await, operation, id).await {
             Ok(()) => return,
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,
-            // The other nodes must first notice that the victim is back.
+            // Retry these refusals: they occur until the other nodes notice that the node that lost power is back.
             Err(OperateError::Precondition(text))
                 if ["majority", "no answer", "has not caught up"]
                     .iter()
@@ -217,8 +217,8 @@ async fn at_every_step(victim: Victim) {
             break;
         }
     }
-    // A leader flushes before it responds. A new node may flush before or after the response, so a power loss at either
-    // time counts.
+    // Count the power losses that hit the change. A leader flushes before it responds, so only losses before the
+    // response count. A new node may flush before or after the response, so both count.
     let enough = match victim {
         Victim::Leader => losses,
         Victim::Newcomer => losses + losses_after,

@@ -1,4 +1,5 @@
-//! Nodes that must not lead or must be ignored: a wrong clock, a state that is not flushed, or a log that was rolled back.
+//! Tests of nodes that must not lead or must be ignored, because their clock is wrong, their state is not flushed, or
+//! their log was rolled back.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -144,7 +145,8 @@ async fn learner_with_outdated_release_is_never_promoted() {
     world.add_disk(id.0, MemoryDisk::new());
     let joined = world.start_release(settings(id.0), before).await;
     leader.add_member(member(id.0)).await.unwrap();
-    // The new node is never promoted, regardless of whether it reports its feature levels before it stops.
+    // The new node's release is too old, so its promotion is refused, whether or not it reports its feature levels
+    // before it stops.
     let follower = NodeId(world.follower().await);
     for refused in [leader.promote(id).await, leader.replace(follower, id).await] {
         let refused = refused.unwrap_err();

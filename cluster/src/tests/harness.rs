@@ -311,7 +311,8 @@ impl<D: Disk> World<D> {
         self.all().iter().map(|node| node.settings().node.0).find(|id| *id != leader).unwrap()
     }
 
-    /// An item with a unique key. It allocates a node id, so its outcome shows how many items preceded it.
+    /// Returns an item with a unique key. The item's command allocates the next node id, so the allocated id shows how
+    /// many items preceded it.
     pub(super) fn item(&self) -> Item {
         let number = self.keys.fetch_add(1, Ordering::Relaxed);
         item_with_key(number)

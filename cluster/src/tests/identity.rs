@@ -96,7 +96,8 @@ async fn node_learns_of_newer_epoch_only_from_voters() {
     world.agree().await;
     let later = LocalIdentity { epoch: 2, ..local_identity(3) };
     let certificate = PeerIdentity { cluster: CLUSTER, node: NodeId(3), edge: false };
-    // Neither an edge nor a sender with a mismatched id can stop a node.
+    // A request from a newer epoch does not stop the node if it comes from an edge, or if the sender's id does not
+    // match its certificate.
     let reader = PeerIdentity { edge: true, ..certificate };
     let other = PeerIdentity { node: NodeId(2), ..certificate };
     for (myself, certificate) in [(LocalIdentity { edge: true, ..later }, reader), (later, other)] {

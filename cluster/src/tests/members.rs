@@ -186,7 +186,7 @@ async fn leadership_transfer_picks_responsive_voter() {
     let leader = world.leader().await;
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
     let node = world.node(leader);
-    // The leader notices the stopped follower's silence long before that follower counts as lost.
+    // Stop a follower. The leader soon excludes it as a transfer target, long before the follower counts as lost.
     world.kill(others[0]).await;
     until("it does not answer", || {
         !node.features().transfer.answering(&node.features().node.metrics()).contains(&others[0])
@@ -213,7 +213,8 @@ async fn change_planned_on_outdated_membership_is_refused() {
     let refused = leader.features().membership.change_members(&outdated, change(), true).await.unwrap_err();
     assert!(matches!(refused, OperateError::Unavailable(_)), "{refused}");
 
-    // Simulate a replacement that another change interrupted between its two steps: the old voter remains a learner.
+    // Replacing a voter takes two steps. Simulate another change interrupting it after the first step, which leaves the
+    // old voter as a learner.
     let basis = leader.features().membership.basis().await.unwrap();
     leader.features().membership.change_members(&basis, change(), true).await.unwrap();
     let is_member = || leader.status().members.iter().any(|member| member.member.id.0 == old);
@@ -228,14 +229,15 @@ async fn membership_change_waits_for_commit_in_current_term() {
     world.agree().await;
     let (leader, next) = (world.node(world.leader().await), world.node(world.follower().await));
     let earlier = leader.features().membership.basis().await.unwrap();
-    // Votes still arrive, so the next leader is elected. Its first entry is not committed.
+    // Block appends but not votes, so that the next leader is elected but cannot commit its first entry.
     world.hub.no_appends.store(true, Ordering::Relaxed);
     next.features().node.peers().reset();
     leader.features().raft.trigger().transfer_leader(next.settings().node.0).await.unwrap();
     until("the next one leads", || next.is_leader()).await;
     let mut basis = Box::pin(next.features().membership.basis());
     assert!(poll!(&mut basis).is_pending());
-    // Raft responds in order, so once this call returns, Raft has also answered the query from `basis`.
+    // Raft answers queries in order. Once this call returns, Raft has also answered the query that the pending `basis`
+    // future sent.
     next.features().raft.with_raft_state(|_| ()).await.unwrap();
     assert!(poll!(&mut basis).is_pending(), "members could change before the leader committed an entry");
     // A change that was planned in the previous term is refused too, although the leader holds its lease.
@@ -305,8 +307,8 @@ async fn restarted_follower_refuses_votes_during_leader_lease() {
     world.agree().await;
     let (leader, follower) = (world.leader().await, world.follower().await);
     let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
-    // The follower stops first, so that its stored vote is still for the leader. No heartbeat renews the lease
-    // afterwards.
+    // Stop all nodes, the follower first, so that its stored vote is still for the leader. With the leader stopped too,
+    // no heartbeat can renew the leader's lease.
     for id in [follower, candidate, leader] {
         world.kill(id).await;
     }

@@ -19,7 +19,7 @@ async fn leave_behind(world: &World<MemoryDisk>) -> (Settings, u64) {
     for _ in 0..60 {
         write(&leader, world.item()).await;
     }
-    // Housekeeping purges once the snapshot and the flushed state allow it.
+    // The housekeeping task purges log entries once they are in a snapshot and in the flushed state.
     let index = leader.snapshot().await.unwrap();
     assert!(index > behind);
     leader.machine().flush().unwrap();

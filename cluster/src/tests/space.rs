@@ -1,4 +1,4 @@
-//! Disks that fill up and become free again.
+//! Tests what happens when disks fill up, and when space is freed again.
 
 use store::MemoryDisk;
 use store::engine::disk::Space;
@@ -35,7 +35,7 @@ async fn only_client_writes_are_refused_when_most_disks_are_full() {
         world.node(3).status().members.iter().filter(|m| m.disk_pressure == DiskLevel::Scarce).count() == 2
     })
     .await;
-    // The current leader learns the disk levels within one round of greetings.
+    // The leader learns the disk levels the next time it polls its peers (one round of greetings).
     let deadline = crate::runtime::now() + super::harness::TIMEOUT;
     while submit(3).await != Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may still write");

@@ -17,8 +17,8 @@ use crate::adapter::state_machine::StateMachine;
 use crate::apply::ApplyWorker;
 use crate::types::{RaftEntry, RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig};
 
-/// A state machine that fills the suite's index gaps with blank entries. A real log has no gaps, and the store refuses
-/// them.
+/// Wraps the state machine for openraft's test suite, and fills the gaps in the suite's log indexes with blank entries.
+/// A real log has no gaps, and the store refuses them.
 struct Gapless<E: Engine>(StateMachine<E>);
 
 impl<E: Engine> RaftStateMachine<TypeConfig> for Gapless<E> {

@@ -1,7 +1,7 @@
 //! A cluster client that signs in and renews its session.
 //!
-//! Invariant: a call ends with the cluster's response, or after `patience` without one. An expired session is renewed
-//! once for all waiting calls.
+//! Invariant: a call either returns the cluster's response or times out after `patience`. An expired session is renewed
+//! only once, even if several calls are waiting for it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -122,8 +122,8 @@ impl Client {
         Self::with_attempts(endpoints, ca, credentials, patience, ATTEMPT_MAX)
     }
 
-    /// Like [`Self::new`], with a longer timeout per attempt: a node hashes master data or splits it into many commands
-    /// before it responds.
+    /// Like [`Self::new`], but with a longer timeout per attempt. A node needs time to hash master data or to split it
+    /// into many commands before it responds.
     pub fn for_master_data(
         endpoints: Vec<String>,
         ca: Option<&Path>,
@@ -218,7 +218,7 @@ impl Client {
         }
     }
 
-    /// Opens a session in place of `expired`, unless another call has done so meanwhile.
+    /// Opens a new session to replace the token `expired`, unless another call has already replaced it.
     async fn sign_in(&self, credentials: &Credentials, expired: Option<&str>) -> Result<(), CallError> {
         let _turn = self.signing_in.lock().await;
         if self.inner.token().as_deref() != expired {

@@ -20,14 +20,14 @@ pub struct Connection {
     target: Target,
 }
 
-/// Officer URLs, the authority to trust, and the credentials.
+/// The URLs of the officer listeners, the CA certificate to trust, and the credentials.
 type Officers = (Vec<String>, Option<PathBuf>, Option<Credentials>);
 
 /// Contents of `cluster.json`: the addresses of a cluster.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ClusterFile {
     pub cluster: String,
-    /// Path of the certificate of the cluster's authority.
+    /// Path of the cluster's CA certificate.
     pub ca: PathBuf,
     pub admin: AdminEntry,
     pub nodes: Vec<NodeEntry>,
@@ -88,7 +88,7 @@ impl Connection {
                 "name --cluster FILE, or --officer URL --ca FILE --username NAME"
             )));
         }
-        // Use the context's password only if the user signs in with the context's account.
+        // Use the password stored in the `Context` only if the user signs in with the account stored there.
         let account = Some(admin)
             .filter(|admin| self.target.username.is_none() || self.target.username == admin.username);
         let account = account.unwrap_or_default();

@@ -58,7 +58,7 @@ pub struct Download {
 
 #[derive(Debug)]
 pub enum DownloadError {
-    /// An error response that is final, or that every node returned.
+    /// An error response that retrying cannot fix, or that every node returned.
     Status { status: StatusCode, headers: HeaderMap, detail: String },
     /// No node delivered the file in time. Holds the last error.
     TimedOut(String),
@@ -101,14 +101,14 @@ pub fn write_failure(path: &Path, error: &io::Error) -> Failure {
 pub struct Downloads {
     transport: HttpTransport,
     endpoints: Vec<String>,
-    /// Position of the node that answered last.
+    /// Index of the endpoint that the next download tries first, usually the one that answered last.
     preferred: AtomicUsize,
     silence_max: Duration,
 }
 
 impl Downloads {
-    /// Creates a downloader for these public listeners (URLs without path). A download fails after `silence_max`
-    /// without any response, even if its `patience` is longer.
+    /// Creates a downloader for these public listeners (URLs without path). A download fails if no node responds for
+    /// `silence_max`, even if its overall timeout (`patience`) is longer.
     pub fn new(transport: HttpTransport, endpoints: Vec<String>, silence_max: Duration) -> Self {
         let endpoints = endpoints.into_iter().map(|base| base.trim_end_matches('/').to_owned()).collect();
         Self { transport, endpoints, preferred: AtomicUsize::new(0), silence_max }

@@ -37,8 +37,8 @@ impl Operator {
     pub fn transport(&self) -> Result<Arc<HttpTransport>, Failure> {
         let context = self.target.context(Listener::Ops)?;
         let identity = context.certificate.as_deref().zip(context.key.as_deref());
-        // Without a client certificate, take the CA only from `--ca`, not from the context. Plain HTTP needs no CA
-        // certificate, and this user may be unable to read the context's CA file.
+        // Without a client certificate, take the CA only from `--ca` and ignore `context.ca`. Plain HTTP needs no CA
+        // certificate, and this user may be unable to read the file in `context.ca`.
         let ca = if identity.is_some() { context.ca.as_deref() } else { self.target.named_authority() };
         if identity.is_some() && ca.is_none() {
             return Err(Failure::usage(text!(
@@ -54,7 +54,7 @@ impl Operator {
         Ok(Client::new(self.transport()?, settings(self.urls()?, attempt)))
     }
 
-    /// A client of each node, with its URL.
+    /// Returns one client per node, paired with that node's URL.
     pub fn each(&self, attempt: Duration) -> Result<Vec<(String, OperatorClient)>, Failure> {
         let transport = self.transport()?;
         let client = |url: String| {

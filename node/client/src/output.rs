@@ -33,7 +33,7 @@ impl Output {
         self.json
     }
 
-    /// Prints the result: `value` with `--json`, otherwise the output of `text`.
+    /// Prints the result. With `--json` it prints `value` as JSON; otherwise it prints the string that `text` returns.
     pub fn answer<T: Serialize>(&self, value: &T, text: impl FnOnce() -> String) {
         let shown = if self.json {
             serde_json::to_string_pretty(value).unwrap_or_else(|error| format!("\"{error}\""))
@@ -44,7 +44,7 @@ impl Output {
         drop(writeln!(std::io::stdout(), "{shown}"));
     }
 
-    /// Like [`Self::answer`], with the JSON on one line: for a command that prints one result after another.
+    /// Like [`Self::answer`], but prints the JSON on one line. Use it in commands that print a series of results.
     pub fn line<T: Serialize>(&self, value: &T, text: impl FnOnce() -> String) {
         let json = || serde_json::to_string(value).unwrap_or_else(|error| format!("\"{error}\""));
         let shown = if self.json { json() } else { text() };
@@ -80,7 +80,7 @@ impl Output {
         }
     }
 
-    /// Prints a warning, also with `--json`, and keeps it for [`Self::notes`].
+    /// Prints a warning, even in `--json` mode, and keeps it for [`Self::notes`].
     pub fn warn(&self, text: &str) {
         node_setup::messages::print_error(text);
         self.keep(text);

@@ -61,7 +61,7 @@ impl TableFile {
         api_contract::loading::open(&self.input, shape).map_err(|fault| self.failure(&fault))
     }
 
-    /// A metadata field of a JSON export.
+    /// If the file is a JSON export, returns its metadata field `name`.
     pub fn fact(&self, name: &str) -> Option<&str> {
         self.input.fact(name)
     }

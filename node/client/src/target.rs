@@ -37,7 +37,7 @@ pub struct Target {
     /// | URL publik sebuah simpul; boleh berulang
     #[arg(long = "public", value_name = "URL", group = "urls", display_order = 903)]
     public_urls: Vec<String>,
-    // An older, hidden flag. It names the URL of whichever listener the command uses.
+    // A hidden legacy flag. It gives the URL of the listener that the command uses, whether public, officer or ops.
     #[arg(long, value_name = "URL", group = "urls", hide = true)]
     endpoint: Vec<String>,
     /// Certificate of the authority to trust (PEM)
@@ -114,7 +114,7 @@ impl Target {
         Ok(context)
     }
 
-    /// The URLs of one kind of listener, and the authority to trust.
+    /// Returns the URLs for this kind of listener, and the path of the CA certificate to trust.
     pub fn endpoints(&self, listener: Listener) -> Result<(Vec<String>, Option<PathBuf>), Failure> {
         let context = self.context(listener)?;
         Ok((context.nodes.iter().map(|node| listener.url(node).clone()).collect(), context.ca))
@@ -125,8 +125,8 @@ impl Target {
         self.ca.as_deref()
     }
 
-    /// The URLs that flags give for this listener. Operator commands fall back to `RAKIT_OPS`. `None` if no URL is
-    /// given for any listener.
+    /// Returns the URLs given on the command line for this listener. Operator commands fall back to `RAKIT_OPS`.
+    /// Returns `None` if no URL is given for any listener.
     fn named_urls(&self, listener: Listener) -> Option<Vec<String>> {
         let own = match listener {
             Listener::Public => &self.public_urls,

@@ -34,7 +34,8 @@ pub fn not_ready(node: &Cluster) -> Vec<String> {
     node.not_ready.iter().zip(texts).map(|(line, text)| text.unwrap_or_else(|| line.clone())).collect()
 }
 
-/// Why no node served a call: the last response if there was one, or else the last error.
+/// Explains why a call failed on all nodes. Uses the last error response (`problem`) if there was one, or else the last
+/// error (`last`).
 pub fn unavailable(last: String, problem: Option<&ProblemBody>) -> String {
     match problem {
         Some(problem) => format!("{}: {}", problem.code, detail(problem)),
@@ -43,7 +44,8 @@ pub fn unavailable(last: String, problem: Option<&ProblemBody>) -> String {
     }
 }
 
-/// Describes the rule that `form` breaks according to `flag`. Includes the values of the form fields involved.
+/// `flag` names a rule that `form` breaks. Returns a description of that rule, with the values of the form fields
+/// involved.
 pub fn flag(flag: &Flag, form: &Value) -> String {
     let english = match flag.rule.as_str() {
         _ if language() != Language::English => None,
@@ -71,8 +73,8 @@ pub fn flag(flag: &Flag, form: &Value) -> String {
     format!("{}: {english} ({}).", flag.rule, sum.into_iter().chain(boxes).collect::<Vec<_>>().join(", "))
 }
 
-/// The `detail` text of an error response. The default text is advice for officers, so it may be replaced with advice
-/// for operators.
+/// Returns the `detail` text of an error response. The default `detail` is written for officers, so this may replace it
+/// with a text for operators.
 pub fn detail(problem: &ProblemBody) -> String {
     translated(problem.extra.cause.as_ref()).unwrap_or_else(|| match Code::parse(&problem.code) {
         Some(code) if code.advice() != problem.detail => problem.detail.clone(),

@@ -17,8 +17,9 @@ use node_setup::tls;
 use tally::units;
 use tokio::time::Instant;
 
-/// Connect timeout, after which the next node is tried. A lost SYN is retransmitted after one second (RFC 6298, section
-/// 2.1). With socket activation, a planned restart can delay a connection by about the same time.
+/// Connect timeout, after which the next node is tried. It allows for a lost SYN, which is retransmitted after one
+/// second (RFC 6298, section 2.1). With socket activation, a planned restart can also delay a connection by about a
+/// second.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
 const IDLE_CONNECTIONS_MAX: usize = 16;
 

@@ -1,4 +1,4 @@
-//! Clients for URLs that need not belong to a cluster's context: a result site, a proxy, an SMS provider.
+//! HTTP clients for URLs that may be outside the cluster: a result site, a proxy, an SMS provider.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use tally::units;
 
 use crate::transport::HttpTransport;
 
-/// Limit for a response body. It fits a bundle of the transparency log with 256 entries of maximum length.
+/// Size limit for a response body. It is large enough for a transparency log bundle that holds 256 maximum-length
+/// entries.
 pub const BODY_BYTES_MAX: usize = 17 * 1024 * 1024;
 const ATTEMPT_MS: u64 = 20_000;
 /// Where Linux distributions keep the public certificate authorities.
@@ -22,14 +23,14 @@ pub fn is_url(text: &str) -> bool {
     text.starts_with("http://") || text.starts_with("https://")
 }
 
-/// Client settings that try these equivalent URLs for up to `patience`.
+/// Settings for a client that may use any of `urls`, and gives up after `patience`.
 pub fn settings(urls: &[String], patience: Duration) -> ClientSettings {
     let deadline_ms = units::millis(patience);
     let urls = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
     ClientSettings { attempt_ms: ATTEMPT_MS.min(deadline_ms), deadline_ms, ..ClientSettings::new(urls) }
 }
 
-/// A client of these equivalent URLs that retries for `patience`.
+/// Creates a client that may use any of `urls`, and retries until `patience` has elapsed.
 pub fn client(transport: HttpTransport, urls: &[String], patience: Duration) -> Client<HttpTransport> {
     Client::new(Arc::new(transport), settings(urls, patience))
 }

@@ -3,8 +3,9 @@
 //! Invariant: parts add up exactly to the whole, whatever the weights. Only integer arithmetic is used, so every
 //! machine gets the same result.
 
-/// `total * part / whole`, rounded down. To divide `total` by weights, pass their running sum as `part`, and subtract
-/// consecutive results. These differences add up to `total`, and each differs from its exact share by at most 1.
+/// Returns `total * part / whole`, rounded down. To split `total` in proportion to weights, call this with each running
+/// sum of the weights as `part`, and subtract consecutive results. The differences add up to `total`, and each is
+/// within 1 of its exact share.
 pub(super) fn share(total: u64, part: u64, whole: u64) -> u64 {
     let product = u128::from(total) * u128::from(part);
     product.checked_div(u128::from(whole)).and_then(|figure| u64::try_from(figure).ok()).unwrap_or(0)

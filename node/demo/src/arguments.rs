@@ -41,7 +41,7 @@ pub struct Arguments {
     pub data: Option<PathBuf>,
 }
 
-/// Default number of stations: two cores handle them within three minutes.
+/// Default number of stations. A machine with two CPU cores processes them within three minutes.
 pub(super) const STATIONS_DEFAULT: u64 = 30_000;
 
 /// Default speed, as a multiple of real time.

@@ -10,7 +10,7 @@ use node_setup::failure::Failure;
 use super::directory::{ADMINISTRATOR, Directory};
 use super::processes::{command, running};
 
-/// The id of the node at a position.
+/// Converts a node's zero-based position to its id.
 fn number(place: u16) -> u64 {
     u64::from(place) + 1
 }

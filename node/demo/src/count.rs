@@ -1,4 +1,4 @@
-//! The synthetic count: a whole form for every station, so that each province ends at its official total.
+//! Generates a complete synthetic form for every station, so that each province's votes add up to its official total.
 //!
 //! Invariant: in each province, the votes of each candidate pair add up exactly to the official result. Every form
 //! satisfies the paper form's arithmetic identities and its station's limits. The same seed always gives a station the
@@ -15,18 +15,18 @@ use super::register::{Province, RegisterStation};
 pub(super) const SEED: u64 = 20_240_214;
 /// Maximum number of registered voters at a station, and therefore of ballots cast there (rule R17).
 const REGISTERED_MAX: u64 = 300;
-/// Target maximum of valid votes, which leaves a margin for invalid ones.
+/// Target for the maximum number of valid votes at a station. It leaves a margin for invalid votes.
 const VALID_MAX: u64 = 285;
 /// How far a station's size may lie from its province's mean, per mille.
 const SIZE_SPREAD_MAX: u64 = 350;
-/// Maximum random deviation of a candidate pair's vote share from its share in the province, per mille. One deviation
-/// each applies to the regency, the village and the station.
+/// Limits, per mille, on how far a candidate pair's local vote share may deviate from its provincial share. Three
+/// random deviations are combined: one for the regency, one for the village and one for the station.
 const LEAN_REGENCY: u64 = 150;
 const LEAN_VILLAGE: u64 = 150;
 const LEAN_STATION: u64 = 100;
 const LEAN_LIMITS: (u64, u64) = (700, 1300);
 
-/// The purpose of a random draw. It keeps the draws for one station independent.
+/// What a random number is drawn for. Different purposes give independent numbers for the same station.
 #[derive(Clone, Copy)]
 enum Purpose {
     Size = 1,
@@ -50,20 +50,21 @@ pub(super) struct StationForm {
     pub(super) form: Form,
 }
 
-/// Iterates over a province's forms in an order that is spread over its regencies and villages, so that any range is a
-/// representative sample.
+/// Iterates over a province's forms. The order jumps between regencies and villages, so that any run of consecutive
+/// forms is a representative sample.
 #[derive(Clone, Debug)]
 pub(super) struct ProvinceCount<'register> {
     province: &'register Province,
     seed: u64,
     totals: Votes,
-    /// Index of the option with the most votes. At each station it gets the votes left over by the other options.
-    /// Because it is the largest, that remainder is not negative.
+    /// Index of the option with the most votes in the province. At each station it gets the votes left over by the
+    /// other options. Because this option is the largest, the remainder is never negative.
     rest: usize,
     step: u64,
     start: u64,
     spread: u64,
-    /// Sums over all stations: first of the size weights, then of each option's vote weights.
+    /// `size_whole` is the sum of all stations' size weights. `lean_whole` is the sum of their vote weights, per
+    /// option.
     size_whole: u64,
     lean_whole: Votes,
     /// Position in the iteration order. The fields below are the running sums up to this position.
@@ -93,7 +94,8 @@ impl<'register> ProvinceCount<'register> {
             size_before: 0,
             lean_before: [0; OPTIONS],
         };
-        // Two passes: the vote weights need each station's valid votes, which need the sum of all sizes.
+        // This takes two passes. The first sums the station sizes, which determine each station's valid votes. The
+        // second sums the vote weights, which depend on the valid votes.
         let places = (0..province.stations).filter_map(|position| count.place(position));
         count.size_whole = places.map(|place| count.size(place)).sum();
         let mut weights = [0; OPTIONS];
@@ -120,7 +122,7 @@ impl<'register> ProvinceCount<'register> {
         self.draw(place, Purpose::Size, around(self.spread))
     }
 
-    /// An option's popularity at a station, per mille of its popularity in the province.
+    /// An option's popularity at a station, relative to the province: 1000 means equally popular.
     fn lean(&self, place: RegisterStation, option: usize) -> u64 {
         let option = tally::units::to_u64(option);
         let purpose = Purpose::Lean as u64 + option * 100;

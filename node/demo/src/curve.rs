@@ -1,4 +1,4 @@
-//! The arrival curve of election night: how many stations had reported by each time.
+//! The arrival curve of election night: how many stations had reported at any given time.
 //!
 //! Invariant: the curve never falls. It shows the real arrival of form photos from noon of 14 to noon of 15 February
 //! 2024, Jakarta time, in steps of ten minutes. A demo of any size follows its shape.
@@ -8,7 +8,7 @@ use super::register::BrokenAsset;
 use tally::units;
 
 const ARRIVAL: &str = include_str!("../../assets/arrival.csv");
-/// Seconds of election night in one step of the table.
+/// Each row of the arrival table covers this many seconds of election night.
 const STEP_S: u64 = 600;
 
 /// The cumulative number of arrived forms at the end of each time step.
@@ -47,8 +47,8 @@ impl Curve {
         share(stations, now, self.arrived.last().copied().unwrap_or(0))
     }
 
-    /// Arrival time of the form at position `place`, in milliseconds since noon: the first time at which more than
-    /// `place` forms have arrived.
+    /// Returns when the form at position `place` arrives, in milliseconds since noon. That is the earliest time at
+    /// which more than `place` forms have arrived.
     pub(super) fn time_ms(&self, stations: u64, place: u64) -> u64 {
         let (mut early, mut late) = (0, self.length_ms());
         while early < late {

@@ -26,7 +26,7 @@ use serde::{Deserialize, Serialize};
 
 use node_setup::blueprint::Blueprint;
 
-/// Port of the first node's public listener when none is named.
+/// Default port for the first node's public listener.
 pub(super) const BASE_PORT_DEFAULT: u16 = 8080;
 /// Name of the demo's first account.
 pub(super) const ADMINISTRATOR: &str = "admin";
@@ -46,7 +46,7 @@ pub(super) struct Marker {
     pub(super) made: bool,
 }
 
-/// The ports of a node, in the order of the listeners.
+/// A node's ports, one per listener. They are consecutive, in field order.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Ports {
     /// The read-only listener.
@@ -71,7 +71,8 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Opens or creates the directory. `nodes` and `base_port` must match the marker file.
+    /// Opens or creates the directory. If `nodes` or `base_port` is given, it must match the value stored in
+    /// `demo.json`.
     pub(super) fn open(path: &Path, nodes: Option<u16>, base_port: Option<u16>) -> Result<Self, Failure> {
         let path = std::path::absolute(path).map_err(|error| unusable(path, &error))?;
         let shown = path.display();
@@ -99,7 +100,7 @@ impl Directory {
         Ok(Self { path, mark, scanner: None, names_from_zero, _lock: lock })
     }
 
-    /// Creates the authority and the nodes, unless they exist.
+    /// Creates the certificate authority and the nodes, unless they exist.
     pub(super) fn make(&mut self) -> Result<(), Failure> {
         if self.mark.made {
             return Ok(());
@@ -182,7 +183,7 @@ fn ports(first: u16, node: u16) -> Result<Ports, Failure> {
 
 fn empty(path: &Path) -> io::Result<bool> {
     match fs::read_dir(path) {
-        // A lock file alone counts as empty: an earlier run may have ended before it wrote its marker file.
+        // A directory with only a lock file counts as empty: an earlier run may have ended before it wrote `demo.json`.
         Ok(mut entries) => {
             let is_harmless = |name: std::ffi::OsString| name == "demo.lock" || name == "lost+found";
             Ok(entries.all(|entry| entry.is_ok_and(|entry| is_harmless(entry.file_name()))))

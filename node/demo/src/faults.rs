@@ -66,7 +66,8 @@ fn start_missing(directory: &Directory) -> Result<(), Failure> {
     missing.try_for_each(|node| start(directory, node).map(drop))
 }
 
-/// Runs `rakit rollout`. Its restart hook only stops a node. The demo restarts the node, as a service manager would.
+/// Runs `rakit rollout` with a restart hook that only stops the node. The demo then starts the node again, as a service
+/// manager would.
 async fn run_rollout(directory: &Directory, screen: &Screen) -> Result<(), Failure> {
     let stops = (1..)
         .zip(0..directory.mark.nodes)

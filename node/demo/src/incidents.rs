@@ -1,6 +1,7 @@
-//! Incidents: forms that the demo deliberately sends with a misread number or a wrong sum, and their pictures.
+//! An incident is a form that the demo deliberately sends with a misread number or a wrong sum. This module plans the
+//! incidents and keeps track of their pictures.
 //!
-//! Invariant: no incident changes the final sums. A misread form is held until it is corrected.
+//! Invariant: no incident changes the final sums. A misread form is held (not counted) until it is corrected.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +53,8 @@ impl Incident {
         self.misread.as_ref().unwrap_or(&self.paper)
     }
 
-    /// Adds three things to the form's first submission: a confirmation of the broken rule, a reason, and the picture.
+    /// Completes `item` for the form's first submission. Adds the id of the broken rule to `confirm`, and adds a reason
+    /// and the form's picture.
     pub(super) fn reported(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             confirm: vec![if self.misread.is_some() { "R07" } else { "R12" }.to_owned()],
@@ -62,7 +64,8 @@ impl Incident {
         }
     }
 
-    /// Adds the revision, a reason and the picture to the correction of a misread form.
+    /// Completes `item` as the correction of a misread form. Adds the expected revision, a reason and the form's
+    /// picture.
     pub(super) fn corrected(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             if_revision: 1,

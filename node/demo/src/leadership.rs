@@ -1,7 +1,7 @@
-//! Tracks the Raft leader, and announces each new leader with the length of the pause in service.
+//! Tracks the Raft leader. Announces each new leader, and how long the service was paused.
 //!
-//! The pause is the time between two linearizable reads that succeeded. Like a write, such a read needs a leader with
-//! a majority.
+//! The pause is measured between two successful linearizable reads. Like a write, such a read needs a leader with a
+//! majority.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,13 +15,13 @@ use super::remote::Remote;
 use super::screen::Screen;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(100);
-/// The shortest pause that is announced when the leader stays the same.
+/// If the leader stays the same, a pause in service is announced only if it lasts at least this long.
 const PAUSE_MIN: Duration = Duration::from_secs(3);
 
 /// The id of the leader; `None` while none answers.
 pub(super) type Leader = watch::Receiver<Option<u64>>;
 
-/// Probes in the background until the last receiver is dropped.
+/// Polls for the current leader in the background until the last receiver is dropped.
 pub(super) fn follow(
     remote: Arc<Remote>,
     directory: Arc<Directory>,

@@ -18,7 +18,8 @@ use tally::region::RegionCode;
 use super::apportion::{draw, draw_between};
 use super::count::{SEED, StationForm};
 
-/// Number of candidates on a party list when the number of seats is unknown, and number of DPD candidates per province.
+/// A party list has `LIST_LENGTH` candidates if the number of seats is unknown. Each province has `DPD_CANDIDATES`
+/// candidates for the DPD.
 const LIST_LENGTH: u32 = 8;
 const DPD_CANDIDATES: u32 = 18;
 /// Each party's ballot number and its votes for the DPR in 2024, in thousands (decree KPU 360/2024).
@@ -44,12 +45,12 @@ const PARTY_VOTES: [(u64, u64); 18] = [
 ];
 /// Assumed votes, in thousands, of a local party in Aceh. Such a party has no national result.
 const LOCAL_PARTY_VOTES: u64 = 5_000;
-/// A party with fewer national votes than this (in thousands) gets no random local variation, which could lift it over
-/// the electoral threshold.
+/// Only parties with at least this many national votes (in thousands) get random local variation. The variation could
+/// lift a smaller party over the electoral threshold.
 const VARYING_VOTES_MIN: u64 = 10_000;
 const GIVEN_NAMES: &str = "Adi Ani Arif Ayu Bayu Budi Citra Dedi Dewi Dian Eka Fajar Fitri Gita Hadi Indah Joko Kartika \
     Lina Made Maya Nur Putri Rahmat Ratna Rudi Sari Siti Tono Umar Wati Yusuf";
-/// Names of trees, so that no visitor mistakes a candidate for a real person.
+/// The candidates' family names are tree names, so that no visitor mistakes a candidate for a real person.
 const FAMILY_NAMES: &str = "Akasia Angsana Bakau Bambu Cemara Cendana Damar Eboni Gaharu Jati Kamboja Kapuk Kelapa Kemiri \
     Kenari Ketapang Lontar Mahoni Meranti Merbau Nipah Pala Pinang Pinus Randu Rasamala Rotan Sagu Sengon Trembesi Ulin Waru";
 

@@ -168,7 +168,7 @@ pub(super) async fn stations(
         .skip(usize::try_from(from).unwrap_or(usize::MAX))
         .map(|station| entry(&station))
         .collect();
-    // Sort by code, so that a call touches the rows of few regions.
+    // Sort by code, so that each request touches only a few regions' rows.
     entries.sort_by(|left, right| left.code.cmp(&right.code));
     let mut loader = Loader::new(remote, screen, text!("TPS", "stations"), until - from);
     for chunk in entries.chunks(CHUNK) {

@@ -1,8 +1,9 @@
-//! A play is the sequence of forms that the demo sends. This module picks its stations and their order of arrival.
+//! A `Play` is the sequence of forms that the demo sends. This module picks the stations and their order of arrival.
 //!
-//! Invariant: all stations have one fixed order, and a sample is a prefix of it. So samples nest, and any prefix is
-//! representative. The order interleaves the provinces by the Sainte-Lague rule: the j-th form of a province with n
-//! stations is due at (2j - 1) / 2n of the whole. `staggered` reorders a sample, giving each province its own period.
+//! Invariant: all stations have one fixed order, and a sample is a prefix of that order. So a larger sample contains
+//! every smaller one, and each sample is representative. The order interleaves the provinces by the Sainte-Lague rule:
+//! if a province has n stations, its j-th form is due at fraction (2j - 1) / 2n of the sequence. `staggered` reorders a
+//! sample, giving each province its own arrival period.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -12,13 +13,14 @@ use super::count::{ProvinceCount, StationForm};
 use super::official;
 use super::register::{BrokenAsset, Register};
 
-/// Fixed-point scale for due times: the whole play lasts 2^32 units.
+/// Fixed-point scale for due times: 2^32 units are one percent of a `Play`'s duration.
 const UNIT: u64 = 1 << 32;
-/// Aceh, West Sumatra and Jakarta report first. Taken together they favour another candidate pair than the nation does,
-/// so the pair in first place changes during the play.
+/// Aceh, West Sumatra and Jakarta report first. The candidate pair that wins their combined vote is not the national
+/// winner, so the lead changes during the demo.
 const FIRST_PROVINCES: [u64; 3] = [11, 13, 31];
 const FIRST_PERIOD: (u64, u64) = (0, 30);
-/// The ranges from which the other provinces' start and end times are drawn, in percent of the play.
+/// Each province outside `FIRST_PROVINCES` reports between a random start time and a random end time. These are the
+/// ranges for the two times, in percent of the `Play`'s duration.
 const BEGIN_PERCENT: (u64, u64) = (15, 45);
 const END_PERCENT: (u64, u64) = (70, 100);
 
@@ -34,15 +36,15 @@ pub(super) struct Play<'register> {
 struct Lane<'register> {
     count: ProvinceCount<'register>,
     code: u64,
-    /// The number of the province's stations in this play.
+    /// Number of stations that this province contributes to the `Play`.
     stations: u64,
-    /// The period in which the province's forms arrive, in percent of the play.
+    /// When the province's forms start and stop arriving, in percent of the `Play`'s duration.
     period: (u64, u64),
     played: u64,
 }
 
 impl Lane<'_> {
-    /// When the next form is due, as a fraction of the whole play.
+    /// When the next form is due, in percent of the `Play`'s duration, scaled by `UNIT`.
     fn due(&self) -> Option<u64> {
         let half_steps = self.played * 2 + 1;
         let within = (half_steps * UNIT).checked_div(self.stations * 2)?;
@@ -53,7 +55,8 @@ impl Lane<'_> {
 }
 
 impl<'register> Play<'register> {
-    /// Builds a play of all stations. This takes two passes over them, so clone a play rather than build another.
+    /// Builds a `Play` with all stations. This takes two passes over the stations, so clone an existing `Play` rather
+    /// than build another.
     pub(super) fn new(register: &'register Register, seed: u64) -> Result<Self, BrokenAsset> {
         let official = official::per_province(register)?;
         let lanes = register.provinces.iter().zip(official).map(|(province, totals)| Lane {
@@ -71,7 +74,8 @@ impl<'register> Play<'register> {
         Self { due: due.collect(), provinces }
     }
 
-    /// Cuts the play to `stations` forms, and gives each province its own arrival period. Call it before iterating.
+    /// Keeps only the first `stations` forms, and gives each province its own arrival period. Call this before
+    /// iterating.
     pub(super) fn staggered(mut self, stations: u64, seed: u64) -> Self {
         for _ in 0..stations {
             self.advance();

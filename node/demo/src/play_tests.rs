@@ -53,7 +53,7 @@ fn check_rules(station: &StationForm, contest: &Contest) {
     assert_eq!(rules::check(form, contest, &row), [], "{station:?}");
 }
 
-/// The first forms of the play, by station.
+/// The first `stations` forms of a `Play`, keyed by station code.
 fn sample(register: &Register, stations: usize) -> BTreeMap<StationCode, Form> {
     by_code(Play::new(register, SEED).unwrap().take(stations))
 }

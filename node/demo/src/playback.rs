@@ -36,10 +36,10 @@ use super::{faults, loader, real_rows};
 const PICTURES_MAX: usize = 20;
 /// Interval between rounds of corrections. Misread forms stay held until the next round.
 const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);
-/// Pause before the last corrections are tried again.
+/// Short pause before each round of corrections. Once all forms are sent, it is the only delay between retries.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The running cluster, and the demo state that a play needs.
+/// The running cluster, and the demo state needed to send forms to it.
 pub(super) struct Playback<'a> {
     pub(super) arguments: &'a Arguments,
     pub(super) directory: &'a Directory,
@@ -61,7 +61,8 @@ impl Playback<'_> {
         };
         let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
         if arguments.faults {
-            // Resend the forms even if the demo has finished: `--faults` disturbs writes and checks their receipts.
+            // Resend the forms even if an earlier run sent them all: `--faults` needs writes to disrupt, and checks
+            // their receipts afterwards.
             *remote.receipts.lock() = Some(Vec::new());
             progress.played = 0;
         }
@@ -95,7 +96,7 @@ impl Playback<'_> {
         agreement
     }
 
-    /// Plays the synthetic forms. Returns their sum.
+    /// Sends the synthetic forms. Returns the sum of their votes.
     async fn synthetic(&self, progress: &mut Progress, wanted: u64) -> Result<Votes, Failure> {
         let Self { arguments, directory, screen, remote, leader, .. } = *self;
         let register = Register::shipped()?;
@@ -175,8 +176,8 @@ impl Playback<'_> {
         Ok(())
     }
 
-    /// Uploads the incidents' pictures. If an upload fails, for example in the virus scanner, the play continues
-    /// without the remaining pictures.
+    /// Uploads the pictures of the deliberately faulty forms. If an upload fails, for example in the virus scanner, the
+    /// demo continues without the remaining pictures.
     async fn upload_pictures(&self, planned: &mut [(tally::region::StationCode, incidents::Incident)]) {
         for (station, incident) in planned.iter_mut().take(PICTURES_MAX) {
             let drawn = (self.specimen)(&format!("TPS {station}"), &incident.paper, &self.remote.contest);
@@ -191,7 +192,8 @@ impl Playback<'_> {
         }
     }
 
-    /// Corrects the misread forms periodically. Once all forms are sent, corrects the rest without the long pause.
+    /// Corrects the misread forms periodically. Once all forms are sent, corrects the rest without waiting
+    /// `CORRECTION_INTERVAL`.
     async fn correct(&self, mut playing: watch::Receiver<u64>) -> Result<(), Failure> {
         let incidents = self.remote.incidents.get().into_iter().flatten();
         let mut left: Vec<_> = incidents.filter(|(_, incident)| incident.misread.is_some()).collect();

@@ -1,7 +1,7 @@
-//! Submits forms at the times of the arrival curve, or as fast as the cluster accepts them if that is slower.
+//! Submits forms at the pace of the arrival curve, or as fast as the cluster accepts them if that is slower.
 //!
-//! Invariant: every form is retried under one key until it is acknowledged or refused, however many nodes die. Only
-//! then does it count as played. At most [`BATCHES_MAX`] batches are in flight.
+//! Invariant: every form is retried with the same idempotency key until it is acknowledged or refused, however many
+//! nodes die. Only then does it count as done. At most [`BATCHES_MAX`] batches are in flight.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -118,7 +118,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         Some(form)
     }
 
-    /// Plays until all forms are done. Calls `report` every two seconds and at the end.
+    /// Submits forms until each is stored or refused. Calls `report` every two seconds and at the end.
     pub(super) async fn play<E>(
         mut self,
         mut report: impl FnMut(&PlayProgress) -> Result<(), E>,
@@ -154,7 +154,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         Ok(self.status)
     }
 
-    /// Queues the forms that are due, sorted so that a batch changes the sums of few regions.
+    /// Queues the forms that are due. Sorts them by station code, so that each batch updates only a few regions' sums.
     fn queue_what_is_due(&mut self) {
         let due = self.pace.curve.arrived(self.status.whole, self.status.night_ms);
         while self.next < due && self.queue.len() < QUEUED_MAX {

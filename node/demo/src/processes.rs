@@ -21,7 +21,7 @@ use super::directory::{Directory, unusable};
 /// How long a node may take to stop by itself.
 const STOP_MAX: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Maximum number of attempts to read a process's command line. After the last attempt it is treated as empty.
+/// Maximum number of attempts to read a process's command line while it is still empty.
 const POLLS_MAX: usize = 2_000;
 
 /// The command that starts a node. It depends on neither the environment nor the working directory.
@@ -68,7 +68,8 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
     let argv = command(directory, node)?;
     let (program, rest) = argv.split_first().ok_or_else(|| Failure::failed("rakit"))?;
     let mut child = std::process::Command::new(program);
-    // Make the node exit instead of waiting for a port or file. The demo has checked those, and reports an exit.
+    // If a port or file is unavailable, make the node exit instead of waiting. The demo has already checked them, and
+    // it notifies the user when a node exits.
     child.env("RAKIT_WAIT_S", "0");
     child.envs(directory.scanner.iter().map(|address| ("RAKIT_SCANNER_ADDRESS", address)));
     child.args(rest).stdin(std::process::Stdio::null()).stdout(output).stderr(errors).process_group(0);
@@ -87,8 +88,8 @@ pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     pid_in_file(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
         let processes = fs::read_dir("/proc").ok()?.filter_map(Result::ok);
         let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        // Read each command line only once: an empty one is normal for kernel threads. This can miss a process that has
-        // just started, but the next call finds it.
+        // Do not retry empty command lines, because they are normal for kernel threads. This can miss a process that
+        // has just started, but the next call finds it.
         pids.find(|pid| serves(*pid, &settings, 1))
     })
 }
@@ -107,8 +108,8 @@ fn serves(pid: u32, settings: &Path, polls: usize) -> bool {
     arguments.next() == Some(b"serve") && arguments.any(|argument| argument == ours)
 }
 
-/// A process's command line. It is empty for a moment after the start, as it is after the exit, so this retries up to
-/// `polls` times.
+/// Reads a process's command line, trying up to `polls` times while it is empty. It is empty for a moment after the
+/// process starts, and also after the process exits.
 fn command_line(pid: u32, polls: usize) -> Option<Vec<u8>> {
     (0..polls).find_map(|_| match fs::read(format!("/proc/{pid}/cmdline")) {
         Ok(shown) if shown.is_empty() => {
@@ -325,7 +326,7 @@ mod tests {
     #[test]
     fn port_check_fails_if_a_port_is_in_use() {
         let parent = tempfile::tempdir().unwrap();
-        // Any free port will do as the peer port of the second node.
+        // Occupy any free port. The base port below is chosen so that this becomes the second node's peer port.
         let taken = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let port = taken.local_addr().unwrap().port();
         let directory = Directory::open(&parent.path().join("demo"), Some(3), Some(port - 12)).unwrap();

@@ -17,7 +17,8 @@ use super::directory::{unusable, write_json};
 pub(super) struct Progress {
     /// Whether the regions and the contest are stored.
     pub(super) loaded: bool,
-    /// How many stations are defined in the cluster, counted from the first. The demo sends forms only for these.
+    /// Number of stations defined in the cluster. They are the first ones in the demo's station order, and the demo
+    /// sends forms only for them.
     pub(super) stations: u64,
     /// All forms before this position are stored.
     pub(super) played: u64,

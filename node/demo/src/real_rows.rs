@@ -40,8 +40,8 @@ pub(super) async fn play(
     }
     let abroad = data.join(ABROAD_FILE);
     let rejects = directory.path.join("rejects.csv");
-    // Remove any old rejects file. If the import exits with code 1, a new rejects file shows that rows were refused,
-    // rather than that the import failed.
+    // Remove any old rejects file. Exit code 1 can mean that the import refused some rows or that it failed, and only a
+    // new rejects file tells the two apart.
     drop(std::fs::remove_file(&rejects));
     let mut more: Vec<PathBuf> =
         ["--confirm", "--add-stations", "abroad", "--rejects"].map(PathBuf::from).into();

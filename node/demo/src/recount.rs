@@ -10,7 +10,7 @@ use tally::contest::Contest;
 
 use super::official::{self, Votes};
 
-/// A contest, a station and the digest of a form.
+/// Identifies a form by its contest, station and digest.
 type FormId = (String, String, String);
 
 /// The forms that the change feed has listed up to a log index.
@@ -53,8 +53,8 @@ impl Recount {
         }
         let form = (change.contest, change.station, change.digest);
         if let Some((promised, stored)) = self.acknowledged.get_mut(&form) {
-            // Count a correction only if a receipt names its index. Otherwise a visitor's correction back to the same
-            // numbers would look like a form that was stored twice.
+            // Count a correction only if one of the demo's receipts has its log index. Otherwise, if a visitor
+            // corrected a form back to its original numbers, the form would appear to be stored twice.
             if change.kind == "report" || (change.kind == "correction" && promised.contains(&change.index)) {
                 stored.push(change.index);
             }

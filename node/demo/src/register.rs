@@ -36,7 +36,7 @@ struct Village {
     kind: StationKind,
     ordinary: u64,
     special: u64,
-    /// The number of stations in the province's preceding villages.
+    /// Number of stations in all villages that come before this one in the province.
     before: u64,
 }
 
@@ -162,7 +162,7 @@ fn below(parent: u64, fan: u64, own: u64) -> u64 {
     parent * fan + own
 }
 
-/// The provinces at home: each regency's stations spread over its villages.
+/// Builds the provinces inside Indonesia. Spreads each regency's stations over its villages.
 fn home(regions: &[NamedRegion]) -> Result<Vec<Province>, BrokenAsset> {
     let mut villages: Vec<u64> = regions
         .iter()
@@ -203,7 +203,8 @@ fn home(regions: &[NamedRegion]) -> Result<Vec<Province>, BrokenAsset> {
     Ok(provinces)
 }
 
-/// The stations abroad: country, city, and a "village" for each kind of station in the city.
+/// Builds the province that holds the stations abroad. Its regions are countries, then cities. Each city has one
+/// "village" per kind of station.
 fn abroad(regions: &mut Vec<NamedRegion>) -> Result<Province, BrokenAsset> {
     let mut province = Province { code: ABROAD, stations: 0, villages: Vec::new() };
     regions.push(NamedRegion {

@@ -52,7 +52,7 @@ const UPLOAD_MS_MAX: u64 = 10_000;
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Node {
-    /// A client of all officer listeners that tries this node first.
+    /// Sends batches to the officer listeners. It tries this node first, then the others.
     batches: Client,
     definitions: Client,
     public: Client,
@@ -66,7 +66,7 @@ pub(super) struct Remote {
     keys: Uuid,
     pub(super) contest: Contest,
     pub(super) legislature: Legislature,
-    /// Set before the first form is sent.
+    /// The deliberately faulty forms. This field is set before the first form is sent.
     pub(super) incidents: OnceLock<Incidents>,
     /// The receipts so far; `None` if this run does not compare them with the change feed.
     pub(super) receipts: Mutex<Option<Vec<Receipt>>>,

@@ -167,7 +167,8 @@ async fn start_and_wait(
     result
 }
 
-/// Waits until a leader responds and the cluster is founded and at the newest feature level. Returns the leader's id.
+/// Waits until the cluster is founded and a leader responds, then raises the feature level to the newest. Returns the
+/// leader's id.
 async fn ready(directory: &Directory, remote: &Remote) -> Result<u64, Failure> {
     let began = Instant::now();
     loop {

@@ -37,8 +37,9 @@ pub(super) struct Tour {
 }
 
 impl Tour {
-    /// Defines the visitor's stations and accounts. For each station, draws a sample form from `models` as a picture of
-    /// the paper form. The officer's one-time code works only once, so each start issues a new code.
+    /// Defines the visitor's stations and accounts. For each station, takes a sample form from `models` and renders it
+    /// as a picture of the paper form. The officer's one-time code works only once, so each start of the demo issues a
+    /// new code.
     pub(super) async fn prepare(
         directory: &Directory,
         remote: &Remote,

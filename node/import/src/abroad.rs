@@ -1,7 +1,8 @@
 //! Defines the stations abroad and their regions (province `99`), which the register of 2024 lacks.
 //!
-//! Invariant: only codes that appear in the imported file are defined. Names and kinds come from a register of stations
-//! abroad, if given. Otherwise a new region is named by its code and a new station is a `tpsln`.
+//! Invariant: only codes that appear in the imported file are defined. If a register of stations abroad is given, it
+//! supplies the names and kinds. Otherwise a new region is named after its code, and a new station gets the kind
+//! `tpsln`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

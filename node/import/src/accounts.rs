@@ -19,7 +19,7 @@ use super::rejects::Rejects;
 /// Maximum number of accounts with passwords in one request. For each, the node computes up to two hashes, which take
 /// tens of milliseconds each.
 const PASSWORDS_MAX: usize = 50;
-/// Limit for accounts with one-time codes in one request.
+/// One request holds at most this many accounts with one-time codes.
 const CODES_MAX: usize = 5_000;
 
 /// Reads all accounts in the file. If `codes` is false, every account needs a password.
@@ -104,7 +104,7 @@ pub fn bodies(
 mod tests {
     use super::*;
 
-    /// The accounts, or the first fault.
+    /// Parses `rows` as CSV. Returns the accounts, or the message of the first rejected row.
     fn read_text(rows: &str, codes: bool) -> Result<Vec<AccountRow>, String> {
         let file = TableFile::embedded("akun", format!("username,password,role,scope\n{rows}\n").as_bytes())
             .unwrap();

@@ -19,7 +19,7 @@ const CANDIDATES_MAX: usize = 2_000_000;
 /// Candidate names, keyed by party number (if any) and candidate number.
 pub type CandidateList = BTreeMap<(Option<u32>, u32), Box<str>>;
 
-/// Reads the candidates, by code of the constituency.
+/// Reads the candidates and groups them by constituency code.
 pub fn read(
     file: &TableFile,
     constituencies: &BTreeMap<String, ConstituencyEntry>,

@@ -16,7 +16,8 @@ use tally::seats::SEATS_MAX;
 
 /// Highest ballot number of a party or a candidate.
 pub(super) const BALLOT_NUMBER_MAX: u32 = 999;
-/// Limit for a constituency's name. It leaves space for the kind, which precedes it in the contest's name.
+/// Maximum length of a constituency's name, in bytes. The contest's name is the contest kind plus this name, so the
+/// limit leaves space for the kind.
 const NAME_PART_BYTES_MAX: usize = NAME_BYTES_MAX - 30;
 const CODE_DIGITS_MAX: usize = 10;
 
@@ -155,7 +156,8 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
                 ),
             ));
         }
-        // Skip the row of a region that is split among constituencies: KPU's list also has a row for each part.
+        // If a region is split among constituencies, skip the row for the whole region. KPU's list also has a row for
+        // each part.
         if ["true", "benar", "ya", "1"].contains(&normalised(row.cell("is_pecah")).as_str()) {
             return Ok(());
         }

@@ -14,8 +14,8 @@ fn malformed(problem: &Problem) -> Failure {
     Failure::failed(translations::fields(problem.extra.errors.as_deref()))
 }
 
-/// Parses a contest returned by a node. Names are not cleaned, because an earlier release may have stored them
-/// uncleaned.
+/// Parses a contest returned by a node. Does not normalize its names, because an earlier release may have stored them
+/// without normalizing them.
 pub fn as_stored(contest: &contests::Contest) -> Result<Contest, Failure> {
     contests::parse_one(&json!(contest), "").map_err(|problem| malformed(&problem))
 }

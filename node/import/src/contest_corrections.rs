@@ -1,6 +1,6 @@
-//! Compares contests of a file with the stored ones.
+//! Compares the contests in a file with those stored in the cluster.
 //!
-//! Invariant: a correction keeps each value that the file does not name.
+//! Invariant: when a contest is corrected, any field that the file omits keeps its stored value.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ pub(super) enum Difference {
     Corrected(Box<Contest>),
 }
 
-/// Copies into `value` the JSON fields of `stored` that it lacks.
+/// Fills in the JSON fields that `value` lacks, by copying them from `stored`.
 fn complete(value: &mut Value, stored: &Value) {
     if let Some((object, stored)) = value.as_object_mut().zip(stored.as_object()) {
         for (key, stored) in stored {

@@ -29,9 +29,10 @@ use super::contest_corrections::{Difference, compare};
 use super::register::first_unknown;
 use crate::amend::Amender;
 
-/// A request is sent once it has this many bytes.
+/// Contests are sent in parts, one request each. A part is sent once it reaches this many bytes.
 const PART_BYTES: usize = 512 * 1024;
-/// Limit for corrections in one request. Even with the largest contests, the request stays below the body size limit.
+/// Maximum number of corrections in one request. Even with the largest contests, the request stays below the body size
+/// limit.
 const CORRECTIONS_AT_ONCE: usize = 16;
 
 /// Contests that have been checked and not yet sent.
@@ -40,7 +41,7 @@ pub struct Spool {
     /// The contest identifier of each line of `file`, in line order.
     ids: Vec<ContestId>,
     digests: BTreeMap<ContestId, [u8; 32]>,
-    /// For each region, one of the contests that include that region.
+    /// Maps each region to a contest that includes it. If several contests do, only one is recorded.
     regions: BTreeMap<RegionCode, ContestId>,
 }
 
@@ -61,7 +62,7 @@ impl Spool {
         Ok(Self { file, ids: Vec::new(), digests: BTreeMap::new(), regions: BTreeMap::new() })
     }
 
-    /// Checks a contest and keeps it.
+    /// Validates a contest and appends it to the temporary file.
     pub fn push(&mut self, value: &Value) -> Result<(), Failure> {
         let contest = validate(value, self.ids.len())?;
         let (id, line) = (contest.id, format!("{value}\n"));
@@ -216,7 +217,7 @@ async fn send_part(client: &Client, part: &[Value]) -> Result<Defined, Failure> 
     })
 }
 
-/// All stored contests without their options. Empty on releases before 0.3.0.
+/// Lists all stored contests without their options. The list is empty if the cluster runs a release before 0.3.0.
 pub async fn catalog(client: &Client) -> Result<Vec<CatalogEntry>, Failure> {
     let (mut entries, mut next) = (Vec::new(), String::new());
     while let Some(page) = client.find::<CatalogPage>(&format!("/api/v1/catalog/0?limit=1000{next}")).await? {

@@ -44,7 +44,7 @@ fn whole_orders(contest: &mut Value) {
 struct ListReader<'l> {
     spool: Spool,
     limit: &'l EntryLimit,
-    /// The reason for stopping, which serde's error type cannot carry.
+    /// The failure that stopped the parsing. It is stored here because serde's error type cannot carry it.
     failure: Option<Failure>,
 }
 

@@ -1,13 +1,13 @@
 //! Interprets the cluster's response to one form.
 //!
-//! Invariant: every answer ends in exactly one [`RowDecision`]; only an unknown outcome is sent again.
+//! Invariant: every response maps to exactly one [`RowDecision`]. A form is resent only if its outcome is unknown.
 
 use api_contract::dto::batch::BatchResult;
 use api_contract::dto::flags::Flag;
 
 use super::summary::RowStatus;
 
-/// The next step for a row after a response.
+/// What the import does with a row after the cluster has responded to it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum RowDecision {
     Ended {
@@ -21,9 +21,11 @@ pub(super) enum RowDecision {
     Confirm(Vec<String>),
 }
 
-/// Interprets a response. `confirmed` says whether the item carried confirmations. `digest` is the digest of the row's
-/// form. `before` is the applied index at the start of this import. A receipt with an index up to `before` comes from
-/// an earlier run that used the same idempotency key.
+/// Interprets the cluster's response to one row.
+/// - `confirmed`: whether the form was sent with confirmations.
+/// - `before`: the applied index when this import started. If a receipt's index is at most `before`, the receipt comes
+///   from an earlier run that used the same idempotency key.
+/// - `digest`: the digest of the row's form.
 pub(super) fn decide(result: &BatchResult, confirmed: bool, before: u64, digest: &str) -> RowDecision {
     let ended = |ending, code: Option<&str>, rules| RowDecision::Ended {
         ending,

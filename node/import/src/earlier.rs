@@ -54,8 +54,10 @@ fn too_many(region: RegionCode) -> table::Cause {
 }
 
 /// Reads the whole file. Returns the totals and the first line number of each region. A repeated row counts once. Rows
-/// that hold a sum or the invalid votes are skipped. `numbers` holds the ballot numbers of the current election. Unless
-/// it is empty, each ballot number in the file must be in it.
+/// that hold a sum or the invalid votes are skipped.
+///
+/// `numbers` lists the ballot numbers of the current election. If that list is not empty, the file may use only those
+/// ballot numbers.
 pub fn read(
     file: &TableFile,
     numbers: &BTreeSet<u32>,
@@ -104,7 +106,7 @@ pub fn read(
     Ok((totals, lines.into_iter().rev().map(|((region, _), line)| (region, line)).collect()))
 }
 
-/// The sum of a region's children; `None` if a contestant's votes overflow.
+/// Sums each contestant's votes over the children of `region`; `None` if a sum overflows.
 fn sum_below(totals: &Totals, region: RegionCode) -> Option<Vec<EarlierContestant>> {
     let mut sum: Vec<EarlierContestant> = Vec::new();
     let children = region.children().into_iter().flat_map(|(first, last)| totals.range(first..=last));
@@ -117,14 +119,15 @@ fn sum_below(totals: &Totals, region: RegionCode) -> Option<Vec<EarlierContestan
     Some(sum)
 }
 
-/// The ancestors of the file's regions that are not in the file themselves.
+/// The regions that are missing from the file but are ancestors of a region in the file.
 pub fn regions_above(totals: &Totals) -> BTreeSet<RegionCode> {
     totals.keys().flat_map(|region| region.ancestry()).filter(|region| !totals.contains_key(region)).collect()
 }
 
-/// Computes totals for the ancestors of the file's regions, from the file and from `stored`. A stored total that
-/// differs from the sum of its stored children was imported rather than computed, so it is kept. Returns the regions
-/// whose totals were kept.
+/// Computes totals for the ancestors of the file's regions, using the file and the totals in `stored`.
+///
+/// If an ancestor's stored total differs from the sum of its stored children, that total was imported rather than
+/// computed, so it is not replaced. Returns the ancestors that keep such a total.
 pub fn sum_upwards(
     file: &TableFile,
     totals: &mut Totals,

@@ -1,6 +1,6 @@
-//! Loading a cluster from files: regions, stations, contests, accounts and forms.
+//! Imports regions, stations, contests, accounts and forms from files into a cluster.
 //!
-//! Invariant: an import changes nothing when it is run again, and fails over when a node dies.
+//! Invariant: running an import a second time changes nothing. If a node dies, the import fails over to another node.
 #![forbid(unsafe_code)]
 
 pub mod abroad;

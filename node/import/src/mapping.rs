@@ -8,7 +8,7 @@ use node_setup::failure::Failure;
 use serde::Deserialize;
 
 const FILE_BYTES_MAX: u64 = 32 << 20;
-/// Separates the cells of a key that has several columns.
+/// The separator used to join the cells of several columns into one key.
 pub(super) const JOINT: &str = " / ";
 
 #[derive(Clone, Debug, Deserialize)]
@@ -34,20 +34,21 @@ pub struct Mapping {
     /// The column that holds the station's code. If `village` is set, it holds the station's number within the village
     /// instead.
     pub station: String,
-    /// The columns that identify the village. Their joined cells are either its code or a key of `villages`.
+    /// The columns that identify the village. Joined together, their cells must give either the village's code or a key
+    /// of the `villages` map.
     pub village: Option<Names>,
-    /// Codes of villages by their key in the feed.
+    /// Maps the key that the feed uses for a village to that village's code.
     pub villages: BTreeMap<String, String>,
     /// Additional cell values that mean "unknown".
     pub unknown: Vec<String>,
     /// Whether to compute the valid and total votes where the feed lacks them.
     pub compute_sums: bool,
-    /// A row filter: the value that each of these columns must have.
+    /// A row filter that maps column names to values. A row is read only if it has all these values.
     pub only: BTreeMap<String, String>,
     /// Set if the feed has one row per box instead of one row per station.
     pub rows: Option<KeyedRows>,
-    /// Maps each of Rakit's columns to the feed's columns, or to the feed's row keys if `rows` is set. If several are
-    /// listed, their values are summed.
+    /// Maps each of Rakit's columns to its sources in the feed. A source is a column name, or a row key if `rows` is
+    /// set. The values of several sources are summed.
     pub columns: BTreeMap<String, Names>,
 }
 
@@ -59,7 +60,8 @@ pub struct KeyedRows {
     pub key: Names,
     /// The column with the box's count.
     pub count: String,
-    /// Keys whose rows are skipped. A form with any other unmapped key is refused.
+    /// Rows with one of these keys are skipped. If a row's key is neither listed here nor mapped to a box, its form is
+    /// refused.
     #[serde(default)]
     pub ignore: Vec<String>,
     /// Whether the feed omits the rows whose count is 0.

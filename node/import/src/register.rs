@@ -16,7 +16,7 @@ use tally::region::RegionCode;
 
 use super::rejects::Rejects;
 
-/// [`Register::add_region`] or [`Register::add_station`].
+/// A function that adds one row to the register: [`Register::add_region`] or [`Register::add_station`].
 pub type RowReader = fn(&mut Register, &Row) -> Result<(), Fault>;
 
 /// Reads the whole file. Faulty rows go to `rejects`.
@@ -72,7 +72,8 @@ pub fn reject_orphans(
     Ok(())
 }
 
-/// Sends the differences. Updates the counts in `defined` after each request, so they stay valid if a later one fails.
+/// Sends the new and changed regions and stations. Updates the counters in `defined` after each request, so they stay
+/// correct if a later request fails.
 pub async fn send(
     client: &Client,
     comparison: Comparison,
@@ -87,8 +88,8 @@ pub async fn send(
     Ok(())
 }
 
-/// The first of `regions` that the cluster does not know. Sibling regions are adjacent in the map, so each parent's
-/// page is fetched only once.
+/// Returns the first entry in `regions` whose region the cluster does not know. Sibling regions are adjacent in the
+/// map, so each parent's page is fetched only once.
 pub async fn first_unknown<'r, T>(
     client: &Client,
     regions: &'r BTreeMap<RegionCode, T>,
@@ -107,8 +108,8 @@ pub async fn first_unknown<'r, T>(
     Ok(None)
 }
 
-/// The codes of a region's children. Includes dissolved regions, because such a region stays in a contest that had
-/// forms there.
+/// The codes of a region's children. Dissolved regions are included, because a dissolved region stays part of a contest
+/// if it has forms for that contest.
 fn child_codes(page: RegionPage) -> Vec<String> {
     let open = page
         .children

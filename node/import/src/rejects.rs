@@ -15,7 +15,7 @@ use node_setup::text;
 use serde::Serialize;
 use table::{Fault, Row};
 
-/// Limit for the rows kept for `--json`.
+/// Maximum number of refused rows kept in memory for the `--json` output.
 const LISTED_MAX: usize = 10_000;
 
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
@@ -74,14 +74,14 @@ fn unwritable(error: impl std::fmt::Display) -> Failure {
     ))
 }
 
-/// Readable by the owner only, because account rows contain passwords.
+/// Creates the rejects file. Only the owner can read it, because account rows contain passwords.
 fn create(path: &Path) -> io::Result<File> {
     File::options().write(true).create(true).truncate(true).mode(0o600).open(path)
 }
 
 impl Rejects {
-    /// The rejects file goes to `chosen`, else next to the table, else into the current directory. A dry run writes it
-    /// only to `chosen`.
+    /// The rejects file is written to `chosen`, if given. Otherwise it goes next to the input table or, failing that,
+    /// into the current directory. A dry run writes the file only if `chosen` is given.
     pub fn new(table: &Path, chosen: Option<&Path>, dry_run: bool) -> Result<Self, Failure> {
         if chosen
             .and_then(|path| path.canonicalize().ok())

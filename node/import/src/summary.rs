@@ -1,7 +1,7 @@
 //! Row counts of an import.
 //!
-//! Invariant: `read = skipped + accepted + confirmed + corrected + held + unchanged + refused`: every row read ends in exactly
-//! one of them. A row that is held counts as held, also when it was confirmed.
+//! Invariant: `read = skipped + accepted + confirmed + corrected + held + unchanged + refused`. Every row read is added
+//! to exactly one of these counters. A row that was confirmed but is still held counts as `held`.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub enum RowStatus {
     Refused,
 }
 
-/// How many rows broke a rule, by outcome.
+/// Number of rows that broke one rule, split by the row's outcome.
 #[derive(Clone, Debug, Default, Eq, PartialEq, Serialize)]
 pub struct RuleCounts {
     /// Stored and counted, with a note.
@@ -52,7 +52,7 @@ pub struct Summary {
     pub refused: u64,
     /// Rows not stored, by error code (`docs/using/api.md`). Adds up to `refused`.
     pub by_code: BTreeMap<String, u64>,
-    /// Rows that broke a rule, by rule. A row can break several.
+    /// For each rule, the number of rows that broke it. A row can break several rules.
     pub by_rule: BTreeMap<String, RuleCounts>,
     /// Longest time between two acknowledged batches, in milliseconds.
     pub longest_gap_ms: u64,

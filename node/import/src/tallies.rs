@@ -36,7 +36,7 @@ pub struct Survey {
     pub abroad: BTreeSet<StationCode>,
     /// Whether a row was exported during a rehearsal.
     pub rehearsal: bool,
-    /// The first contest that a row was exported from and that differs from the contest being imported, if any.
+    /// Set if a row was exported from a different contest than the one being imported. Holds the first such contest.
     pub other_contest: Option<String>,
 }
 

@@ -14,8 +14,8 @@ use transparency::forms;
 
 use super::media::Media;
 
-/// Maximum length of a path, in bytes. It is twice the length of the longest Sirekap path, even with the longest
-/// contest identifier.
+/// Maximum length of a path, in bytes. The longest Sirekap path needs half of this, even with the longest contest
+/// identifier.
 const PATH_BYTES_MAX: usize = 160;
 /// The name of a folder's index file, without the extension. It is reserved: no URL path may use it.
 const OWN_NAME: &str = "index.";
@@ -156,7 +156,7 @@ impl SitePath {
         Self::of(format!("/api/v1/regions/{region}"), Media::Json)
     }
 
-    /// A station's page, which shows its first contest.
+    /// The path of a station's page. That page shows the first of the station's contests.
     pub fn station_page(station: StationCode) -> Self {
         Self::of(format!("/tps/{station}"), Media::Html)
     }
@@ -173,13 +173,13 @@ impl SitePath {
         Self::of(format!("/api/v1/stations/{station}/{contest}"), Media::Json)
     }
 
-    /// Sirekap's file of the sums of a region.
+    /// The path of the Sirekap file that holds a region's vote totals.
     pub fn sirekap_sums(contest: ContestId, region: RegionCode) -> Self {
         let below = steps(region).map(|steps| format!("/{steps}")).unwrap_or_default();
         Self::of(format!("/pemilu/hhcw/{contest}{below}.json"), Media::Json)
     }
 
-    /// Sirekap's file of a region's children.
+    /// The path of the Sirekap file that lists a region's children.
     pub fn sirekap_regions(contest: ContestId, region: RegionCode) -> Self {
         let below = steps(region).unwrap_or_else(|| region.to_string());
         Self::of(format!("/wilayah/pemilu/{contest}/{below}.json"), Media::Json)
@@ -190,15 +190,15 @@ impl SitePath {
         Self::of(format!("/pemilu/hhcw/{contest}/{below}/{station}.json"), Media::Json)
     }
 
-    /// The path of the Sirekap file that lists a council's vote totals by constituency. If `code` is given, the path of
-    /// that one constituency's file.
+    /// The path of the Sirekap file that lists a council's vote totals by constituency. If `code` is given, returns the
+    /// path for that constituency alone.
     pub fn sirekap_council(election: &str, council: RegionCode, code: Option<&str>) -> Self {
         let steps: Vec<String> = steps(council).into_iter().chain(code.map(str::to_owned)).collect();
         let below = if steps.is_empty() { council.to_string() } else { steps.join("/") };
         Self::of(format!("/pemilu/hhcd/{election}/{below}.json"), Media::Json)
     }
 
-    /// Sirekap's file of the candidates of a constituency. `list` is `partai` or `dpd`.
+    /// The path of the Sirekap file that lists a constituency's candidates. `list` is `partai` or `dpd`.
     pub fn sirekap_candidates(list: &str, code: &str) -> Self {
         Self::of(format!("/pemilu/caleg/{list}/{code}.json"), Media::Json)
     }

@@ -19,8 +19,9 @@ use super::files::{Attachment, Outcome, fetch_region, outdated};
 use super::source::Source;
 use super::walk::Plan;
 
-/// Interval for retrying failed files, and for refreshing downloads while forms arrive. It is long, because some
-/// downloads make a node read the whole country. If a round changes no page, outdated downloads are refreshed at once.
+/// Failed fetches are retried at this interval. While forms keep arriving, downloads are refreshed at this interval
+/// too. It is long, because a node reads the whole country's data to generate some downloads. If a round changes no
+/// page, outdated downloads are refreshed at once.
 const PAUSE: Duration = Duration::from_mins(10);
 
 /// The attachments and downloads that remain to be fetched.
@@ -99,7 +100,8 @@ impl Backlog {
         Ok(())
     }
 
-    /// Fetches the missing or outdated downloads of the regions from the nation down to `lowest`.
+    /// Fetches the downloads that are missing or outdated. Covers every region from the national level down to level
+    /// `lowest`.
     async fn fetch_downloads(
         &mut self,
         source: &Source,

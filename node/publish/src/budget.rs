@@ -10,21 +10,23 @@ pub(super) const FAILURE_BUDGET: Duration = Duration::from_mins(5);
 
 /// A round's time budget for attachments and downloads. The round's pages are published only after these fetches.
 pub(super) struct FetchBudget {
-    /// No fetch starts after this.
+    /// The deadline after which no new fetch starts.
     ends: Option<Instant>,
     failure_budget: Cell<Duration>,
 }
 
 impl FetchBudget {
-    /// `limit` is how long from now new fetches may start. Pass `None` if no later round would fetch the remaining
-    /// files.
+    /// New fetches may start until `limit` has elapsed. Pass `None`, for no deadline, if there is no later round to
+    /// fetch the remaining files.
     pub(super) fn new(limit: Option<Duration>) -> Self {
         let ends = limit.map(|limit| Instant::now() + limit);
-        // Leave time for two attempts. If the first times out, the node keeps generating the file for the second.
+        // Leave time for two attempts. If the first attempt times out, the node keeps generating the file, so the
+        // second attempt can get it.
         Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
     }
 
-    /// The timeout for the next file, or `None` if no further fetch may start. A timeout of 0 tries each node once.
+    /// The timeout for the next file, or `None` if no further fetch may start. With a timeout of 0, the fetch still
+    /// tries each node once.
     pub(super) fn next(&self, limit: Duration) -> Option<Duration> {
         let over = self.ends.is_some_and(|ends| ends <= Instant::now());
         (!over).then(|| limit.min(self.failure_budget.get()))

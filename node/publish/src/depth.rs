@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use tally::region::Level;
 
-/// The lowest pages that are published.
+/// The lowest level of the region tree whose pages are published.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Depth {
@@ -25,7 +25,7 @@ impl Depth {
     const ALL: [Self; 6] =
         [Self::Nation, Self::Province, Self::Regency, Self::District, Self::Village, Self::Station];
 
-    /// The name in the command line and in manifests.
+    /// The name of this depth, as written on the command line and in manifests.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Station => "station",

@@ -1,7 +1,8 @@
-//! The directory of versions: the current one, some older ones, and at most one under construction.
+//! The directory that holds the site's versions: the current one, some older ones, and at most one under construction.
 //!
-//! Invariant: the link `current` is replaced atomically, and only by a flushed version. The next holder of the lock
-//! removes versions that are incomplete or never became current. Only files that the publisher created are removed.
+//! Invariant: the link `current` is replaced atomically, and only after the new version is flushed to disk. The next
+//! process to lock the directory removes versions that are incomplete or never became current. Only files that the
+//! publisher created are removed.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;

@@ -1,7 +1,7 @@
-//! The version under construction. New files are written at once; unchanged ones are hard-linked at the end.
+//! The site version under construction. New files are written at once; unchanged ones are hard-linked at the end.
 //!
-//! Invariant: files of earlier versions are never modified. A changed file is a new file, and a file is linked only if
-//! its size matches its manifest.
+//! Invariant: files of earlier versions are never modified. Changed content is written to a new file. An old file is
+//! linked only if its size matches its manifest entry.
 
 use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
@@ -40,7 +40,7 @@ impl Base {
 #[derive(Clone, Debug)]
 pub struct ResponseMetadata {
     pub index: u64,
-    /// Whether the node had been without leader contact for a long time.
+    /// Whether the responding node had no recent contact with the leader, so its data may be stale.
     pub late: bool,
     pub etag: Option<String>,
 }
@@ -63,7 +63,7 @@ pub struct Draft<'d> {
 }
 
 impl<'d> Draft<'d> {
-    /// A draft that starts with all entries of the base if `all` is set, otherwise empty.
+    /// Creates a draft. If `all` is set, it starts with all entries of `base`. Otherwise it starts empty.
     pub fn new(directory: &'d Directory, base: Option<&'d Base>, all: bool) -> Result<Self, Failure> {
         directory.discard()?;
         let entries = base.filter(|_| all).map(|base| base.manifest.entries.clone()).unwrap_or_default();
@@ -119,8 +119,8 @@ impl<'d> Draft<'d> {
         self.entries.insert(path.clone(), entry);
     }
 
-    /// Whether the local file and its compressed variants match `entry`. The variants are compared too, because
-    /// releases may compress differently.
+    /// Whether the local file and its compressed variants match `entry`. The variants are compared too, because another
+    /// Rakit release may compress the same file differently.
     fn has(&self, path: &SitePath, entry: &Entry) -> bool {
         let same = |former: &Entry| {
             (former.size, &former.sha256) == (entry.size, &entry.sha256)
@@ -146,7 +146,7 @@ impl<'d> Draft<'d> {
         Ok(())
     }
 
-    /// Creates the draft's folder. Downloads wait there for [`Self::adopt`].
+    /// Creates the draft's folder. Downloaded files are staged there until [`Self::adopt`] adds them to the draft.
     pub(super) fn folder(&self) -> Result<PathBuf, Failure> {
         let partial = self.directory.partial();
         fs::create_dir_all(&partial).map_err(|error| disk_failure(&partial, &error))?;
@@ -193,14 +193,15 @@ impl<'d> Draft<'d> {
         self.entries.remove(path);
     }
 
-    /// Removes the files of the transparency log from the draft. Returns the paths of the log's files in the base.
+    /// Removes the transparency log's files from the draft. Returns the paths of the log's files in the previous
+    /// version.
     pub(super) fn release_log(&mut self) -> Vec<SitePath> {
         self.entries.retain(|path, _| !path.is_of_log());
         let paths = self.base.into_iter().flat_map(|base| base.manifest.entries.keys());
         paths.filter(|path| path.is_of_log()).cloned().collect()
     }
 
-    /// Records `shown`, the version of the region's results that the file at `path` contains.
+    /// Records that the file at `path` contains version `shown` of its region's results.
     pub fn mark(&mut self, path: &SitePath, shown: Option<ResultsVersion>) {
         if let Some(entry) = self.entries.get_mut(path) {
             entry.results = shown;
@@ -243,7 +244,7 @@ impl<'d> Draft<'d> {
         Ok((number, Base { folder: self.directory.version(number), manifest }))
     }
 
-    /// The entries of a draft that is not published as a version.
+    /// Returns the draft's file entries without publishing it as a version.
     pub fn into_entries(self) -> Entries {
         self.entries
     }

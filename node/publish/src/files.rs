@@ -1,7 +1,7 @@
 //! Fetches downloads and attachments. They are streamed to disk because they may be larger than memory.
 //!
-//! Invariant: a download is marked with a version of its region's results only if it shows exactly that version. If
-//! forms arrived during the fetch, it stays unmarked and is fetched again at the next refresh.
+//! Invariant: a download is tagged with a `ResultsVersion` only if it shows exactly that version of its region's
+//! results. If forms arrive during the fetch, the download gets no version and is fetched again at the next refresh.
 
 use std::collections::BTreeSet;
 use std::io::{self, Read as _, Seek as _};
@@ -34,7 +34,7 @@ const PIECE_BYTES: usize = 256 * 1024;
 
 /// The outcome of fetching a file. `previous` is the path of its previous version.
 pub(super) enum Outcome {
-    /// A node returned the file, or confirmed the local copy.
+    /// A node returned the file, or confirmed that the local copy is current.
     File {
         path: SitePath,
         metadata: ResponseMetadata,
@@ -86,14 +86,15 @@ pub(super) struct Region {
     files: Vec<Page>,
     results: Page,
     shown: ResultsVersion,
-    /// Log index at which its pages were last checked.
+    /// Log index at which the region's pages were last checked.
     seen: u64,
 }
 
-/// The regions down to level `lowest` that have outdated downloads, oldest first. This order starves no region when
-/// forms arrive faster than files are generated.
+/// Lists the regions down to level `lowest` that have outdated downloads. The region with the oldest download comes
+/// first, so no region starves when forms arrive faster than files are generated.
 ///
-/// Files in `excluded` are skipped even if they are outdated. Files in `due` are always included, even if excluded.
+/// Files in `excluded` are skipped even if they are outdated. Files in `due` are always included, even if they are also
+/// in `excluded`.
 pub(super) fn outdated(
     draft: &Draft<'_>,
     lowest: Level,
@@ -127,7 +128,8 @@ pub(super) fn outdated(
     regions.into_iter().map(|(_, region)| region).collect()
 }
 
-/// Fetches a region's downloads. Also returns the version of the results that they show, if that is certain.
+/// Fetches a region's downloads. Also returns which version of the region's results they show, or `None` if the version
+/// is uncertain.
 pub(super) async fn fetch_region(
     source: &Source,
     region: Region,
@@ -146,7 +148,7 @@ pub(super) async fn fetch_region(
             budget.spend(began.elapsed());
             Outcome::Failed { address: path.to_string(), previous: Some(path), why }
         };
-        // Require a node that has applied the log index of the region's pages, because names and stations can change
+        // The node must have applied `seen`, the log index of the region's pages, because names and stations can change
         // without a new form.
         outcomes.push(match source.fetch(path.as_str(), tag.as_deref(), seen, folder, limit).await? {
             FileResponse::File { media_type, download: Some(_), .. }
@@ -204,8 +206,8 @@ impl Attachment {
         Self { sha256, floor, known }
     }
 
-    /// Fetches the attachment from a node that has applied the referencing form. Returns the attachment's hash, the log
-    /// index of that reference, and the outcome.
+    /// Fetches the attachment from a node that has applied the form that references it. Returns the attachment's hash,
+    /// the log index of that reference, and the outcome.
     pub(super) async fn fetch(
         self,
         source: &Source,

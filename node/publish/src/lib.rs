@@ -50,7 +50,7 @@ pub type PageLink = (String, String);
 pub struct SiteFiles {
     /// Paths of the style sheets, scripts and icons.
     pub asset_paths: fn() -> Vec<&'static str>,
-    /// Path and body of the static substitutes for pages that need a running node.
+    /// Returns static placeholders for the pages that need a running node. Each placeholder is a path and a body.
     pub stand_ins: fn(&[PageLink]) -> Vec<(&'static str, Bytes)>,
     /// The page for status 404.
     pub not_found: fn() -> Bytes,

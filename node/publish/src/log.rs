@@ -1,7 +1,7 @@
-//! Copies the files of the transparency log into a version.
+//! Copies the files of the transparency log into a version of the published site.
 //!
-//! Invariant: a version has every tile of its checkpoints, and its checkpoint is never older than the previous
-//! version's. A full tile is downloaded only once, unless the log's origin changes.
+//! Invariant: a version contains every tile that its checkpoints need. Its checkpoint is never older than the previous
+//! version's checkpoint. A full tile is downloaded only once, unless the log's origin changes.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -32,7 +32,7 @@ pub(super) struct LogCopy<'r> {
     pub(super) site: &'r Site,
     /// Whether no further round follows.
     pub(super) is_last: bool,
-    /// Whether the previous version is of the same epoch.
+    /// Whether the previously published version comes from the cluster's current epoch.
     pub(super) is_same_epoch: bool,
 }
 
@@ -43,7 +43,7 @@ fn put(draft: &mut Draft<'_>, path: &str, bytes: Bytes, index: u64) -> Result<()
     draft.put(&path, &content, &ResponseMetadata { index, late: false, etag: None })
 }
 
-/// Keeps a file of the previous version. False if it is missing or damaged.
+/// Carries a file over from the previous version into the draft. Returns false if the file is missing or damaged.
 fn hold(draft: &mut Draft<'_>, path: &str) -> bool {
     SitePath::parse(path).is_some_and(|path| {
         draft.hold(&path);
@@ -67,7 +67,8 @@ fn published(draft: &Draft<'_>, path: &str) -> Option<SignedCheckpoint> {
 }
 
 impl LogCopy<'_> {
-    /// Brings the log's files up to date. Call it after the pages, so that the checkpoint covers them.
+    /// Brings the log's files up to date. Call it after the pages are fetched, so that the checkpoint covers the data
+    /// on those pages.
     pub(super) async fn write(&self, draft: &mut Draft<'_>) -> Result<(), Failure> {
         let index = draft.entries().values().filter_map(|entry| Some(entry.results?.changed)).max();
         let view = self.covering(index.unwrap_or(0)).await?;
@@ -127,8 +128,8 @@ impl LogCopy<'_> {
         }
     }
 
-    /// Downloads the tiles that the previous version lacks. For each contest in those tiles, returns the path of its
-    /// list of ballot options.
+    /// Downloads the tiles that the previous version lacks. Returns one path for each contest that appears in those
+    /// tiles: the path of the contest's option list.
     async fn tiles(
         &self,
         draft: &mut Draft<'_>,

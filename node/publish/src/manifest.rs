@@ -1,4 +1,5 @@
-//! A version's manifest: every file with its size and hash, and the state of the count that it shows.
+//! The manifest of a published version. It lists every file with its size and hash, and records which state of the vote
+//! count the version shows.
 //!
 //! Invariant: a decoded manifest holds only valid [`SitePath`]s, so no entry escapes its directory. An unknown format
 //! is rejected.
@@ -23,8 +24,8 @@ pub struct State {
     pub index: u64,
     /// Log time of the newest form, RFC 3339; null before the first form.
     pub at: Option<String>,
-    /// Whether all pages of each contest have the same log index, so that they are consistent with each other. Even if
-    /// false, the sums within each page are correct.
+    /// Whether, within each contest, all pages are valid at the same log index and so agree with each other. Even if
+    /// this is false, the sums within each page are correct.
     pub whole: bool,
     pub depth: Depth,
     pub sirekap: bool,
@@ -35,11 +36,11 @@ pub struct State {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContestState {
     pub contest: String,
-    /// The log index at which its pages are valid.
+    /// The log index at which the contest's pages are valid.
     pub index: u64,
-    /// Log time of its newest form, RFC 3339; null before the first.
+    /// Log time of the contest's newest form, RFC 3339; null if it has no form yet.
     pub at: Option<String>,
-    /// How many changes its forms have had.
+    /// Number of changes made to the contest's forms.
     pub version: u64,
     /// Whether all the contest's pages are valid at `index`.
     pub whole: bool,
@@ -56,7 +57,7 @@ pub struct FileDigest {
 /// The version of a region's results that a file shows.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ResultsVersion {
-    /// Count of changes.
+    /// Number of times the region's results have changed.
     pub version: u64,
     /// Log index of the last change.
     pub changed: u64,
@@ -72,10 +73,12 @@ pub struct Entry {
     pub etag: Option<String>,
     /// Log index at which the file was last confirmed to be current.
     pub index: u64,
-    /// Whether the serving node had been without leader contact for a long time. The page then shows a notice.
+    /// Whether the node that served the page had no recent contact with the leader. The page then shows a staleness
+    /// notice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub late: bool,
-    /// Set for a region's results, and for its downloads if no form arrived during their fetch.
+    /// The version of the region's results that this file shows. Always set for a results page. Set for a download only
+    /// if no form arrived while it was being fetched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub results: Option<ResultsVersion>,
     /// The `.gz` variant.
@@ -94,7 +97,7 @@ impl Entry {
         }
     }
 
-    /// The bytes of the file, and of each compressed variant.
+    /// The sizes in bytes of the file and its compressed variants.
     pub(super) fn sizes(&self) -> impl Iterator<Item = u64> {
         self.gzip.iter().chain(&self.brotli).map(|variant| variant.size).chain([self.size])
     }

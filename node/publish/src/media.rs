@@ -13,7 +13,7 @@ pub enum Media {
     Jpeg,
     Png,
     Webp,
-    /// A scan, or results to print.
+    /// A scanned document, or a printable results file.
     Pdf,
     /// Results as CSV, one row per station.
     Csv,

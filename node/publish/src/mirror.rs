@@ -35,7 +35,8 @@ fn is_attachment(path: &SitePath) -> bool {
     path.as_str().starts_with("/api/v1/attachments/")
 }
 
-/// The object key of a path. An attachment's key has no extension, because a CDN could not derive one from the URL.
+/// The object key for a URL path. An attachment's key has no file extension, because its URL has none and a CDN could
+/// not add it.
 fn key(path: &SitePath) -> String {
     if is_attachment(path) { path.as_str().trim_start_matches('/').to_owned() } else { path.file() }
 }

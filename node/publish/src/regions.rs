@@ -1,11 +1,12 @@
-//! One walk down a contest's regions, which refetches every page that may have changed.
+//! Walks down a contest's region tree once, and refetches every page that may have changed.
 //!
-//! Invariant: a region is skipped only if its row on the parent's page shows no change since the last fetch, and all
-//! related pages were consistent then. Inconsistent regions are recorded and fetched again in the next walk.
+//! Invariant: a region is skipped only if its row on the parent's page is unchanged since the last fetch, and all
+//! related pages were consistent at that fetch. Inconsistent regions are recorded and fetched again in the next walk.
 //!
-//! Consistency is checked without requesting a specific index. Results carry the index `c` of their last change, and
-//! every response carries its index `i`, so the results are valid from `c` to `i`. An HTML page fetched at `h` matches
-//! results fetched later if `c <= h <= i`. A row matches the child's results if their change counts are equal.
+//! Consistency is checked without requesting a specific log index. A response with results carries two indexes: `c`, at
+//! which the results last changed, and `i`, at which the node served them. The results are therefore valid from `c` to
+//! `i`. An HTML page fetched earlier, at index `h`, matches them if `c <= h <= i`. A child region's row matches that
+//! region's own results if both have the same change count.
 
 use api_contract::dto::results::{ResultChild, ResultRegionLine, ResultsPage};
 use futures_util::stream::{self, StreamExt as _};
@@ -23,7 +24,7 @@ use super::walk::{Page, Requests, Responses, SiteContest, Walk, contract_violati
 #[derive(Clone, Copy)]
 struct RegionVisit {
     region: RegionCode,
-    /// The region's change count, from its row on the parent's page.
+    /// How often the region's results have changed, according to its row on the parent's page.
     version: Option<u64>,
 }
 
@@ -93,8 +94,8 @@ impl Walk<'_, '_> {
     ) -> Result<Option<ResultsPage>, Failure> {
         let region = visit.region;
         let Some(responses) = responses else {
-            // The national page may be missing, if the contest has no known region. Any other missing page means that
-            // the register changed, so the next walk must retry.
+            // The national page may be missing if the contest has no known region. Any other missing page means that
+            // the list of regions has changed, so the next walk must retry.
             if region != RegionCode::NATION {
                 self.unsettled.insert((contest, region));
             }

@@ -34,7 +34,7 @@ const WALKS_MAX: usize = 6;
 const WALK_PAUSE: Duration = Duration::from_millis(250);
 /// Pages that every site has.
 const FIXED: [&str; 4] = ["/tentang", "/periksa", "/docs", "/openapi.json"];
-/// Sirekap's lists that belong to no region.
+/// Paths of the Sirekap lists that are not specific to a region.
 const SIREKAP_LISTS: [&str; 2] = ["/pemilu/partai.json", "/wilayah/pemilu/pdpr/dapil_dpr.json"];
 /// The page that file servers show for a 404.
 const MISSING_PAGE: &str = "/404.html";
@@ -130,8 +130,8 @@ impl Publication {
         done
     }
 
-    /// Runs one round. If the list of contests changes meanwhile, the pages would contradict the list. With
-    /// `may_repeat`, the round then restarts once.
+    /// Runs one round. If the list of contests changes during the round, the pages would contradict that list. In that
+    /// case the round restarts once, provided that `may_repeat` is set.
     async fn attempt(&mut self, may_repeat: bool) -> Result<Report, Failure> {
         let now = Instant::now();
         let begin = self.begin().await?;
@@ -205,7 +205,8 @@ impl Publication {
                 "{root}: holds cluster {ours}, not {theirs}; choose another directory"
             )));
         }
-        // Indexes of another epoch are not comparable, and may be higher than the current ones.
+        // Ignore the published state if it is from another epoch. Its log indexes are not comparable with the current
+        // ones, and may be higher.
         let shown = shown.filter(|shown| shown.epoch == status.epoch);
         let floor = shown.into_iter().flat_map(|shown| &shown.contests).map(|contest| contest.index).max();
         let floor = floor.max(status.master_data_index).unwrap_or(0);
@@ -219,8 +220,9 @@ impl Publication {
         Ok(RoundInputs { status, contests, releases, floor })
     }
 
-    /// Whether to request every page. True in the first round, periodically, and after a change that the regions'
-    /// change counts do not reflect (names, templates, the staleness notice).
+    /// Whether this round must request every page. True in the first round, and periodically after that. Also true
+    /// after a change to names, templates or the staleness notice, because the regions' change counts do not reflect
+    /// such changes.
     fn checks_everything(&self, begin: &RoundInputs) -> bool {
         let Some((base, full_check_at)) = self.base.as_ref().zip(self.memory.full_check_at) else {
             return true;
@@ -257,7 +259,8 @@ impl Publication {
         Ok(())
     }
 
-    /// Builds the draft's state for the manifest: log index, time and consistency, both overall and for each contest.
+    /// Builds the manifest's `State` from the draft: the log index, the time, and whether the pages are consistent.
+    /// Each is given overall and per contest.
     fn state(&self, draft: &Draft<'_>, begin: &RoundInputs, unsettled: &InconsistentRegions) -> State {
         let mut newest = (0, None);
         let mut contests = Vec::new();

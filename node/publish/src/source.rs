@@ -1,7 +1,7 @@
 //! Fetches pages from the nodes.
 //!
-//! Invariant: a response from any node has at least the requested index, stays within the size limit, and has the
-//! expected media type.
+//! Invariant: whichever node responds, the response's log index is at least the requested one. The response also stays
+//! within the size limit and has the expected media type.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -24,12 +24,13 @@ use tally::units;
 use super::draft::ResponseMetadata;
 use super::media::Media;
 
-/// Maximum size of a page. It must fit the contest list of a general election, which is 50 MB.
+/// Maximum size of a page. It must be large enough for the contest list of a general election, which is 50 MB.
 const PAGE_BYTES_MAX: usize = 128 * 1024 * 1024;
 /// Timeout of one attempt. A node renders an uncached page on request.
 const ATTEMPT_MS: u64 = 7_000;
-/// Retry limit and pause for a response that is older than the published version. A node's pages lag behind its log by
-/// at most two refreshes of 250 ms. If a node stays behind, another is tried.
+/// If a response is older than the published version, the request is sent again after a pause, up to this many
+/// attempts. A node's pages lag behind its log by at most two refresh intervals of 250 ms. If a node stays behind,
+/// another node is tried.
 const BEHIND_RETRIES_MAX: u32 = 40;
 const BEHIND_PAUSE: Duration = Duration::from_millis(250);
 
@@ -54,11 +55,11 @@ pub(super) enum FileResponse {
     Failed(String),
 }
 
-/// A client of the public listeners that pages are fetched from.
+/// A client that fetches pages from the nodes' public listeners.
 pub struct Source {
     client: Client<HttpTransport>,
     downloads: Downloads,
-    /// The same listeners, for the files of the transparency log.
+    /// A client that fetches the transparency log's files from the nodes' public listeners.
     pub(super) log: Site,
     nodes: usize,
     turn: AtomicUsize,
@@ -151,7 +152,8 @@ impl Source {
     }
 }
 
-/// A response's log index, and whether the node had been without leader contact for a long time.
+/// Reads two values from the response headers: the log index, and whether the node had no recent contact with the
+/// leader.
 fn read_position(address: &str, headers: &HeaderMap) -> Result<(u64, bool), Failure> {
     let number = |name: &str| header(headers, name).and_then(|text| text.parse::<i64>().ok());
     let index = number("rakit-index").and_then(|index| u64::try_from(index).ok());

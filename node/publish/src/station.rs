@@ -1,6 +1,7 @@
-//! Fetches the station and form pages of a visited village.
+//! Fetches the station pages and form pages for a village that the walk visits.
 //!
-//! Invariant: a form matches its row in the village's results, or the village is fetched again.
+//! Invariant: each fetched form must match its row in the village's results. If it does not, the village is fetched
+//! again.
 
 use api_contract::dto::stations::TallyPage;
 use futures_util::stream::{self, StreamExt as _};
@@ -63,8 +64,8 @@ impl Walk<'_, '_> {
         Requests { register, shown, numbers: self.page(SitePath::form(station, contest)) }
     }
 
-    /// Whether this is the station's first contest, the one that its page shows. Contests are walked in order, so the
-    /// draft already has the station's forms of earlier contests.
+    /// Whether `contest` is the station's first contest, which is the one shown on the station's page. Contests are
+    /// walked in order, so any form that the station has for an earlier contest is already in the draft.
     fn is_first_at(&self, station: StationCode, contest: ContestId) -> bool {
         let before = self.contests.iter().map(|held| held.contest).take_while(|other| *other != contest);
         let has = |other: ContestId| self.draft.entries().contains_key(&SitePath::form(station, other));

@@ -31,7 +31,8 @@ const fn counts(progress: &Progress) -> [u64; 5] {
 }
 
 impl Sums {
-    /// Adds a row's `totals`. They must list the same ballot options as `own`, the page's totals.
+    /// Adds a row's `totals` to the running sums. The row must list the same ballot options as `own`, the totals of the
+    /// whole page.
     fn add_totals(&mut self, totals: &Totals, own: &Totals) -> Result<(), &'static str> {
         if !options(totals).eq(options(own)) {
             return Err("votes");

@@ -27,7 +27,7 @@ pub struct Plan {
     pub keep: usize,
     /// Concurrent page requests.
     pub in_flight: usize,
-    /// Interval after which every page is requested again, regardless of change counts.
+    /// Every page is requested again at this interval, even if its region reports no change.
     pub recheck: Duration,
     /// How long a round may delay publishing its pages in order to fetch attachments and downloads; `None` if no other
     /// round follows.
@@ -39,7 +39,8 @@ pub(super) struct SiteContest {
     pub(super) contest: ContestId,
     /// The smallest region that contains the contest.
     pub(super) region: RegionCode,
-    /// Whether this is an election. An election has only sums; the forms belong to its contests.
+    /// Whether this entry is a whole election rather than one contest. An election has only sums; the forms belong to
+    /// its contests.
     pub(super) election: bool,
     /// The kind of this election, or of the election that this contest belongs to.
     pub(super) kind: Option<&'static Kind>,
@@ -61,8 +62,8 @@ impl SiteContest {
             .map(|code| SitePath::sirekap_candidates(list, code))
     }
 
-    /// The path of the Sirekap file that lists vote totals by constituency. `None` unless `region` is at the level that
-    /// elects a council. The file changes whenever the totals of `region` change.
+    /// The path of the Sirekap file that lists vote totals by constituency. The file changes whenever the totals of
+    /// `region` change. Returns `None` unless this kind of election elects a council at the level of `region`.
     pub(super) fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
         let kind = self.kind.filter(|kind| kind.council == Some(region.level()))?;
         let code = if self.election { None } else { Some(self.code()?) };
@@ -119,7 +120,7 @@ impl FetchedPage {
 
 /// The pages to request for one region or form.
 pub(super) struct Requests {
-    /// Pages that need not match the JSON page `numbers`, such as pages of the region and station register.
+    /// Pages that are not checked against the JSON page in `numbers`, such as the pages that list regions and stations.
     pub(super) register: Vec<Page>,
     /// Pages that display the data of the JSON page `numbers`, and must match it.
     pub(super) shown: Vec<Page>,
@@ -193,7 +194,7 @@ impl Walk<'_, '_> {
         Page::new(self.draft, path)
     }
 
-    /// A request for a page that does not depend on forms; `None` if the draft already has it.
+    /// Builds a request for a page that does not depend on forms; `None` if the draft already has the page.
     pub(super) fn register_page(&self, path: SitePath) -> Option<Page> {
         (!self.draft.entries().contains_key(&path)).then(|| self.page(path))
     }

@@ -40,10 +40,11 @@ pub struct Blueprint {
     pub hosts: Vec<String>,
     /// First port. On one machine, node `i` uses four ports, starting at `base_port + 10 i`.
     pub base_port: u16,
-    /// Template for each node's settings. Node names, addresses and the paths of files from the certificate authority
-    /// are not copied. `None` selects the defaults.
+    /// Template for each node's settings; `None` selects the defaults. Three things are not copied from it: node names,
+    /// addresses, and the paths of the files that the certificate authority issues.
     pub model: Option<Settings>,
-    /// Whether nodes are named by their position from 0, as in releases before 0.3.0, instead of by their id.
+    /// If set, node names are numbered by position, starting at 0, as in releases before 0.3.0. Otherwise a node is
+    /// named after its id.
     pub names_from_zero: bool,
 }
 

@@ -1,9 +1,10 @@
-//! Finds the cluster when no flag names one.
+//! Finds the cluster to connect to when no command-line flag specifies one.
 //!
-//! A context is a cluster's addresses and credentials, in a `context.json` or in a demo's `cluster.json`. The search
-//! order is `RAKIT_CLUSTER`, the user's default context, the node on this machine, and the demo.
+//! A context holds a cluster's addresses and credentials. It is stored in a `context.json`, or in a demo's
+//! `cluster.json`. The search order is `RAKIT_CLUSTER`, the user's default context, the node on this machine, and the
+//! demo.
 //!
-//! Invariant: a command that discovers its cluster prints the source on standard error.
+//! Invariant: a command that finds its cluster this way prints on standard error where it found the context.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -23,13 +24,14 @@ const FORMAT: u32 = 1;
 const VARIABLE: &str = "RAKIT_CLUSTER";
 /// Where the package and the container image keep a node's settings.
 const NODE_SETTINGS: [&str; 2] = ["/etc/rakit/rakit.toml", "/var/lib/rakit/rakit.toml"];
-/// URL of the ops listener of a node that runs from the package's systemd units.
+/// URL of a node's ops listener when the package's systemd units run the node.
 const PACKAGED_OPS: &str = "http://127.0.0.1:8083";
 
 /// A cluster's addresses and the credentials for it.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Context {
-    /// Format version; `None` in a demo's `cluster.json`. If it is set, paths are relative to the context file.
+    /// Format version; `None` in a demo's `cluster.json`. If a version is set, the paths in this context are relative
+    /// to the context file.
     #[serde(default)]
     pub format: Option<u32>,
     /// Certificate of the authority.
@@ -132,7 +134,8 @@ impl Context {
         NODE_SETTINGS.into_iter().map(PathBuf::from).find_map(|path| {
             let context = match std::fs::File::open(&path) {
                 Ok(_) => settings::load(&path, &[]).map(|settings| Self::of_node(&settings)),
-                // Only root and the node's account can read the settings. Other users get the default ops URL.
+                // Only root and the node's system user can read the settings file. For other users, fall back to the
+                // default ops URL.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => {
                     let node = ContextNode { ops: PACKAGED_OPS.to_owned(), ..ContextNode::default() };
                     Ok(Self { nodes: vec![node], ..Self::default() })
@@ -177,7 +180,7 @@ pub fn make_default(context: &Path) -> bool {
     cleared.and_then(|()| std::os::unix::fs::symlink(target, link)).is_ok()
 }
 
-/// Where the demo lives when no directory is named: `$XDG_DATA_HOME/rakit/demo`, else below the home directory.
+/// The demo's default directory: `$XDG_DATA_HOME/rakit/demo`, or else `~/.local/share/rakit/demo`.
 pub fn demo_directory() -> Result<PathBuf, Failure> {
     let data = variable("XDG_DATA_HOME")
         .filter(|path| path.is_absolute())

@@ -15,21 +15,22 @@ use crate::{stderr, text};
 /// The epoch of a cluster that has never been restored.
 const FIRST_EPOCH: u64 = 1;
 
-/// Creates the data of a node of a new cluster. Returns its random incarnation.
+/// Initialises the data directory for a node in a new cluster. Returns the node's random incarnation identifier.
 pub fn create(directory: &Path, name: NodeName) -> Result<[u8; 16], Failure> {
     let Identity { incarnation, .. } = identity(name, FIRST_EPOCH)?;
     create_incarnation(directory, name, FIRST_EPOCH, incarnation)?;
     Ok(incarnation)
 }
 
-/// The identity for new node data, with a random incarnation.
+/// Builds the `Identity` for a new data directory, with a random incarnation identifier.
 pub fn identity(name: NodeName, epoch: u64) -> Result<Identity, Failure> {
     let mut incarnation = [0; 16];
     getrandom::fill(&mut incarnation).map_err(|error| Failure::failed(error.to_string()))?;
     Ok(Identity { cluster: name.cluster, epoch, node: name.node.0, incarnation, edge: name.edge })
 }
 
-/// Creates the data of a new node with a given incarnation, such as the one that a joining node sent to the cluster.
+/// Initialises a new node's data directory with the given incarnation identifier. For example, a joining node passes
+/// the identifier that it sent to the cluster.
 pub fn create_incarnation(
     directory: &Path,
     name: NodeName,
@@ -52,7 +53,7 @@ pub fn present(directory: &Path) -> Result<(), Obstacle> {
     Ok(())
 }
 
-/// Opens the data of the node that the certificate names.
+/// Opens the node's data. The data must belong to `name`, the node named in the certificate.
 pub fn open(directory: &Path, name: NodeName) -> Result<(Log<RocksEngine>, Machine<RocksEngine>), Obstacle> {
     let expected = ExpectedIdentity { cluster: name.cluster, node: name.node.0 };
     let options = Options { fatal: Arc::new(exit_after_disk_failure), ..Options::default() };
@@ -62,7 +63,8 @@ pub fn open(directory: &Path, name: NodeName) -> Result<(Log<RocksEngine>, Machi
     })
 }
 
-/// Ends the process. A failed flush may have dropped its dirty pages, so the next flush could falsely succeed.
+/// Ends the process after a disk failure. The kernel may drop the dirty pages of a failed flush, so the next flush
+/// could falsely report success.
 fn exit_after_disk_failure(what: &str) {
     tracing::error!(what, "the disk failed; this process ends now so that no lost write is acknowledged");
     stderr::drain();

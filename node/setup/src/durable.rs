@@ -40,7 +40,7 @@ pub fn write(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
     let temporary = directory.join(temporary);
     let written = write_and_rename(&temporary, path, bytes, access);
     if written.is_err() {
-        // Best effort: the error that matters is the first one.
+        // Ignore a failed cleanup: the caller needs the write error instead.
         drop(fs::remove_file(&temporary));
     }
     written?;
@@ -92,7 +92,7 @@ pub fn link(from: &Path, to: &Path) -> io::Result<()> {
     }
 }
 
-/// Makes names created, renamed or removed in a directory survive a power cut.
+/// Flushes a directory, so that file creations, renames and removals in it survive a power cut.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }

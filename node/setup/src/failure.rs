@@ -88,7 +88,7 @@ impl std::error::Error for Failure {}
 /// Why a startup step failed.
 #[derive(Debug)]
 pub enum Obstacle {
-    /// An operator must repair it.
+    /// A failure that does not clear until an operator fixes the cause.
     Final(Failure),
     /// A failure that may clear soon, such as a port in use or a missing file. If it outlasts a short wait, the
     /// configuration is wrong.

@@ -11,7 +11,7 @@ use rustix::fs::{FlockOperation, flock};
 use crate::failure::Failure;
 use crate::text;
 
-/// Probes a directory, or the nearest one above it that exists.
+/// Tests the file system of `directory`. If the directory does not exist, tests its nearest existing ancestor instead.
 pub fn check(directory: &Path) -> Result<(), Failure> {
     let existing = directory.ancestors().find(|path| path.is_dir()).unwrap_or(Path::new("."));
     let Ok(probe) = tempfile::Builder::new().prefix(".probe-").tempfile_in(existing) else { return Ok(()) };

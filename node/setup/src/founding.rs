@@ -1,8 +1,8 @@
-//! The founding plan of a new cluster. `rakit init` stores it with the node of the lowest id.
+//! The founding plan of a new cluster. `rakit init` stores it on the node that has the lowest id.
 //!
 //! Invariant: executing the plan is idempotent and safe at any time. Completed steps are skipped, and the plan is
-//! removed only when all of it is in the log. Only `rakit init` writes a plan, so a node that lost its data never
-//! founds a second cluster.
+//! removed only when all its steps are in the Raft log. Only `rakit init` writes a plan, so a node that lost its data
+//! never founds a second cluster.
 
 use std::io;
 use std::path::Path;
@@ -21,7 +21,7 @@ const FILE: &str = "founding.json";
 /// with an unknown field. They ignore this file and start the cluster at level 1.
 const LEVEL_FILE: &str = "founding-level.json";
 const LEVEL_FILE_VERSION: u32 = 1;
-/// The level of a plan without a level file.
+/// The feature level to assume if the founding plan has no level file.
 const LEVEL_FIRST: u32 = 1;
 
 /// The plan that the founding node executes on its first start.
@@ -47,7 +47,7 @@ struct LevelFile {
 #[serde(deny_unknown_fields)]
 pub struct FoundingMember {
     pub id: u64,
-    /// Incarnation of its log, 32 hexadecimal digits.
+    /// Incarnation identifier of the member's Raft log, as 32 hexadecimal digits.
     pub incarnation: String,
     /// Where its peers reach it.
     pub peer_address: String,
@@ -78,8 +78,9 @@ impl Founding {
     /// The plan, if this node has one to carry out.
     pub fn load(data: &Path) -> Result<Option<Self>, Failure> {
         let path = data.join(FILE);
-        // Read the level file before the plan. A running founder removes the plan first and the level file second. So
-        // if the plan still exists afterwards, the level file had not been removed when it was read.
+        // Read the level file before the plan, because a running founder removes the plan first and the level file
+        // second. If the plan is still found afterwards, the founder cannot have removed the level file before this
+        // read.
         let level = read_level(&data.join(LEVEL_FILE));
         let Some(plan) = durable::read_json::<Self>(&path)? else { return Ok(None) };
         let readable = plan.members.iter().all(|member| cluster_from_hex(&member.incarnation).is_some());

@@ -1,7 +1,7 @@
 //! The invitation file for a new node: the URL to contact, the authority to trust and the secret to present.
 //!
-//! Invariant: the file lets its holder join as one node, once, until it expires. So it is readable by its owner only
-//! and never holds a key.
+//! Invariant: the file lets its holder add one node to the cluster, once, before the invitation expires. So only its
+//! owner can read it, and it never contains a key.
 
 use std::path::Path;
 
@@ -22,7 +22,7 @@ pub struct InvitationFile {
     pub format: u32,
     /// Identifier of the cluster.
     pub cluster: String,
-    /// Whether it is for an edge (read-only) node.
+    /// Whether the invitation is for an edge (read-only) node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub edge: bool,
     /// Officer URL of the node that accepts the join request.

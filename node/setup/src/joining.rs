@@ -17,7 +17,7 @@ use crate::failure::{Failure, file_error};
 use crate::settings::Settings;
 use crate::text;
 
-/// The format that this release writes and reads.
+/// The version of the join's file format that this release writes and reads.
 pub const FORMAT: u32 = 1;
 const RECEIPT: &str = "joined.json";
 
@@ -31,8 +31,8 @@ pub struct Progress {
     pub keys: NodeKeys,
     /// The request, sent unchanged on each attempt.
     pub request: JoinBody,
-    /// The cluster's answer, saved after any older data is moved away. Once it is set, everything in the data and TLS
-    /// directories was written by this join.
+    /// The cluster's answer to the join request. It is saved only after any older data has been moved away. So once
+    /// this field is set, everything in the data and TLS directories comes from this join.
     pub answer: Option<JoinAnswer>,
 }
 
@@ -108,7 +108,8 @@ pub fn refuse_unfinished(settings: &Settings) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Removes the join's files, so that it cannot be resumed. Call it when the node serves: the invitation is used up.
+/// Removes the join's files, so that the join cannot be resumed. Call this when the node starts serving, because the
+/// invitation is then used up.
 pub fn forget(settings: &Settings) {
     for forgotten in [
         durable::remove(&settings.node.data.join(RECEIPT)).map_err(|error| error.to_string()),

@@ -1,7 +1,9 @@
-//! The files of a voter's key for the transparency log: `log.key`, and its checksum `log.key.sha256`.
+//! Reads and writes a voter's key for the transparency log. The key is in `log.key`, and its checksum is in
+//! `log.key.sha256`.
 //!
-//! Invariant: a new key never has an old key's checksum file. Any 64 hexadecimal digits are a valid key, so only the
-//! checksum detects damage. The checksum has its own file, because releases up to 0.3.0 must still read `log.key`.
+//! Invariant: a new key is never stored with the checksum of an old key. Any 64 hexadecimal digits are a valid key, so
+//! only the checksum detects damage. The checksum has its own file, because releases up to 0.3.0 must still read
+//! `log.key`.
 
 use std::io;
 use std::path::Path;

@@ -63,7 +63,8 @@ pub fn times(settings: &Settings, node: NodeName) -> Findings {
     findings
 }
 
-/// Finds certificates that clients will refuse, because they do not cover a listener's host or lack their chain.
+/// Finds certificates that clients will refuse. The cause is a missing host name, a missing chain, or a server
+/// certificate from a foreign authority.
 pub fn names(settings: &Settings, node: NodeName) -> Findings {
     let (files, listeners, mut findings) = (&settings.tls, &settings.listeners, Findings::default());
     let (path, id) = (&files.server_certificate, node.node.0);
@@ -133,7 +134,7 @@ fn is_this_machine(address: &str) -> bool {
         .is_some_and(|host| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback()))
 }
 
-/// Finds members that other machines cannot reach. `members` has the known peer addresses by node id.
+/// Finds peer addresses that other machines cannot reach. `members` maps each node id to its known peer address.
 pub fn addresses(node: u64, advertised: &str, members: &BTreeMap<u64, String>) -> Findings {
     let mut findings = Findings::default();
     let all_here = members.values().all(|address| is_this_machine(address));

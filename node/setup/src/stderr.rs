@@ -44,7 +44,7 @@ impl Queue {
         self.changed.notify_all();
     }
 
-    /// Waits for lines and writes them. Returns how many were dropped since the start.
+    /// Waits for queued lines and writes them. Returns the total number of lines dropped so far.
     fn write_next(&self, sink: &mut impl Write) -> u64 {
         let lines = {
             let mut state = self.state.lock();
@@ -94,7 +94,7 @@ pub fn dropped() -> u64 {
     QUEUE.get().map_or(0, |queue| queue.state.lock().dropped)
 }
 
-/// Waits a short time for the queued lines. Call it before the process ends.
+/// Waits a short time until the queued lines are written. Call this before the process ends.
 pub fn drain() {
     if let Some(queue) = QUEUE.get() {
         queue.changed.wait_while_for(&mut queue.state.lock(), |state| state.bytes > 0, DRAIN_MAX);

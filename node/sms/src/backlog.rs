@@ -1,4 +1,4 @@
-//! Counts the waiting items for the gateway's report.
+//! Counts the waiting messages and answers for the gateway's status report.
 
 use api_contract::dto::sms::GatewayReport;
 use tally::units;
@@ -24,8 +24,8 @@ impl Backlog {
 }
 
 impl State {
-    /// Builds the gateway's report. The numbers of waiting messages and answers include the files in gammu's inbox and
-    /// outbox.
+    /// Builds the gateway's status report. Files in gammu's inbox count as waiting messages, and files in its outbox
+    /// count as waiting answers.
     pub(super) fn report(&self, inbox: Backlog, outbox: Backlog, now: u64) -> GatewayReport {
         let Totals { received, accepted, rejected, unknown, dropped, answered, .. } = self.totals;
         let (mut waiting, mut unsent) = (inbox, outbox);

@@ -35,18 +35,19 @@ const SUBMISSIONS_IN_FLIGHT_MAX: usize = 64;
 const ANSWERS_IN_FLIGHT_MAX: usize = 8;
 /// Maximum number of outbox files staged per commit. Each holds an open file descriptor.
 const STAGED_MAX: usize = 128;
-/// The capacity of a sender's queue, as a multiple of the messages allowed per sender in ten minutes.
+/// A sender's queue holds this many times the sender's rate limit, which is a number of messages per ten minutes.
 const WAITING_WINDOWS: usize = 10;
 /// The longest wait for an event.
 const TICK: Duration = Duration::from_millis(100);
 /// Interval for updating the report, sending reminders and removing expired entries.
 const UPKEEP_MS: u64 = 3_000;
-/// No reminder about missing parts is sent this soon after a start: the modem or provider may still hold those parts.
+/// For this long after startup, the gateway sends no reminders about missing parts, because the modem or provider may
+/// still hold those parts.
 const REMINDER_DELAY_MS: u64 = 60_000;
 /// How long shutdown waits for requests to the send URL. An unfinished request is repeated after the next start.
 const STOP_MS_MAX: u64 = 5_000;
 
-/// Input from the network's thread.
+/// An event that the network thread sends to the engine.
 pub struct Event(EventKind);
 
 enum EventKind {
@@ -88,8 +89,8 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// Reads the journal. `rate` is the maximum number of one sender's messages submitted to the cluster in ten
-    /// minutes.
+    /// Opens the engine and reads its journal. For each sender, at most `rate` messages are submitted to the cluster in
+    /// ten minutes.
     pub fn open(
         directory: &Path,
         spool: Option<&Path>,
@@ -149,7 +150,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Runs the loop once. Returns whether inbox files or answers for the outbox are left for the next round.
+    /// Runs one iteration of the loop. Returns whether work remains: unread inbox files, or answers to move into the
+    /// outbox.
     fn round(&mut self, wait: Duration) -> Result<bool, Failure> {
         let mut events = Vec::new();
         let received = tokio::time::timeout(wait, self.events.recv_many(&mut events, EVENTS_MAX));
@@ -307,7 +309,7 @@ impl Engine {
         }
     }
 
-    /// Moves the next answers into gammu's outbox, and returns their number.
+    /// Moves the next answers into gammu's outbox, and returns how many it moved.
     fn fill_outbox(&mut self) -> Result<usize, Failure> {
         let Some((_, outbox)) = self.gammu.as_ref().filter(|(_, outbox)| !outbox.is_full()) else {
             return Ok(0);

@@ -31,15 +31,16 @@ use super::{now_ms, unusable, utf16};
 const NAMES_MAX: usize = 200_000;
 /// Limit for the messages in one commit.
 const BATCH_MAX: usize = 256;
-/// The pause between listings. It is longer after a slow listing.
+/// Minimum interval between two listings of the inbox directory. After a slow listing, the interval is longer.
 const LISTING_PAUSE: Duration = Duration::from_millis(200);
 /// How long a file must be unchanged before it is read. An empty file waits longer, because the daemon may have
 /// stalled.
 const SETTLE_MS: u64 = 1_000;
 const EMPTY_SETTLE_MS: u64 = 60_000;
-/// Maximum number of messages checked when finding the message that a part belongs to.
+/// To find the message that a part belongs to, at most this many candidate messages are checked.
 const CANDIDATES_MAX: usize = 64;
-/// Limit for the bytes read from a file. It exceeds the longest text that a node accepts, in UTF-16.
+/// Maximum number of bytes read from one file. The longest text that a node accepts fits within this limit, even in
+/// UTF-16.
 const FILE_BYTES_MAX: u64 = 4_096;
 
 /// The fields of a file's name. The parts of a message share sender and serial, but each has its own time.
@@ -65,8 +66,8 @@ pub(super) struct Inbox {
     unread: VecDeque<Files>,
     listed_at: u64,
     next_listing: Instant,
-    /// Counts the messages of this listing that were unreadable or deferred. `deferred` has the senders whose files are
-    /// still changing.
+    /// `skipped` counts the messages in the current directory listing that were unreadable or deferred. `deferred`
+    /// holds the senders whose files are still changing.
     skipped: Backlog,
     deferred: BTreeSet<Sender>,
     warnings: Warnings,
@@ -84,11 +85,12 @@ impl<'a> FileName<'a> {
     }
 }
 
-/// Groups the files of one sender and serial into messages. `files` must be sorted by part number.
+/// Groups files that have the same sender and serial number into messages. `files` must be sorted by part number.
 ///
-/// The time in a file's name is not enough, because a later part can have an earlier time. But the daemon writes a
-/// message's parts in order and without a pause. So part N is joined to the last part N - 1 that was written before it.
-/// If modification times are equal, the nearest earlier time in the name wins.
+/// The time in a file's name is not enough for this, because a later part can have an earlier time. But the daemon
+/// writes a message's parts in order and without a pause. So part N is joined to the part N - 1 that was written most
+/// recently before it. If several candidates have the same modification time, the times in the names decide: the
+/// nearest earlier one wins.
 fn join_parts<'a>(files: &[FileName<'a>], written_ms: impl Fn(&str) -> u64) -> Vec<Vec<&'a str>> {
     let mut messages: Vec<Vec<&str>> = Vec::new();
     let (mut ends, mut previous) = (BTreeSet::<(u64, i64, usize)>::new(), None);
@@ -217,9 +219,9 @@ impl Inbox {
         fs::metadata(self.path.join(name)).ok().as_ref().map(modified_ms)
     }
 
-    /// Reads a message; `None` while one of its files may still change. A file's age is measured at the time of the
-    /// directory listing. If the file was new then, the daemon may since have written another part, which the listing
-    /// lacks.
+    /// Reads a message, or returns `None` if one of its files may still change. A file's age is measured at the moment
+    /// when the directory was listed. If the file was new at that moment, the daemon may since have written another
+    /// part that is missing from the listing.
     fn read(&self, files: &Files) -> io::Result<Option<Message>> {
         let (mut texts, mut arrived_at) = (Vec::new(), None);
         for name in &files.names {
@@ -234,7 +236,8 @@ impl Inbox {
             texts.push(text);
             arrived_at.get_or_insert(modified);
         }
-        // The identity depends only on the first file, because a crash during removal can leave only that file.
+        // Derive the message's identity from its first file only: a crash while removing the files may leave just that
+        // one.
         let identity = |(name, text): (&String, &String)| Identity::of(&["gammu", name, text]);
         Ok(files.names.first().zip(texts.first()).map(identity).map(|identity| Message {
             identity,

@@ -22,7 +22,8 @@ use super::unusable;
 const HEADER: &[u8] = b"rakit sms journal 1\n";
 /// The file is compacted once it has doubled in size and grown by at least this many bytes.
 const GROWTH_BYTES_MIN: usize = 8 * 1024 * 1024;
-/// Longest interval between compactions. They remove the texts of finished messages, which contain officers' codes.
+/// Longest interval between compactions. A compaction removes the texts of finished messages, and those texts contain
+/// officers' one-time codes.
 const COMPACTION_PERIOD: Duration = Duration::from_hours(1);
 /// Maximum number of records per line in a compacted journal.
 const LINE_RECORDS_MAX: usize = 1_000;

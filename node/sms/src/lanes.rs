@@ -9,7 +9,7 @@ use super::sender::Sender;
 
 /// The period to which a sender's rate limit applies.
 const WINDOW_MS: u64 = 10 * 60 * 1_000;
-/// The pause after a failure. It doubles with each further one.
+/// The pause after the first failure. It doubles with each further failure.
 const BACKOFF_FIRST_MS: u64 = 250;
 const BACKOFF_MS_MAX: u64 = 5_000;
 /// The longest `Retry-After` that is obeyed.
@@ -38,7 +38,7 @@ struct Lane {
 /// A queue for each sender.
 pub(super) struct Lanes {
     queues: BTreeMap<Sender, Lane>,
-    /// The next item of each sender that has nothing in flight, ordered by earliest send time.
+    /// The next item of each idle sender (one with nothing in flight), sorted by when the item may be sent.
     due: BTreeSet<(u64, u64, Sender)>,
     rate: usize,
     free_slots: usize,
@@ -53,7 +53,7 @@ impl Lanes {
         Self { queues, due, rate, free_slots: in_flight_max, paused_until: 0, backoff_ms: 0 }
     }
 
-    /// The number of a sender's items.
+    /// The number of items in a sender's queue.
     pub(super) fn waiting(&self, sender: &Sender) -> usize {
         self.queues.get(sender).map_or(0, |lane| lane.numbers.len())
     }
@@ -84,7 +84,8 @@ impl Lanes {
         self.due.pop_first().map(|(_, number, sender)| (sender, number))
     }
 
-    /// Ends the attempt at a sender's first item, and removes that item unless it needs a retry.
+    /// Records the result of an attempt to send the first item in a sender's queue. Removes the item unless it needs a
+    /// retry.
     pub(super) fn finish<T>(&mut self, sender: &Sender, attempt: &Attempt<T>, now: u64) {
         self.free_slots += 1;
         let not_before = match attempt {

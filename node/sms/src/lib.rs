@@ -31,7 +31,7 @@ use std::path::Path;
 
 use node_setup::failure::Failure;
 
-/// A file or directory that the gateway cannot use.
+/// Builds the error for a file or directory that the gateway cannot use.
 fn unusable(path: &Path, fault: &dyn Display) -> Failure {
     Failure::precondition(format!("{}: {fault}", path.display()))
 }

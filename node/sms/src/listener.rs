@@ -25,8 +25,8 @@ use super::responses::Post;
 
 /// Limit for a request body. The longest text takes 5 KiB when escaped, and providers add up to 2 KiB of other fields.
 const BODY_BYTES_MAX: usize = 32 * 1024;
-/// Connection limit. It keeps the process below 1,024 file descriptors, even with a batch of outbox files and the
-/// connections to nodes open.
+/// Connection limit. The process stays below 1,024 file descriptors, even if a batch of outbox files and the
+/// connections to the nodes are open too.
 const CONNECTIONS_MAX: usize = 640;
 /// Shortest allowed token. Failed attempts are not rate-limited, so the token must be too long to guess.
 const TOKEN_CHARACTERS_MIN: usize = 16;
@@ -88,7 +88,7 @@ async fn handle(
         }
     };
     let (responder, answer) = oneshot::channel();
-    // If the engine has stopped, the failed send drops the responder, and the provider gets the 503 below.
+    // If the engine has stopped, `send` fails and drops `responder`. The provider then gets the 503 below.
     drop(
         events.send(Event::post(Post { message, carries_answer: format != Format::Silent, responder })).await,
     );

@@ -22,14 +22,16 @@ const SUBMISSIONS_MAX: usize = 100_000;
 const GROUPS_MAX: usize = 50_000;
 /// Limit for unsent answers. Further answers are dropped.
 const ANSWERS_MAX: usize = 100_000;
-/// Limit for senders whose answer quota is tracked. Further senders get an answer only if their MAC or code is valid.
+/// Maximum number of senders for which an answer quota is tracked. Any further sender gets an answer only if its
+/// message has a valid MAC or one-time code.
 const QUOTAS_MAX: usize = 200_000;
-/// Limit for answers per hour to a sender whose MAC or code is invalid. Each answer costs money.
+/// Maximum number of answers per hour to a sender whose messages have no valid MAC or one-time code. Each answer costs
+/// money.
 const UNAUTHENTICATED_ANSWERS_MAX: usize = 5;
 /// The sender of an incomplete form gets a reminder after this long without a new part.
 const REMINDER_MS: u64 = 10 * 60 * 1_000;
 
-/// Name prefix of a group of SMS segments.
+/// If a `Group` collects the segments of a concatenated SMS, its name starts with this prefix.
 pub(super) const SEGMENTS: &str = "segments";
 
 /// A message from a modem or provider.
@@ -40,11 +42,12 @@ pub(super) struct Message {
     pub(super) sender: Sender,
     pub(super) text: String,
     pub(super) sent_at: Option<u64>,
-    /// Set if the provider posts each segment of a concatenated SMS by itself.
+    /// Set if the provider posts each segment of a concatenated SMS in a separate request.
     pub(super) segment: Option<Place>,
 }
 
-/// The position of a form's part, or of a concatenated SMS's segment, within its group.
+/// The position of one piece within its group. A piece is a part of a multipart form, or a segment of a concatenated
+/// SMS.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Place {
     pub(super) group: String,
@@ -58,7 +61,8 @@ pub(super) struct Messages {
     state: State,
     records: Vec<Record>,
     committed: Totals,
-    /// Limit per sender for waiting submissions, and separately for incomplete forms.
+    /// Maximum number of waiting submissions per sender. The same limit applies separately to a sender's incomplete
+    /// forms.
     sender_waiting_max: usize,
     has_send_url: bool,
 }
@@ -67,8 +71,8 @@ fn add(counter: &mut u64, count: usize) {
     *counter = counter.saturating_add(units::to_u64(count));
 }
 
-/// Truncates an overlong text to just above the nodes' length limit, so that a node still classifies the text as
-/// unknown.
+/// Truncates an overlong text, but leaves it just above the nodes' length limit. A node then still sees that the text
+/// is too long, and classifies it as unknown.
 fn truncate_text(text: &mut String) {
     text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
@@ -77,7 +81,7 @@ fn group_name(part: &Part) -> String {
     format!("{}{}", part.count, part.group)
 }
 
-/// The key under which `State::arrivals` remembers that a multipart form was accepted.
+/// The key in `State::arrivals` that marks a multipart form as accepted.
 fn completion(sender: &Sender, name: &str) -> Identity {
     Identity::of(&["group", sender.as_str(), name])
 }
@@ -116,8 +120,8 @@ impl Messages {
         self.records.push(record);
     }
 
-    /// The number for a new submission or answer. The addition saturates, because the previous number is read from the
-    /// journal.
+    /// The sequence number for a new submission or answer. The addition saturates, because the previous number comes
+    /// from the journal file and could have any value.
     const fn next_number(&self) -> u64 {
         self.state.totals.number.saturating_add(1)
     }
@@ -181,8 +185,8 @@ impl Messages {
 
     /// Stores a segment. Returns the whole text once all segments have arrived.
     fn join(&mut self, place: Place, text: String, from: (&Sender, Route), now: u64) -> Option<String> {
-        // Phones reuse reference numbers. If the stored group is old or has a different text for this segment, the
-        // group belongs to an earlier message and is discarded.
+        // Phones reuse the reference numbers that link the segments of an SMS. So the stored group may belong to an
+        // earlier message. Discard the group if it is old, or if it has a different text for this segment.
         let is_other = |group: &&Group| {
             let stored = place.number.checked_sub(1).and_then(|index| group.parts.get(index)?.as_ref());
             !is_within(group.at, now, HOUR_MS) || stored.is_some_and(|stored| *stored != text)
@@ -251,7 +255,8 @@ impl Messages {
         }
     }
 
-    /// Charges one answer to the quota of a sender without a valid MAC or code. Returns false if the quota is used up.
+    /// Counts one answer against the sender's quota, which applies to messages without a valid MAC or one-time code.
+    /// Returns false if the quota is used up.
     fn use_quota(&mut self, sender: &Sender, is_unknown: bool, now: u64) -> bool {
         let known = self.state.quotas.get(sender).cloned();
         if !sender.is_phone() || (known.is_none() && self.state.quotas.len() >= QUOTAS_MAX) {
@@ -329,7 +334,8 @@ impl Messages {
         self.state.arrivals.get(identity).is_some_and(|arrival| arrival.reply == Reply::Pending)
     }
 
-    /// Returns the answer to put into the HTTP response to the provider. Only its first delivery counts as answered.
+    /// Returns the answer to put into the HTTP response to the provider. The `answered` counter grows only the first
+    /// time that an answer is returned.
     pub(super) fn deliver(&mut self, identity: &Identity, now: u64) -> Option<String> {
         match self.state.arrivals.get(identity)?.reply.clone() {
             Reply::Pending | Reply::Empty => None,
@@ -359,8 +365,8 @@ impl Messages {
             let places = (1..).zip(&group.parts);
             let missing: Vec<usize> =
                 places.filter_map(|(number, part)| part.is_none().then_some(number)).collect();
-            // A phone cannot resend a single segment, so an incomplete concatenated SMS is recorded but gets no
-            // reminder.
+            // A phone cannot resend a single segment. So an incomplete concatenated SMS is recorded as a rejection, but
+            // its sender gets no reminder.
             let is_form = !group.name.starts_with(SEGMENTS);
             let answer =
                 if is_form { sms::answer::parts_missing(&missing, group.parts.len()) } else { String::new() };

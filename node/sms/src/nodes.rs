@@ -43,14 +43,14 @@ const REFUSED_SIGN_IN_PAUSE: Duration = Duration::from_secs(150);
 /// node soon gets the report.
 const REPORT_REPEAT: Duration = Duration::from_secs(10);
 
-/// The last sign-in: its token or failure.
+/// The time and result of the last sign-in. The result is a token or a failure.
 type Session = Option<(Instant, Result<String, Failure>)>;
 
 /// The nodes of a cluster, and the gateway's account there.
 pub struct Nodes {
-    /// Fails over between all nodes.
+    /// A client that fails over between all nodes.
     any: Client<HttpTransport>,
-    /// Each node with its URL.
+    /// One client per node, with that node's URL.
     each: Vec<(String, Client<HttpTransport>)>,
     /// A separate client for signing in, because a sign-in clears a client's token.
     sign_in_client: Client<HttpTransport>,
@@ -111,8 +111,8 @@ impl Nodes {
         }
     }
 
-    /// Returns the session's token. Signs in if there is no token, or if it equals `ended`, the token that a node has
-    /// refused.
+    /// Returns the session's token. `ended` is a token that a node has refused. Signs in first if the current token is
+    /// missing or equals `ended`.
     async fn token(&self, ended: Option<&str>) -> Result<String, Failure> {
         let mut session = self.session.lock().await;
         let is_current = |(at, result): &&(Instant, Result<String, Failure>)| match result {
@@ -166,22 +166,22 @@ impl Nodes {
     }
 
     async fn post(&self, submission: Submission) -> Result<Response<Bytes>, Failure> {
-        // The node needs a message's age, because a message sent during a rehearsal may wait here until the rehearsal
-        // is over. Send the age as a duration, because this machine's clock may be wrong. An absolute time is sent only
-        // if the provider supplied it.
+        // Tell the node how old the message is: a message sent during a rehearsal may wait in the gateway until the
+        // rehearsal is over. Send the age as a duration, because this machine's clock may be wrong. An absolute time is
+        // sent only if the provider supplied it.
         let waited_ms = now_ms().saturating_sub(submission.sent_at.unwrap_or(submission.at));
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
         let call = Call::new(Method::POST, "/api/v1/sms").with_json(&body).map_err(failure)?;
-        // Send these values as headers, because nodes of 0.3.0 would refuse them in the body. The sender is
-        // hex-encoded, because its name may hold any character.
+        // The sender and the message's age go in headers, because nodes of release 0.3.0 would refuse them in the body.
+        // The sender is hex-encoded, because its name may hold any character.
         let call =
             call.with_header("sms-sender", &hex(submission.sender.as_str().as_bytes())).map_err(failure)?;
         let call = call.with_header("sms-waited-ms", &waited_ms.to_string()).map_err(failure)?;
         let is_off = |response: &Response<Bytes>| matches!(response.status().as_u16(), 404 | 409);
         let response = self.send(&self.any, &call).await?;
         if is_off(&response) && self.each.len() > 1 {
-            // While `sms.numbers` is being rolled out, another node may already have SMS on.
+            // Try every node: while the setting `sms.numbers` is being rolled out, some may already have SMS enabled.
             for (position, (_, client)) in self.each.iter().enumerate() {
                 if let Some(response) =
                     self.send(client, &call).await.ok().filter(|response| !is_off(response))
@@ -207,14 +207,15 @@ impl Nodes {
                     response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
                 Attempt::Throttled(seconds.unwrap_or(10_u64).saturating_mul(1_000))
             }
-            // Only a 4xx with a node's problem body is final. One without it comes from a proxy, which an operator can
-            // fix, so the submission is retried.
+            // These statuses are final only if the body is a node's `ProblemBody`. Otherwise the response comes from a
+            // proxy. An operator can fix the proxy, so the submission is retried.
             (400 | 413 | 422, Ok(_)) => Attempt::Invalid(refusal(&response)),
             _ => Attempt::Failed(refusal(&response)),
         }
     }
 
-    /// Starts one task for each node, which sends it the newest report until the channel closes.
+    /// Starts one task per node. Each task sends the newest status report to its node, until the `reports` channel
+    /// closes.
     pub(super) fn spawn_reporters(self: &Arc<Self>, reports: &watch::Receiver<GatewayReport>) {
         for position in 0..self.each.len() {
             tokio::spawn(Arc::clone(self).report(position, reports.clone()));

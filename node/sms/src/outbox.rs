@@ -34,8 +34,8 @@ pub(super) struct Outbox {
     _lock: File,
 }
 
-/// An answer's file name, with its time in UTC. The daemon sends files in name order, and reads the recipient after the
-/// third underscore.
+/// The file name for an answer. It contains the answer's time in UTC. The daemon sends files in name order, and takes
+/// the recipient from the text after the third underscore.
 fn name_of(answer: &Answer) -> String {
     let at = i64::try_from(answer.at).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     let time = at.unwrap_or_default().strftime("%Y%m%d_%H%M%S");
@@ -68,7 +68,7 @@ impl Outbox {
         Ok(outbox)
     }
 
-    /// Whether the last [`Self::backlog`] found no space for more files.
+    /// Whether the outbox had reached its file limit at the last call of [`Self::backlog`].
     pub(super) const fn is_full(&self) -> bool {
         self.is_full
     }
@@ -96,8 +96,8 @@ impl Outbox {
         moved.map_err(|error| unusable(&self.staging, &error))
     }
 
-    /// Counts the answers in the outbox, plus those that have failed since the modem's last success. Otherwise a
-    /// blocked SIM card would show no backlog, because the daemon moves each failed answer to `error/`.
+    /// Counts the answers in the outbox, plus the answers that have failed since the modem's last successful send. The
+    /// daemon moves each failed answer to `error/`, so with a blocked SIM card the outbox alone would show no backlog.
     pub(super) fn backlog(&mut self) -> Backlog {
         let mut backlog = Backlog::default();
         let first = outgoing(&self.path).inspect(|_| backlog.add(1, None)).min_by_key(DirEntry::file_name);

@@ -17,19 +17,20 @@ use super::sender::Sender;
 use super::state::{Identity, Route};
 use super::utf16;
 
-/// Field names in lower case, in the order of preference.
+/// The names that providers use for each field, in lower case. Earlier names in a list take precedence.
 const SENDER_FIELDS: [&str; 4] = ["from", "sender", "msisdn", "phonenumber"];
 const TEXT_FIELDS: [&str; 3] = ["text", "message", "body"];
 const ID_FIELDS: [&str; 4] = ["messagesid", "messageid", "message_id", "id"];
 const SENT_AT_FIELDS: [&str; 2] = ["sent_at", "receivedat"];
 /// Time fields whose formats are not parsed. Their values are used only to distinguish messages.
 const TIME_FIELDS: [&str; 3] = ["time", "timestamp", "message-timestamp"];
-/// If a provider sends no id or time, identical texts from one sender within one such period count as one message.
+/// If a provider sends no id or time, duplicates are detected per time slot of this length: identical texts from one
+/// sender in the same slot count as one message.
 const REPEAT_PERIOD_MS: u64 = 60_000;
 /// The longest text that a node accepts fits into this many UCS-2 segments.
 const SEGMENTS_MAX: usize = 32;
 
-/// How a response carries the answer.
+/// The format in which an HTTP response carries the answer to an SMS.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Format {
     /// `{"answer": ...}`.
@@ -81,7 +82,7 @@ impl Fields {
         }
     }
 
-    /// The first of these fields that is not empty.
+    /// The value of the first field in `names` that is not empty.
     fn any(&self, names: &[&str]) -> Option<&str> {
         names
             .iter()
@@ -100,7 +101,8 @@ impl Fields {
     }
 }
 
-/// The reference, number and count in a user data header (3GPP TS 23.040, 9.2.3.24.1 and 9.2.3.24.8).
+/// Reads the reference number, segment number and segment count from a user data header (3GPP TS 23.040, 9.2.3.24.1 and
+/// 9.2.3.24.8).
 fn concatenation(udh: &[u8]) -> Option<[u16; 3]> {
     let mut elements = udh.get(1..)?;
     loop {
@@ -133,7 +135,8 @@ fn header<'a>(head: &'a Parts, name: &str) -> Option<&'a str> {
     head.headers.get(name)?.to_str().ok()
 }
 
-/// The tokens that a request offers: as bearer, as the password of basic authentication, and in its query.
+/// Returns the tokens found in a request. A token can be a bearer token, the password of basic authentication, or the
+/// query parameter `token`.
 pub(super) fn tokens(head: &Parts) -> Vec<String> {
     let in_header = header(head, AUTHORIZATION.as_str()).and_then(|value| {
         let (scheme, credentials) = value.split_once(' ')?;
@@ -149,7 +152,8 @@ pub(super) fn tokens(head: &Parts) -> Vec<String> {
     in_header.into_iter().chain(query.texts.remove("token")).collect()
 }
 
-/// Returns the fields of a request, and the response format suggested by the type of the request body.
+/// Parses the fields of a request. Also returns a default response format, which depends on the type of the request
+/// body.
 fn fields(head: &Parts, body: &[u8]) -> (Fields, Format) {
     let (mut fields, text) = (Fields::default(), text_of(body));
     fields.add_form(head.uri.query().unwrap_or_default());

@@ -1,4 +1,5 @@
-//! The providers' HTTP requests ("posts") that stay open until their response can carry the answer to the SMS.
+//! Keeps a provider's HTTP request (a "post") open until the answer to its SMS is ready, so that the response can carry
+//! that answer.
 //!
 //! Invariant: if one message has several open posts, only the newest gets the answer.
 
@@ -12,13 +13,13 @@ use super::state::Identity;
 /// How long a post waits for its answer. It must stay below the providers' timeouts; Twilio's is 15 s.
 const WAIT_MS: u64 = 5_000;
 
-/// The channel for a post's answer, used once the post's message is on disk. The channel is dropped if the message was
-/// not stored.
+/// The channel that returns the answer to a provider's HTTP request. The answer is sent only after the request's SMS is
+/// on disk. If the SMS was not stored, the channel is dropped.
 pub(super) type Responder = oneshot::Sender<Option<String>>;
 
 pub(super) struct Post {
     pub(super) message: Message,
-    /// Whether its response can carry an answer.
+    /// Whether the HTTP response to this post can carry the answer to the SMS.
     pub(super) carries_answer: bool,
     pub(super) responder: Responder,
 }
@@ -52,8 +53,8 @@ impl Responses {
         self.open.get(identity).is_some_and(|(_, responder)| !responder.is_closed())
     }
 
-    /// Prepares the response for each post whose message is decided, whose connection is closed or whose deadline has
-    /// passed.
+    /// Prepares a response for each open HTTP request that can stop waiting: the cluster has decided on its message,
+    /// its connection is closed, or its deadline has passed.
     pub(super) fn prepare(&mut self, messages: &mut Messages, uptime: u64, now: u64) {
         let is_over = |identity: &Identity, (deadline, responder): &mut (u64, Responder)| {
             uptime >= *deadline || responder.is_closed() || !messages.is_pending(identity)

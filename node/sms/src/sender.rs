@@ -1,6 +1,7 @@
 //! The sender of a message.
 //!
-//! Invariant: only a phone number gets answers, so only a plus sign and digits reach a file name or a URL.
+//! Invariant: answers go only to phone numbers. So a sender that appears in a file name or URL contains only a plus
+//! sign and digits.
 
 use std::ops::RangeInclusive;
 

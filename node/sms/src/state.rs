@@ -69,13 +69,13 @@ pub(super) struct Group {
 }
 
 impl Group {
-    /// The number of stored parts that the cluster has not seen.
+    /// The number of stored parts that the cluster has not received. It is 0 if the parts duplicate an accepted form.
     pub(super) fn missed_parts(&self) -> usize {
         if self.repeat { 0 } else { self.parts.iter().flatten().count() }
     }
 }
 
-/// The entry that detects duplicates of a received message or of an accepted multipart form.
+/// A record that a message was received, or that a multipart form was accepted. It is used to detect duplicates.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Arrival {
     pub(super) at: u64,
@@ -106,14 +106,14 @@ pub(super) struct Answer {
     pub(super) text: String,
 }
 
-/// When answers were given to a sender that has no valid MAC or code. Used to limit such answers.
+/// Rate-limits the answers to a sender without a valid MAC or one-time code. Holds the times of earlier answers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Quota {
     pub(super) unknown_at: Option<u64>,
     pub(super) rejected_at: Vec<u64>,
 }
 
-/// The counters of the report.
+/// The counters shown in the gateway's status report.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Totals {
     pub(super) received: u64,
@@ -156,8 +156,8 @@ pub(super) struct State {
     pub(super) totals: Totals,
 }
 
-/// Whether `at` is less than `period_ms` before or after `now`. Future times expire too, because the clock can be set
-/// back.
+/// Whether `at` differs from `now` by less than `period_ms`, in either direction. A time far in the future counts as
+/// expired too, because the clock can be set back.
 pub(super) const fn is_within(at: u64, now: u64, period_ms: u64) -> bool {
     now.abs_diff(at) < period_ms
 }

@@ -18,7 +18,7 @@ use super::{AttachmentStore, OwnerNote};
 /// detect an outage while there are no uploads.
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How long the alarm stays on after a timeout in checking that a form's attachment is stored.
+/// If the check that a form's attachment is stored times out, the alarm stays on for this long.
 const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
 
 pub(super) const OWNER_MISSING: &str =
@@ -31,7 +31,8 @@ fn bucket_error(cause: impl ToString) -> OperationError {
 
 pub(super) fn summary(progress: &ScrubProgress) -> BucketScrub {
     let (running, last) = (progress.running, progress.last);
-    // Ids are uniformly distributed, so the first byte of the last checked id gives the progress.
+    // Ids are uniformly distributed. So the scrub's progress can be estimated from the first byte of the id that it
+    // checked last.
     let shard = progress.after.as_deref().and_then(store::attachments::parse_name).map_or(0, |id| id.0[0]);
     let percent = u8::try_from(u16::from(shard) * 100 / 256).unwrap_or_default();
     BucketScrub {
@@ -91,8 +92,8 @@ impl AttachmentStore {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
-            // A missing owner note means that the bucket's address is wrong, because even a copied bucket has the note.
-            // So fail even with `take_over`.
+            // The owner note (the object that names the bucket's owner) is missing. Even a copied bucket has that note,
+            // so the bucket's address must be wrong. Fail even with `take_over`.
             Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(

@@ -1,4 +1,5 @@
-//! Converts attachments' metadata and errors between the store and the ports of `api`.
+//! Converts attachment metadata and errors between the store's types and the types in the `api` layer's interfaces
+//! (ports).
 
 use api_contract::media::MediaType;
 use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentScan};

@@ -19,8 +19,8 @@ use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
 /// Timeout for fetching an attachment from another node.
 pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
-/// Timeout for fetching from another node after a finished move to the bucket. By then, nodes hold only the attachments
-/// of forms that raced with the start of the move.
+/// Timeout for fetching an attachment from another node once the move to the bucket has finished. By then, a node holds
+/// an attachment only if its form was submitted just as the move began.
 const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 
 type Lookup = Result<Option<Attachment>, BucketError>;
@@ -34,7 +34,7 @@ pub(super) fn read_whole(reader: &AttachmentFileReader<RocksDisk>) -> Result<Att
     Ok(Attachment { id: record.id, bytes: bytes.freeze(), about: record.about.clone() })
 }
 
-/// The id before this one; `None` before the first.
+/// The id that is one less than this id; `None` if this id is all zeros.
 fn predecessor(AttachmentId(mut id): AttachmentId) -> Option<AttachmentId> {
     for byte in id.iter_mut().rev() {
         *byte = byte.wrapping_sub(1);

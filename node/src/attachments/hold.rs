@@ -29,7 +29,7 @@ const CONFIRMED_MAX: usize = 50_000;
 /// are accepted even during a bucket outage.
 #[derive(Default)]
 pub(super) struct ConfirmationCache {
-    /// The log index of the storage choice that the entries belong to.
+    /// The log index of the cluster's last storage change. Another change invalidates the cache.
     index: u64,
     newer: BTreeMap<AttachmentId, Instant>,
     older: BTreeMap<AttachmentId, Instant>,
@@ -54,8 +54,8 @@ impl ConfirmationCache {
 }
 
 impl AttachmentStore {
-    /// Checks that the bucket has the attachments of these items. If the result has no entry for an attachment, the
-    /// voters check their own disks instead.
+    /// Checks that the bucket has the attachments that `items` reference. If an attachment has no entry in the result,
+    /// the voters check their own disks for it instead.
     pub async fn hold(&self, items: &[Item]) -> BucketChecks {
         let ids = referenced_by(items);
         if ids.is_empty() {
@@ -71,8 +71,8 @@ impl AttachmentStore {
                 self.state.lock().slow_at = Some(Instant::now());
             }
             let check = check.ok().and_then(Result::ok).unwrap_or_else(|| {
-                // The check failed. Accept an attachment that a form already references, because the scrub never
-                // removes it.
+                // The check failed. Still accept the attachment if a stored form references it: the scrub never removes
+                // referenced attachments.
                 let is_named = matches!(self.cluster.view().attachment(id), Ok(Some(_)));
                 Some(if is_named && choice.storage.writes_to_bucket() {
                     Ok(())
@@ -85,7 +85,7 @@ impl AttachmentStore {
         checks.buffer_unordered(HOLDS_MAX).filter_map(std::future::ready).collect().await
     }
 
-    /// Checks one attachment. `None` means that the voters must check it.
+    /// Checks that one attachment is stored. `None` means that the voters must check their own disks for it.
     async fn hold_one(
         &self,
         choice: &StorageChoice,
@@ -110,8 +110,8 @@ impl AttachmentStore {
         Ok(Some(Ok(())))
     }
 
-    /// During a move to the nodes, copies an attachment to this node if only the bucket has it, so that voters can
-    /// fetch it.
+    /// Copies an attachment to this node if only the bucket has it, so that voters can fetch it. Used while attachments
+    /// are being moved from the bucket to the nodes.
     async fn copy_to_nodes(&self, choice: &StorageChoice, id: AttachmentId) -> Result<(), BucketError> {
         let on_nodes =
             self.cluster.describe_attachments(vec![id], HOLD_DEADLINE / 2).await.map_err(unavailable)?;

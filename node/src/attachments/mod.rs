@@ -26,8 +26,8 @@ use tally::storage::StorageChoice;
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
-/// Limit for concurrent downloads from the bucket, and separately for lookups. A download stays in memory until it is
-/// checked.
+/// Limit for concurrent downloads from the bucket. The same limit applies separately to metadata lookups. A download
+/// stays in memory until it is verified.
 const READS_MAX: usize = 16;
 /// Limit for concurrent checks of new forms' attachments. It is separate from the download limit, so that downloads
 /// cannot delay forms.
@@ -66,8 +66,8 @@ struct BucketState {
     scrub_failure: Option<String>,
     /// When the check of a form's attachment last timed out.
     slow_at: Option<tokio::time::Instant>,
-    /// Set once this node has copied the whole bucket to its disk: the log index of the storage choice that required
-    /// the copy.
+    /// `Some` once this node has copied the whole bucket to its disk. The value is the log index of the storage change
+    /// that required the copy.
     copied_index: Option<u64>,
 }
 
@@ -134,8 +134,8 @@ impl AttachmentStore {
         Ok(bucket)
     }
 
-    /// Like [`Self::bucket`], but also requires the owner note `owner-v1.json`. A wrong `bucket.endpoint` could lead to
-    /// another store that has a bucket of the same name.
+    /// Like [`Self::bucket`], but also fails unless the bucket contains `owner-v1.json`, the object that names its
+    /// owner. Otherwise a wrong `bucket.endpoint` could point to another store that has a bucket of the same name.
     async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket(choice)?;
         if !matches!(self.state.lock().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none()
@@ -166,7 +166,8 @@ fn unavailable(error: impl ToString) -> BucketError {
     BucketError::Unavailable(error.to_string())
 }
 
-/// Sleeps for the time that `bytes` take at `bytes_per_s`. Each of the `count` attachments adds 4 KiB for its request.
+/// Sleeps as long as a transfer of `bytes` would take at `bytes_per_s`. Each of the `count` attachments counts as 4 KiB
+/// extra, to cover the cost of its request.
 async fn throttle(count: usize, bytes: u64, bytes_per_s: u64) {
     let cost = bytes + 4_096 * tally::units::to_u64(count);
     tokio::time::sleep(Duration::from_micros(cost * 1_000_000 / bytes_per_s.max(1))).await;

@@ -121,7 +121,8 @@ impl AttachmentStore {
 
     /// Copies the bucket to this node in one pass, including uploads that no form references yet.
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
-        // Require the owner note. Otherwise an empty bucket at a wrong endpoint would count as fully copied.
+        // Require the object that names the bucket's owner. Otherwise an empty bucket at a wrong endpoint would count
+        // as fully copied.
         let (bucket, mut damaged) = (self.verified_bucket(choice).await?, None);
         for folder in [Folder::Photos, Folder::Trash] {
             if !self.copy_folder(bucket, folder, choice, &mut damaged).await? {
@@ -159,8 +160,8 @@ impl AttachmentStore {
         Ok(true)
     }
 
-    /// Returns the size if this call copied the attachment. The inner error reports a damaged attachment that a form
-    /// references; it does not end the pass.
+    /// Copies one attachment to this node, and returns its size if this call copied it. The inner error means that the
+    /// attachment is damaged and a form references it. That error does not end the pass.
     async fn copy_one(
         &self,
         bucket: &Bucket,

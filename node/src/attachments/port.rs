@@ -31,8 +31,8 @@ const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
 /// Timeout for looking up an attachment's kind and size in the bucket. It is short, because a form's page waits for the
 /// lookup, and the shipped proxies time out after two seconds.
 const HEAD_DEADLINE: Duration = Duration::from_secs(1);
-/// How long lookups in the bucket are skipped after a failed read. During an outage, the next background read fails
-/// within this time, so lookups stay off until the outage ends.
+/// After a read from the bucket fails, metadata lookups in the bucket are skipped for this long. During an outage,
+/// background reads fail more often than this, so lookups stay off until the outage ends.
 const SKIP_TIME: Duration = Duration::from_secs(20);
 /// Longest time that a download from the bucket waits for a permit.
 const PERMIT_DEADLINE: Duration = Duration::from_secs(5);
@@ -107,7 +107,8 @@ impl AttachmentStore {
     async fn open_on_nodes(&self, id: AttachmentId, storage: Storage) -> Result<Reader, AttachmentError> {
         let file = self.cluster.open_attachment(id, FETCH_DEADLINE).await.map_err(from_nodes)?;
         if storage.writes_to_bucket() {
-            // Read the whole file now, because the move may remove it before the client has finished.
+            // Read the whole file now, because the move to the bucket may delete the file before the client has
+            // downloaded it.
             let _permit = self.download_permit().await?;
             return self.reader(self.on_disk(move |_| read_whole(&file)).await.map_err(from_bucket)?).await;
         }
@@ -152,7 +153,8 @@ impl AttachmentStore {
         Some(info(id, size, &about))
     }
 
-    /// The next attachments in the bucket; empty after the last.
+    /// Lists the next page of attachment ids in the bucket, starting after `after`. An empty result means that no ids
+    /// remain.
     async fn list_bucket(
         &self,
         choice: &StorageChoice,
@@ -210,7 +212,8 @@ impl Attachments for AttachmentStore {
             if choice.storage.writes_to_bucket() {
                 let id =
                     self.store_in_bucket(&choice, bytes.clone(), about.clone()).await.map_err(from_bucket)?;
-                // A move to the nodes may have begun meanwhile and missed this object, so check the choice again.
+                // A move to the nodes may have begun during the upload and missed this object, so check the storage
+                // choice again.
                 if self.choice().storage.writes_to_bucket() {
                     return Ok(info(id, units::to_u64(bytes.len()), &about));
                 }
@@ -236,7 +239,7 @@ impl Attachments for AttachmentStore {
             if !storage.writes_to_bucket() || (storage == Storage::MovingToBucket && is_here().await) {
                 opened = self.open_on_nodes(id, storage).await;
             }
-            // A move may have begun meanwhile, so the choice is read again.
+            // A move to the bucket may have begun meanwhile, so read the cluster's choice of storage again.
             let choice = self.choice();
             if opened.is_err() && choice.storage != Storage::Nodes {
                 opened = self.open_anywhere(&choice, id).await;
@@ -284,8 +287,8 @@ impl Attachments for AttachmentStore {
                 (self.cluster.list_attachments(after, limit).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
-                // End the merged page at the smaller of the two lists' last ids. Beyond that id, the page could have
-                // gaps.
+                // Compare the last id from the nodes with the last id from the bucket, and end the merged page at the
+                // smaller one. Beyond that id, the page could have gaps.
                 let end = ids.last().into_iter().chain(in_bucket.last()).min().copied();
                 ids.extend(in_bucket);
                 ids.retain(|id| Some(*id) <= end);

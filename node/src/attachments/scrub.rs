@@ -22,9 +22,10 @@ use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavai
 
 /// Interval between saves of the position.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
-/// Limit for the referenced attachments checked in one step. It exceeds the page size of the bucket's listing.
+/// One call of `step` checks at most this many attachments that forms reference. The limit exceeds the page size of the
+/// bucket's listing.
 const NAMED_MAX: usize = 2_048;
-/// Limit for damaged attachments that are listed by id.
+/// The scrub records the ids of at most this many damaged attachments.
 const DAMAGED_MAX: usize = 1_000;
 
 /// What the check of one attachment found.
@@ -110,7 +111,8 @@ impl Pass<'_> {
         if self.saved_at.elapsed() < SAVE_INTERVAL { Ok(()) } else { self.save().await }
     }
 
-    /// Checks the next page of a folder, and the referenced attachments in the page's id range.
+    /// Checks the objects in the next page of a folder's listing. Also checks the attachments in that page's id range
+    /// that forms reference.
     async fn step(&mut self, folder: Folder) -> Result<(), BucketError> {
         self.checkpoint().await?;
         let after = self.progress.after.as_deref().and_then(store::attachments::parse_name);
@@ -139,8 +141,8 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// Returns the referenced attachments in a page's id range. Shortens the range so that it has at most `NAMED_MAX`
-    /// of them.
+    /// Returns the attachments in a page's id range that forms reference. If there are more than `NAMED_MAX`, shortens
+    /// the range to fit.
     fn named(&self, after: Option<AttachmentId>, page: &mut Page) -> Result<Vec<AttachmentId>, BucketError> {
         let mut named = self.store.cluster.view().attachments(after, NAMED_MAX).map_err(unavailable)?;
         if let Some(last) = named.get(NAMED_MAX - 1) {
@@ -202,9 +204,9 @@ impl Pass<'_> {
         self.bucket.delete(Folder::Photos, id).await
     }
 
-    /// Copies an attachment back to the photos folder. The copy in the trash is deleted only after
-    /// `bucket.keep_unnamed_s`, because an earlier leader's request to delete the attachment from the photos folder may
-    /// still be in flight.
+    /// Copies an attachment from the trash back to the photos folder. An earlier leader's request to delete it from the
+    /// photos folder may still be in flight. So the copy in the trash is deleted only once it is older than
+    /// `bucket.keep_unnamed_s`.
     async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };
         self.bucket.put(Folder::Photos, &attachment).await?;
@@ -212,7 +214,8 @@ impl Pass<'_> {
     }
 }
 
-/// Adds a finding to the counters. They saturate, because they start from untrusted values in the bucket.
+/// Adds a finding to the scrub's counters. The additions saturate, because the initial values come from the bucket and
+/// are untrusted.
 fn count(progress: &mut ScrubProgress, id: AttachmentId, finding: &Finding) {
     let (name, ScrubProgress { running, damaged, after, .. }) = (hex(&id.0), progress);
     damaged.remove(&name);

@@ -1,8 +1,8 @@
 //! Serves backups at a limited rate.
 //!
-//! Invariant: a backup is "confirmed" if a linearizable read preceded it. It then has every write that was acknowledged
-//! before its preparation was requested. An abandoned backup releases its files. All backups together read at most
-//! [`BYTES_PER_SECOND_MAX`], one chunk at a time, on low-priority threads.
+//! Invariant: a backup is "confirmed" if a linearizable read preceded it. A confirmed backup has every write that was
+//! acknowledged before the backup was requested. An abandoned backup releases its files. Backup files are read one
+//! chunk at a time, on low-priority threads. The total read rate of all backups is at most [`BYTES_PER_SECOND_MAX`].
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use super::Gateway;
 
 /// Read rate limit for backups. It leaves half of a slow disk's bandwidth for normal work.
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
-/// Longest time that the read of a chunk waits for other reads to finish. It is shorter than a request's deadline.
+/// Chunks are read one at a time. A read waits at most this long for its turn, which is less than a request's deadline.
 const TURN_MAX: Duration = Duration::from_secs(20);
 /// How long a request waits for a new backup before the client must retry.
 const PREPARING_MAX: Duration = Duration::from_secs(5);
@@ -46,19 +46,20 @@ struct Offer {
     source: Arc<BackupSource<RocksEngine>>,
     manifest: Bytes,
     used: Instant,
-    /// When the leader confirmed the backup's state.
+    /// When a linearizable read confirmed that the backup's state was current.
     confirmed_at: Option<(LogTime, Instant)>,
 }
 
 #[derive(Default)]
 struct State {
     preparing: bool,
-    /// When the leader confirmed the state of the backup that is being prepared or is ready.
+    /// When a linearizable read confirmed that the state was current. Applies to the backup that is being prepared or
+    /// is in `ready`.
     confirmed_at: Option<(LogTime, Instant)>,
     /// The prepared backup that no client has claimed yet, and when it became ready.
     ready: Option<(Result<BackupSource<RocksEngine>, OperationError>, Instant)>,
     offers: VecDeque<Offer>,
-    /// Whether the task that releases unused offers is running.
+    /// Whether the task that releases unused backups is running.
     watched: bool,
 }
 
@@ -67,8 +68,8 @@ pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,
     turn: Semaphore,
-    /// When the leader confirmed the state of the last offered backup, in milliseconds since 1970. It is 0 if no
-    /// confirmed backup was offered since the node started.
+    /// When the last offered backup was confirmed as current by the leader, in milliseconds since 1970. It is 0 if the
+    /// node has offered no confirmed backup since it started.
     pub(super) offered_ms: AtomicU64,
     /// Like `offered_ms`, for the last backup that a client has stored.
     pub(super) stored_ms: AtomicU64,

@@ -1,7 +1,7 @@
-//! Implements the ports of `api` on top of the cluster and the store.
+//! Implements the traits (ports) of the `api` crate on top of the cluster and the store.
 //!
-//! Invariant: nothing is decided here. Each call maps to one call of the cluster or the store, and each error maps to a
-//! port error according to what the caller should do next.
+//! Invariant: this module makes no decisions of its own. Each call maps to one call of the cluster or the store. Each
+//! error maps to the `api` error that indicates what the caller should do next.
 
 mod backups;
 mod metrics;
@@ -41,7 +41,7 @@ use crate::signer::Signer;
 /// `Retry-After` for a rejected request, in seconds.
 const RETRY_AFTER_S: u32 = 1;
 
-/// The node's components, through which the ports (traits) of `api` are implemented.
+/// Holds the node's components, and uses them to implement the traits (ports) of `api`.
 #[derive(Clone)]
 pub struct Gateway {
     cluster: Cluster<RocksEngine>,
@@ -49,7 +49,7 @@ pub struct Gateway {
     publisher: Arc<OnceLock<Arc<Publisher>>>,
     offers: Arc<Offers>,
     tls: Arc<LiveTls>,
-    /// Where the public reaches this node, without a slash at the end.
+    /// This node's public URL, without a trailing slash.
     public_url: Arc<str>,
     /// Identifies this run of the process.
     run: Arc<str>,
@@ -152,7 +152,8 @@ impl Queries for Gateway {
                 cluster::ReadError::Storage(text) => ReadError::Store(text),
                 cluster::ReadError::Quarantined(_) => ReadError::Quarantined,
             })?;
-            // This view is at least as new as the state that passed the consistency check.
+            // The view is taken after the consistency check above, so it is at least as new as the state that was
+            // checked.
             let view: Arc<dyn StateView> = Arc::new(NodeView::pin(self));
             Ok(view)
         })
@@ -173,7 +174,8 @@ impl Queries for Gateway {
     }
 
     fn freshness(&self) -> Freshness {
-        // Read the age before the index, so that the index is at least as fresh as the age says.
+        // `leader_age` is an upper bound on staleness. Read it before the applied index, so that the bound holds for
+        // that index.
         let (leader_age_ms, at) = self.cluster.leader_age();
         let (node, index) = (self.cluster.settings().node, self.cluster.applied_index());
         let draining = self.cluster.is_draining() || self.stopping.load(Ordering::Relaxed);

@@ -1,4 +1,4 @@
-//! Implements the operators' port of `api` on top of the cluster and the store.
+//! Implements the `api` trait for operator requests, on top of the cluster and the store.
 
 use std::sync::Arc;
 use std::time::Duration;

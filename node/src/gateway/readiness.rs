@@ -12,10 +12,11 @@ use texts::Message;
 
 use super::Gateway;
 
-/// After this many milliseconds without a leader, the officer readiness check fails. A write waits longer (five
-/// seconds), so a load balancer has dropped the node before the officer retries.
+/// After this many milliseconds without a leader, the officer readiness check fails. A write waits longer for a leader
+/// (five seconds). By the time the officer retries, the load balancer has therefore dropped this node.
 const LEADER_AGE_MS_MAX: u64 = 3_000;
-/// The node waits this many election timeouts instead, if that is longer than `LEADER_AGE_MS_MAX`.
+/// Without a leader, the officer readiness check fails after this many election timeouts or after `LEADER_AGE_MS_MAX`,
+/// whichever is longer.
 const ELECTIONS_MAX: u64 = 3;
 
 impl Gateway {
@@ -28,7 +29,7 @@ impl Gateway {
         Self::check("stopping", !stopping, texts::node_stopping)
     }
 
-    /// The failed readiness checks of the public and officer listeners: their English texts, and their causes.
+    /// Returns the English text and the cause of each failed readiness check. Covers the public and officer listeners.
     pub(super) fn not_ready(&self) -> (Vec<String>, Vec<Option<Cause>>) {
         let officer = if self.serves_officers() { self.ready_officer() } else { Vec::new() };
         let failed = self.ready_public().into_iter().chain(officer);
@@ -77,7 +78,8 @@ impl Gateway {
         let age_ms = self.cluster.leader_age_ms();
         let age_ms_max =
             LEADER_AGE_MS_MAX.max(ELECTIONS_MAX * self.cluster.settings().timers.election_max_ms);
-        // An unreadable state does not count as unfounded: the check named `apply` reports it.
+        // If the state is unreadable, do not report the cluster as not founded. The check named `apply` reports that
+        // failure.
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![
             Self::check("role", self.serves_officers(), texts::node_is_edge),

@@ -1,4 +1,4 @@
-//! Adapts the store's view to the read port of `api`.
+//! Implements the `api` trait for reading state, on top of the store's view.
 
 use std::sync::Arc;
 
@@ -27,7 +27,8 @@ pub(super) struct NodeView {
 }
 
 impl NodeView {
-    /// Pins the applied state. The leader's age is read first, so the view is at least as fresh as that age says.
+    /// Takes a snapshot of the applied state. The staleness bound (`leader_age`) is read first, so that it holds for
+    /// the snapshot.
     pub(super) fn pin(Gateway { cluster, public_url, signer, shares, maps_leaders, .. }: &Gateway) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
         Self {

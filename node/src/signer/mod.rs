@@ -1,7 +1,8 @@
 //! Signs the checkpoints of the transparency log, on every voter.
 //!
-//! Invariant: a node signs only a text that it has derived from its own committed state. Under one origin (the log's
-//! name) that state is never rolled back, so a node never signs two conflicting histories.
+//! Invariant: a node signs only a checkpoint text that it has derived from its own committed state. That state is never
+//! rolled back while the log keeps its name (its origin). A node therefore never signs two conflicting histories of one
+//! log.
 
 mod key_file;
 mod totals;
@@ -31,8 +32,8 @@ use self::key_file::KeyFile;
 /// How often a node checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// After this long without a state change, polling slows down. This is also the slower poll interval. A state change
-/// ends the wait early.
+/// After this long without a state change, the signer polls less often: it then waits this long between polls. A state
+/// change ends the wait early.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The pauses between two checks for work.
@@ -55,7 +56,7 @@ impl PollTimer {
     }
 }
 
-/// A node's part in signing the log.
+/// Signs the checkpoints of the transparency log on behalf of this node.
 pub(crate) struct Signer {
     cluster: Cluster<RocksEngine>,
     key: KeyFile,
@@ -96,12 +97,13 @@ impl Signer {
         self.key.is_damaged()
     }
 
-    /// Whether the state may be signed.
+    /// Whether this node may sign its state: it has recovered and is not quarantined.
     fn is_sound(&self) -> bool {
         self.cluster.is_recovered() && self.cluster.quarantine().is_none()
     }
 
-    /// Reads the state for one round of signing; `None` until the log is complete and a majority of voters has a key.
+    /// Reads the state for one round of signing. Returns `None` until the transparency log holds every event and a
+    /// majority of voters has a signing key.
     fn round(&self) -> Result<Option<Round>, StoreError> {
         let view = self.cluster.view();
         let Some(log) = view.log()? else { return Ok(None) };
@@ -114,7 +116,8 @@ impl Signer {
         Ok(Some(Round { at: view.ledger()?.log_time, view, log, signatures, keys, own }))
     }
 
-    /// Returns whether the command was applied. The next round reads its result from the state.
+    /// Proposes the command and returns whether it was applied. The next signing round reads the command's result from
+    /// the state.
     async fn propose(&self, command: LogCommand) -> bool {
         let item = Item { request: None, command: Command::Log(command) };
         let answer = self.cluster.propose(Principal::System, vec![item]).await.pop();
@@ -160,7 +163,7 @@ impl Round {
             && self.own.as_ref().is_some_and(|(node, _)| !checkpoint.is_signed_by(*node))
     }
 
-    /// The checkpoint's statement, if it matches this node's state. The totals are not checked.
+    /// Parses the checkpoint's text and returns it if it matches this node's state. The vote totals are not checked.
     fn confirm(&self, checkpoint: &SignedText) -> Result<Option<Statement>, StoreError> {
         let Some(stated) = Statement::parse(&checkpoint.text) else { return Ok(None) };
         let own = self.statement();

@@ -1,4 +1,4 @@
-//! Recomputes the commitments to the totals from the forms, signs them, and keeps them for proofs.
+//! Recomputes the Merkle tree of the vote totals from the forms, signs its root, and keeps the tree for proofs.
 //!
 //! Invariant: this runs outside `apply`, and no write waits for it. Forms are read at the low priority of the public
 //! threads, unless the signed totals are older than `AGE_ON_TIME_MAX`.
@@ -17,10 +17,10 @@ use transparency::totals::{Advance, SavedTree, SignedTotals, TotalsTree};
 
 use super::{PollTimer, Round, Signer};
 
-/// The least time from the start of one recomputation to the start of the next.
+/// Minimum time between the starts of two recomputations.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// The interval between recomputations is this many times the CPU time of the last one. Under light load, they then use
-/// at most 5% of a core.
+/// The CPU time of the last recomputation is multiplied by this factor to get the interval until the next one. Under
+/// light load, recomputations therefore use at most 5% of a core.
 const INTERVAL_FACTOR: u32 = 20;
 /// The longest interval between recomputations.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
@@ -37,7 +37,8 @@ const TREE_FILE: &str = "totals.tree";
 /// Minimum time between two saves of the tree. After a restart, the forms stored since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The state of the task that signs totals: their Merkle tree at one Raft index, and the task's timers.
+/// The state of the task that signs totals. It holds the Merkle tree of the totals at one Raft index, and the task's
+/// timers.
 struct Progress {
     log: LogName,
     index: u64,
@@ -46,11 +47,12 @@ struct Progress {
     is_unconfirmed: bool,
     /// The index and time of the last save.
     saved: Option<(u64, Instant)>,
-    /// The leader's next checkpoint. It is computed while the followers confirm the one before.
+    /// The leader's next checkpoint. The leader computes it while the followers are still checking the previous
+    /// checkpoint.
     next: Option<(Statement, TotalsTree)>,
     /// When the leader may compute `next`.
     due: Instant,
-    /// When the signed totals will be late.
+    /// When the signed totals become older than `AGE_ON_TIME_MAX`.
     deadline: Instant,
     refused: String,
     stop: watch::Receiver<bool>,
@@ -84,7 +86,7 @@ impl Progress {
         (self.saved, self.next) = (None, None);
     }
 
-    /// The tree at an index; `None` if the node is stopping.
+    /// Computes the Merkle tree of the totals at Raft index `index`. Returns `None` if the node is stopping.
     fn tree_at(&mut self, round: &Round, index: u64) -> Result<Option<TotalsTree>, StoreError> {
         if self.index == index {
             return Ok(Some(self.tree.clone()));
@@ -107,7 +109,8 @@ impl Progress {
         Ok(tree)
     }
 
-    /// The leader's part: computes the next checkpoint when it is due, and opens it once the one before is signed.
+    /// Runs on the leader. Computes the next checkpoint when it is due, and opens it for signatures once the previous
+    /// checkpoint is signed.
     fn lead(&mut self, round: &Round) -> Result<Option<LogCommand>, StoreError> {
         let (checkpoints, now) = (&round.signatures.totals, round.statement());
         let may_open = round.needs_draft(CheckpointKind::Totals, &self.refused);
@@ -209,7 +212,8 @@ impl Signer {
                 progress.reset(round.log.name);
             }
         }
-        // Save before the early returns: under load, a slow follower has a checkpoint to confirm in every round.
+        // Save the tree before the early returns below. Under load, a slow follower returns early in every round,
+        // because it always has a checkpoint to confirm.
         self.save_when_due(progress);
         let age_ms =
             self.signed_totals().map_or(u64::MAX, |kept| round.at.0.saturating_sub(kept.statement.at.0));
@@ -248,8 +252,8 @@ impl Signer {
         Ok(self.confirm_totals(round, progress, signed)?.map(|statement| (statement, progress.tree.clone())))
     }
 
-    /// The checkpoint's statement, if this node's forms give the same totals. `progress` then holds the checkpoint's
-    /// tree.
+    /// Returns the parsed checkpoint if the totals computed from this node's forms match it. In that case, `progress`
+    /// holds the checkpoint's Merkle tree afterwards.
     fn confirm_totals(
         &self,
         round: &Round,
@@ -267,7 +271,8 @@ impl Signer {
         let statement = statement.filter(|statement| statement.totals == Some(progress.tree.root()));
         let was_unconfirmed = std::mem::take(&mut progress.is_unconfirmed);
         if statement.is_none() {
-            // Discard the tree: it may come from a wrong state, and would stay wrong after that state is repaired.
+            // Discard the tree. It may have been built from a corrupt state, and repairing the state would not fix the
+            // tree.
             progress.reset(round.log.name);
             if was_unconfirmed {
                 tracing::warn!("the saved totals do not give the signed ones; reading all forms");

@@ -15,7 +15,7 @@ use super::{POLL_INTERVAL, PollTimer, Signer};
 
 /// Minimum time between two checkpoints. A checkpoint costs one Raft log entry per voter.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
-/// The longest wait for a new key to be listed.
+/// How long `replace_key` waits for the new key to appear in the key list.
 const REPLACEMENT_MAX: Duration = Duration::from_secs(8);
 
 #[derive(Default)]

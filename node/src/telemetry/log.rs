@@ -1,7 +1,8 @@
 //! Writes log lines to standard error. The filter and the format can change while the node runs.
 //!
-//! Each format has a permanent layer, and the inactive layer's filter is off. Replacing a single layer would not work,
-//! because a layer cannot print spans that began in another format.
+//! Each format has its own `tracing` layer, which is always installed. The layer of the inactive format has its filter
+//! set to `off`. Replacing a single layer would not work, because a layer cannot print spans that began in another
+//! format.
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -24,7 +25,7 @@ type Lines = Vec<Box<dyn Layer<Registry> + Send + Sync>>;
 /// Changes the log filter and format of this process.
 #[derive(Debug)]
 pub struct LogControl {
-    /// The filter of each of [`FORMATS`].
+    /// One filter handle for each format in [`FORMATS`].
     filters: [reload::Handle<EnvFilter, Registry>; 2],
     /// Filter and format in force.
     current: Mutex<(String, String)>,
@@ -37,7 +38,8 @@ fn filter_of(own: &str, filter: &str, format: &str) -> Result<EnvFilter, String>
 }
 
 impl LogControl {
-    /// The layers that print lines. Colours only on a terminal, and never with `NO_COLOR`.
+    /// Creates a `LogControl` and the layers that print log lines. Output is coloured only on a terminal, and never if
+    /// `NO_COLOR` is set.
     pub(super) fn new(telemetry: &Telemetry) -> Result<(Self, Lines), Failure> {
         check_filter(&telemetry.filter)?;
         let plain = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());

@@ -80,7 +80,7 @@ impl Traces {
             scope: InstrumentationScope::builder("rakit").build(),
             percent: telemetry.otlp_percent.unwrap_or(100),
         };
-        // Only the spans and events of requests. openraft's spans do not belong to a request.
+        // Export only the spans and events of requests. This excludes openraft's spans, which belong to no request.
         let ours = Targets::new().with_targets([("api", Level::DEBUG), ("cluster", Level::DEBUG)]);
         Ok((Self(Some(processor)), Some(layer.with_filter(ours))))
     }
@@ -139,7 +139,8 @@ struct SpanLayer {
     percent: u8,
 }
 
-/// A span that has not ended. All times in a trace are relative to the wall time at which the trace began on this node.
+/// A span that has not ended. Its timestamps are computed by adding the elapsed time to `first`, the time at which the
+/// trace began on this node.
 struct OpenSpan {
     trace: TraceId,
     span: SpanId,
@@ -159,7 +160,8 @@ impl OpenSpan {
 }
 
 impl SpanLayer {
-    /// Opens a child span. A span without a parent becomes a root span if its fields hold the id of a sampled trace.
+    /// Opens a span under `parent`. Without a parent, opens a root span, but only if `fields` holds a trace id and that
+    /// trace is sampled.
     fn open(
         &self,
         fields: Fields,

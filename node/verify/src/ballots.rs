@@ -1,6 +1,6 @@
 //! The contests and elections that a site publishes totals for.
 //!
-//! Invariant: the site's list of contests is not signed. It gives the names, the party of each option, and
+//! Invariant: the site's list of contests is not signed. That list supplies names, the party of each option, and
 //! disqualifications. The log determines which contests the list must contain.
 
 use std::collections::BTreeMap;
@@ -40,7 +40,8 @@ pub struct Ballots {
     etag: Option<String>,
     pub catalog: Catalog,
     pub listed: BTreeMap<ContestId, Arc<Contest>>,
-    /// Contests that the site describes but does not list: retired contests, and those that are newer than the list.
+    /// Contests that have a description on the site but are not in its list of contests. They are retired, or newer
+    /// than the list.
     unlisted: BTreeMap<ContestId, Contest>,
 }
 
@@ -67,8 +68,9 @@ fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contes
     for raw in list.contests {
         let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
         let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
-        // Of two overlapping contests, only the one defined first is part of the election. The list lacks that order,
-        // so assume that contests whose identifier names an election, such as `pdpr-3201`, came first.
+        // If two contests overlap, only the one that was defined first belongs to the election. The site's list does
+        // not give the order of definition. So assume that a contest came first if its identifier names an election, as
+        // `pdpr-3201` does.
         contest.index = election_in(contest.id).is_none().into();
         if listed.insert(contest.id, Arc::new(contest)).is_some() {
             return Err(ambiguous().into());
@@ -128,7 +130,8 @@ impl Ballots {
         Ok(())
     }
 
-    /// A contest, or the summary of an election.
+    /// Returns the contest with this id. For the id of an election, returns the election's summary, which is also a
+    /// `Contest`.
     pub(crate) fn contest(&self, id: ContestId) -> Option<&Contest> {
         let summary = self.catalog.election(&id).map(Election::summary);
         summary.or_else(|| self.listed.get(&id).map(AsRef::as_ref)).or_else(|| self.unlisted.get(&id))
@@ -150,7 +153,7 @@ impl Ballots {
         Some(election.map_or((first.id, first.region()), |of| (of.summary().id, RegionCode::NATION)))
     }
 
-    /// Each election, and each contest that belongs to no election, with its top region.
+    /// The id and top region of every election, and of every contest that is not part of an election.
     pub(crate) fn headlines(&self) -> Vec<(ContestId, RegionCode)> {
         let singles = self.catalog.singles().map(|contest| (contest.id, contest.region()));
         let elections = self.catalog.elections().map(|election| (election.summary().id, RegionCode::NATION));

@@ -1,8 +1,9 @@
-//! Fetches one site's pages, compares each page when the recount reaches its log index, and finds missing pages.
+//! Fetches one site's pages and finds missing ones. Each page is compared with the recount when the recount reaches the
+//! page's log index.
 //!
 //! Invariant: the log decides what must exist. A contest with a form must be in the site's list of contests, or marked
-//! as retired. A region with a form must have its pages, down to the deepest region level for which the site has any
-//! page.
+//! as retired. A region with a form must have its pages, unless the site has no page at all at that region level or a
+//! deeper one.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -27,7 +28,8 @@ use super::walk::{Collection, Reason, Selection, SirekapMismatch, Visits, Walk};
 
 /// Pause before a live site is checked again. Caches keep a page for two seconds.
 pub const RECHECK_PAUSE: Duration = Duration::from_secs(3);
-/// Names of the data that no check compares. Scripts read these names, and `docs/using/verify.md` explains them.
+/// The kinds of published data that are never compared with the log. Scripts read these names, and
+/// `docs/using/verify.md` explains them.
 pub const NOT_COMPARED: [&str; 10] = [
     "names",
     "parties",
@@ -45,13 +47,13 @@ pub struct SiteCheck<'c> {
     pub(crate) site: &'c Site,
     pub ballots: &'c mut Ballots,
     selection: Selection<'c>,
-    /// The fetched pages that wait for the recount, by descending log index.
+    /// The fetched pages that are not yet compared with the recount, sorted by descending log index.
     pub collection: Collection,
     pub compared: Vec<Page>,
     pub findings: Findings,
     /// Contests that have forms and are retired, according to the site.
     pub retired: Vec<ContestId>,
-    /// Contests that have forms but are left out of an election's sums, although they are of that election's kind.
+    /// Contests that have forms and are of the same kind as an election, but are left out of that election's sums.
     pub excluded: Vec<ContestId>,
     /// The number of Sirekap files that differ from their region's page, where a newer form may explain the difference.
     pub sirekap_undecided: usize,
@@ -107,7 +109,7 @@ impl<'c> SiteCheck<'c> {
         Ok(())
     }
 
-    /// The highest log index of the pages that wait for the recount.
+    /// The highest log index among the pages that are not yet compared with the recount.
     pub fn awaited_index(&self) -> Option<u64> {
         self.collection.pages.first().map(|page| page.index)
     }
@@ -120,8 +122,8 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Runs the final checks, once the recount has reached the checkpoint `log`. `accepted` lists the contests that the
-    /// user knows are retired or are not counted in any election's sums.
+    /// Runs the final checks, once the recount has reached the checkpoint `log`. `accepted` lists the contests for
+    /// which the user accepts that they are retired or left out of every election's sums.
     pub async fn finish(
         &mut self,
         replay: &mut Replay,
@@ -172,7 +174,8 @@ impl<'c> SiteCheck<'c> {
         Ok(())
     }
 
-    /// Whether a cache, a lagging node or an amendment could explain all faults. A second check must then confirm them.
+    /// Whether a second check must confirm the faults. That is the case if a cache, a lagging node or an amended
+    /// contest could explain all of them.
     pub fn needs_recheck(&self) -> bool {
         let findings = &self.findings;
         self.site.is_live() && !findings.is_certain && (findings.has_faults() || findings.unsettled.is_some())

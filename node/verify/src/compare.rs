@@ -1,7 +1,7 @@
 //! Compares one published page with the recount.
 //!
-//! Invariant: for the stations in the page's region, the caller's recount has exactly the entries up to the page's
-//! log index.
+//! Invariant: the caller's recount must include exactly the log entries up to the page's log index. Only entries of
+//! stations in the page's region matter.
 #![warn(clippy::arithmetic_side_effects)]
 
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use super::replay::{RegionLog, Replay};
 
 const COUNTED: &str = "counted_votes.";
 
-/// The log's data for a region: one item for each contest that the region's page sums.
+/// The log's data for a region, with one item for each contest whose votes are included in the region's page.
 pub fn region_logs(
     replay: &Replay,
     catalog: &Catalog,
@@ -83,8 +83,9 @@ fn recounted(
     summable(sums)
 }
 
-/// Each option with its votes. Parties are labelled and ordered by ballot number instead of identifier. The suffix of a
-/// party's identifier depends on the order in which contests were defined, and that order is not public.
+/// Pairs each option's label with its votes. Parties are labelled and sorted by ballot number instead of identifier:
+/// the suffix of a party's identifier depends on the order in which contests were defined, and that order is not
+/// public.
 fn label_votes<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
     let name = |id: &'p str| id.split_once('_').filter(|_| by_party).map_or(id, |(number, _)| number);
     let votes = votes.iter().copied().chain(std::iter::repeat(0));
@@ -132,8 +133,9 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
             let field = format!("{prefix}{name}").replace(char::is_control, " ");
             let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
             findings.differ(Difference { contest, region, page, index, field, published, recounted });
-            // A difference in an election's sums or in the votes after disqualifications does not prove a fault.
-            // Both depend on the list of contests, which may have changed since the page was made.
+            // A difference does not prove a fault if it is in an election's sums, or in the votes that remain after
+            // disqualifications. Those numbers depend on the list of contests, which may have changed since the page
+            // was rendered.
             findings.is_certain |= !is_election_id && prefix != COUNTED;
         };
         for (field, numbers) in

@@ -1,7 +1,7 @@
-//! Reduces the HTML page of a region to the texts of its blocks.
+//! Parses the HTML page of a region, and extracts the texts of each block (an element listed in `BLOCKS`).
 //!
 //! Invariant: only the elements and attributes of the site's templates are accepted. A comment, a style or a hidden
-//! element could make a browser show other texts than those read here.
+//! element could make a browser show text that differs from the extracted text.
 
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
-//! A published page of results, kept until the recount reaches its log index.
+//! A published page of results. It is kept in memory until the recount reaches the page's log index.
 //!
-//! Invariant: a page's rows are distinct children of its region, and their counts of forms add up to the region's. So
-//! if every row matches the recount, no row with a form is missing. Numbers are kept as varints, because the pages of a
-//! general election have millions of rows.
+//! Invariant: each row of a page is a different child of the page's region, and the rows' form counts add up to the
+//! region's form count. So if every row matches the recount, no row with a form is missing. Numbers are kept as
+//! varints, because the pages of a general election have millions of rows.
 
 use std::sync::Arc;
 
@@ -29,8 +29,8 @@ pub(crate) enum RowPlace {
 }
 
 impl RowPlace {
-    /// The field names for [`Numbers::fields`]. `state` is encoded as in a log entry, and is 0 if the station has no
-    /// form.
+    /// The name of each number in [`Numbers::fields`]. A station's `state` is encoded as in a log entry, and is 0 if
+    /// the station has no form.
     pub(crate) const fn fields(self) -> [&'static str; FIELD_COUNT] {
         let [third, fourth] = match self {
             Self::Region(_) => ["certified", "partial"],
@@ -77,7 +77,7 @@ pub struct Page {
     pub region: RegionCode,
     /// The log index shown on the page.
     pub index: u64,
-    /// Whether it is the home page, or the top page of an election or of a standalone contest.
+    /// Whether this is a top page: the home page, or the page for the top region of an election or standalone contest.
     pub(crate) is_top: bool,
     /// Whether the page is marked as belonging to a rehearsal.
     pub(crate) is_rehearsal: bool,
@@ -164,7 +164,8 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
-    /// For the region and then each child: its code, its fields, and the votes of each option.
+    /// One row for the region, then one for each child. A row holds the code, the numeric fields, and the votes of each
+    /// option.
     varints: Box<[u8]>,
     /// Whether each row in `varints` ends with a second list of votes: those that remain after disqualifications.
     has_counted: bool,
@@ -205,7 +206,7 @@ impl Rows {
         region: RegionCode,
         options: Arc<[String]>,
     ) -> Option<(Self, Vec<RegionCode>)> {
-        // Bound the memory: a row without totals is tiny in JSON, but takes one byte per option here.
+        // Limit memory use: a row without totals is tiny in JSON, but takes one byte per option once packed.
         (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
         let (mut rows, mut children) = (Vec::new(), Vec::new());
         let below = page.children.iter().filter_map(|child| match child {
@@ -237,7 +238,7 @@ impl Rows {
         Some((Self { options, varints: rows.into(), has_counted }, children))
     }
 
-    /// Each row of the page of `region`, the region's own first.
+    /// Decodes the rows of the page for `region`. The first row is that of the region itself.
     pub(crate) fn decode(&self, region: RegionCode) -> Vec<(RowPlace, Numbers)> {
         let varint = |bytes: &[u8]| bytes.iter().rev().fold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
         let numbers: Vec<u64> = self.varints.split_inclusive(|byte| *byte < 0x80).map(varint).collect();

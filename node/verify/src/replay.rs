@@ -28,7 +28,7 @@ use super::site::{IN_FLIGHT_MAX, Site};
 use super::tiles::{TileFile, Tiles};
 
 const TILE_WIDTH: usize = 256;
-/// A form's first byte says which of its parts are known. This value means all of them.
+/// The first byte of an encoded form says which parts of the form are known. This value means that all parts are known.
 const ALL_PARTS: u8 = 0x7f;
 
 /// What the log says about one region in one contest.
@@ -37,7 +37,8 @@ pub struct RegionLog {
     /// The log index and time of the region's last entry; 0 if it has none.
     pub(crate) index: u64,
     pub(crate) at: LogTime,
-    /// The log index of the region's last entry up to [`Replay::deadline`]. The region's page must include that entry.
+    /// The log index of the region's last entry whose time is at or before [`Replay::deadline`]. The region's page must
+    /// include that entry.
     pub due_index: u64,
     /// The number of the region's stations that have a form.
     pub(crate) forms: u64,
@@ -56,7 +57,7 @@ struct StationLog {
 }
 
 impl StationLog {
-    /// The station's contribution to a region's counts of forms, certified forms and partial forms.
+    /// What this station adds (0 or 1) to three counters of its region: all forms, certified forms and partial forms.
     fn counts(self) -> [u64; 3] {
         let has_form = self.state.is_some();
         [has_form, self.state == Some(TallyState::Certified), has_form && self.is_partial].map(u64::from)
@@ -155,7 +156,7 @@ impl Replay {
         self.contests.keys().copied()
     }
 
-    /// A contest's option identifiers, in the order of its votes.
+    /// A contest's option identifiers, in the order in which the log lists the votes.
     pub(crate) fn options(&self, contest: ContestId) -> &[String] {
         self.contests.get(&contest).map_or(&[], |logged| &logged.ids)
     }

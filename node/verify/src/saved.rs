@@ -9,7 +9,7 @@ use node_setup::text;
 
 use super::site::read_limited;
 
-/// Size limit of a saved file: more than ten times the size of a totals proof for the largest ballot.
+/// Size limit for a saved file. A totals proof for the largest ballot takes less than a tenth of this.
 const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The em dash of a signature line, after its UTF-8 was read as Windows-1252 and saved again.
 const MISREAD_DASH: &str = "\u{e2}\u{20ac}\u{201d}";

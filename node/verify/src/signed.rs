@@ -26,11 +26,11 @@ pub const KEYS: &str = "/log/keys";
 pub const WITNESSES: &str = "/log/witnesses";
 /// Pause between two reads of a live site's checkpoints.
 pub const POLL_PAUSE: Duration = Duration::from_millis(500);
-/// Maximum number of reads of a live site before its files count as inconsistent. A site does not replace all files at
-/// once.
+/// A live site is read up to this many times before its files count as inconsistent. Retries are needed because a site
+/// does not replace all files at once.
 const READS_MAX: u32 = 4;
-/// Maximum number of polls while a live site serves only one of its two checkpoints, `/log/checkpoint` and
-/// `/log/totals`.
+/// If a live site serves only one of `/log/checkpoint` and `/log/totals`, it is polled up to this many times for the
+/// missing checkpoint.
 const START_POLLS_MAX: u32 = 20;
 
 /// A parsed checkpoint. Its signatures are unverified.
@@ -78,7 +78,7 @@ struct WitnessList {
     witnesses: Vec<ListedWitness>,
 }
 
-/// One witness of [`WITNESSES`].
+/// One entry of the list that a site serves at [`WITNESSES`].
 #[derive(Deserialize)]
 pub struct ListedWitness {
     pub name: String,
@@ -142,7 +142,7 @@ impl LogView {
     }
 
     async fn read_once(site: &Site) -> Result<Self, AuditError> {
-        // A new log or key list gets one of its two checkpoints some seconds before the other.
+        // With a new log or a new key list, one of the two checkpoints appears some seconds before the other.
         let (mut totals, mut checkpoint) = (site.get(TOTALS).await?, site.get(CHECKPOINT).await?);
         for _ in 0..START_POLLS_MAX {
             if !site.is_live() || totals.is_some() == checkpoint.is_some() {

@@ -24,7 +24,7 @@ type Values = BTreeMap<Vec<String>, String>;
 
 /// How a file differs from the page.
 pub(crate) struct Mismatch {
-    /// Whether the file claims an earlier state of the count than the page.
+    /// Whether the Sirekap file is older than the page, according to its timestamp or its number of forms.
     pub(crate) is_older: bool,
     pub(crate) text: String,
 }
@@ -88,7 +88,7 @@ fn expected(page: &ResultsPage, is_election: bool) -> Values {
     values
 }
 
-/// Compares the file of a region above the villages; `None` if it shows the page's numbers.
+/// Compares the Sirekap file of a region above village level with the region's page. `None` if their numbers match.
 pub(crate) fn compare(bytes: &[u8], page: &ResultsPage, is_election: bool) -> Option<Mismatch> {
     let Some(file) = json::parse(bytes) else {
         let text = text!("bukan JSON, atau mengulang kunci", "it is not JSON, or repeats a key");
@@ -103,7 +103,8 @@ pub(crate) fn compare(bytes: &[u8], page: &ResultsPage, is_election: bool) -> Op
         text!("{field} adalah {shown}, seharusnya {expected}", "{field} is {shown} in place of {expected}");
     let time = page.as_of.at.as_deref().and_then(parse_time).and_then(|at| local_seconds(at, Zone::West));
     let reported = file.pointer("/progres/progres").and_then(Value::as_u64);
-    // Compare the counts of forms too: before a region's first form, the file's timestamp is just polling day.
+    // The timestamp alone is not enough, so also compare the number of forms. Until a region has its first form, the
+    // file's timestamp is just the polling day.
     let is_older = reported.is_some_and(|reported| reported < page.progress.reported)
         || file
             .get("ts")

@@ -49,8 +49,8 @@ struct Clients {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(crate) enum Presence {
     Expected,
-    /// Any error means that the page is absent. For a missing path, a static copy answers 503 while no node runs, and
-    /// an object store answers 403.
+    /// The page may be absent, and any error is treated as absence. A missing page is not always a 404: a static copy
+    /// answers 503 while no node runs, and an object store answers 403.
     Optional,
 }
 
@@ -126,8 +126,8 @@ impl Site {
     /// `current` link once, so that all reads see the same version even while the publisher runs.
     pub fn directory(path: &Path) -> Result<Self, Failure> {
         let name = path.display().to_string();
-        // If `path` is itself a version, ignore any `current` folder inside it, because readers are not served from
-        // there.
+        // If `path` is itself one published version, ignore any `current` folder inside it: a web server would not
+        // serve the site from that folder.
         let is_version = ["api", "index.html"].iter().any(|name| path.join(name).exists());
         let root = fs::canonicalize(if is_version { path.to_owned() } else { path.join("current") });
         let root = root.or_else(|_| fs::canonicalize(path));
@@ -197,7 +197,8 @@ impl Site {
         plain.map(Some).ok_or_else(|| self.ambiguous(path))
     }
 
-    /// What a web server sends from a directory: the compressed file if there is one, or else the plain one.
+    /// Returns the decoded content that a web server would send from this directory. Reads the compressed file if there
+    /// is one, and the plain file otherwise.
     fn stored(
         &self,
         root: &Path,
@@ -218,7 +219,7 @@ impl Site {
         }
     }
 
-    /// Checks that a directory's large file has the same content in every encoding.
+    /// If the site is a directory, checks that the gzip and Brotli copies of a large file both decode to `plain`.
     pub(crate) fn check_variants(&self, path: &str, plain: &[u8]) -> Result<(), AuditError> {
         let Backend::Directory(root) = &self.backend else { return Ok(()) };
         for encoding in [Encoding::Gzip, Encoding::Brotli] {

@@ -89,7 +89,8 @@ impl TileFile {
         bundles.into_iter().flatten().chain(hashes.map(Self::Tile))
     }
 
-    /// Downloads the file. If a partial tile is gone, returns the matching prefix of the full tile.
+    /// Downloads the file. If a partial tile is gone, downloads the full tile and truncates it to the partial tile's
+    /// width.
     pub async fn fetch(self, site: &Site) -> Result<Bytes, AuditError> {
         let (name, path) = (site.name(), self.path());
         let kind = if matches!(self, Self::Forms(_)) { FindingKind::Form } else { FindingKind::Tile };
@@ -123,8 +124,8 @@ impl TileFile {
 pub struct Tiles<'s> {
     pub(crate) site: &'s Site,
     pub(crate) head: TreeHead,
-    /// The partial tiles at the tree's right edge. They are fetched first, because a static site drops them when its
-    /// next version is published.
+    /// The partial tiles at the tree's right edge. They are fetched first, because a static site deletes them when it
+    /// publishes its next version.
     edge: BTreeMap<TileFile, Bytes>,
 }
 
@@ -144,8 +145,8 @@ impl<'s> Tiles<'s> {
         }
     }
 
-    /// Whether `old` is a prefix of this tree. Tiles that do not hash to this tree's signed root are an error, so
-    /// `false` proves that the two trees differ.
+    /// Whether `old` is a prefix of this tree. If the tiles do not hash to this tree's signed root, returns an error.
+    /// So `false` proves that the two trees conflict.
     pub(crate) async fn extends(&self, old: &TreeHead) -> Result<bool, AuditError> {
         let size = self.head.size;
         if old.size >= size {

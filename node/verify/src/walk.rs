@@ -25,7 +25,7 @@ use super::{json, sirekap};
 
 /// Limit for the pages of one walk. A general election has less than a million.
 const PAGES_MAX: usize = 4_000_000;
-/// Number of pages that a sample takes at each region level.
+/// Number of pages that a random sample includes at each region level.
 const SAMPLE_PAGES: usize = 48;
 
 /// A contest or an election, and one of its regions.
@@ -93,11 +93,12 @@ pub struct Collection {
     /// The number of Sirekap's files that match their region's page.
     pub sirekap_files: usize,
     pub(crate) sirekap_mismatches: Vec<SirekapMismatch>,
-    /// The most recent option list of each contest. Its pages share this one copy, to save memory.
+    /// The most recent option list of each contest. The contest's pages share this one copy, to save memory.
     options: BTreeMap<ContestId, Arc<[String]>>,
 }
 
-/// The files fetched for one region. Each field holds the distinct bodies of one file across its encodings.
+/// The files fetched for one region. A file may be fetched in several content encodings, so each field lists the
+/// distinct decoded bodies of one file.
 struct RegionFiles {
     sirekap: Vec<Bytes>,
     json: Vec<Bytes>,
@@ -105,8 +106,8 @@ struct RegionFiles {
     html: Option<Vec<Bytes>>,
 }
 
-/// The distinct bodies of a page across all encodings. A live site is asked for one random encoding, except for top
-/// pages.
+/// Fetches a page in all content encodings, and returns the distinct decoded bodies. On a live site, fetches only one
+/// random encoding unless `is_top` is set.
 async fn bodies(site: &Site, path: &str, is_top: bool, presence: Presence) -> Result<Vec<Bytes>, AuditError> {
     let (mut bodies, only) = (Vec::new(), (site.is_live() && !is_top).then(Encoding::random));
     for encoding in Encoding::ALL.into_iter().filter(|encoding| only.is_none_or(|only| only == *encoding)) {
@@ -187,8 +188,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Fetches the home page. A static copy has no home page if it stops above the level of the region that the home
-    /// page shows.
+    /// Fetches the home page, if there is one. A static copy has none if the home page's region is at a deeper level
+    /// than the copy includes.
     pub(crate) async fn home(&mut self) -> Result<(), AuditError> {
         if let Some(place) = self.ballots.home().filter(|(_, region)| region.level() < Level::Village) {
             for body in bodies(self.site, "/", true, Presence::Optional).await? {

@@ -28,12 +28,12 @@ use crate::url::BucketUrl;
 /// Deadline of a request, including its retries. Long enough for the largest attachment at 2 MB/s.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
 const RETRIES_MAX: usize = 3;
-/// Largest object that is read, in bytes: the largest attachment.
+/// Size limit for reading an object, in bytes. It equals the size limit of an attachment.
 const OBJECT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Keys per list request. This is S3's maximum. Alibaba OSS returns only 100 unless the request sets a limit.
 pub(crate) const LIST_KEYS_MAX: usize = 1_000;
-/// How long a failure keeps the alarm on, unless a success clears it. Phones with a pending photo retry within this
-/// time, so a lasting outage keeps renewing the alarm.
+/// A failure keeps the bucket alarm on for this long, unless a later request succeeds. Phones retry a pending photo
+/// upload within this time, so the alarm stays on during a long outage.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
 /// The settings for reaching a bucket.
@@ -53,7 +53,7 @@ pub struct Connection {
     pub runtime: Handle,
 }
 
-/// A client of one bucket. Clones share it.
+/// A client for one bucket. Clones share the same connection and state.
 #[derive(Clone)]
 pub struct Bucket(Arc<Shared>);
 
@@ -62,8 +62,8 @@ struct Shared {
     url: BucketUrl,
     secrets: Vec<String>,
     runtime: Handle,
-    /// The last failure of each kind of access. A full store still serves reads, so a successful read must not clear a
-    /// write failure.
+    /// The last failure for each `Access` kind. They are kept separately because a full object store still serves
+    /// reads: a successful read must not clear a write failure.
     failures: [Mutex<Option<(Instant, String)>>; 3],
 }
 
@@ -130,18 +130,18 @@ impl Bucket {
         &self.0.url
     }
 
-    /// A recent failure that no success of the same kind has followed.
+    /// The cause of a recent failure. A later success of the same `Access` kind clears the failure.
     pub fn failure(&self) -> Option<String> {
         let mut kinds = [Access::Write, Access::Read, Access::Content].into_iter();
         kinds.find_map(|access| self.failure_within(access, FAILURE_ALARM_TIME))
     }
 
-    /// The cause, if the last write failed less than `age` ago.
+    /// If the last write failed less than `age` ago, returns the cause of that failure.
     pub fn write_failure(&self, age: Duration) -> Option<String> {
         self.failure_within(Access::Write, age)
     }
 
-    /// The cause, if the last read failed less than `age` ago.
+    /// If the last read failed less than `age` ago, returns the cause of that failure.
     pub fn read_failure(&self, age: Duration) -> Option<String> {
         self.failure_within(Access::Read, age)
     }
@@ -165,7 +165,8 @@ impl Bucket {
         failure.lock()
     }
 
-    /// Records a request's result. Thousands of requests fail in an outage, so only its start and end are logged.
+    /// Records a request's result. Thousands of requests fail in an outage, so only the start and end of the outage are
+    /// logged.
     fn record(&self, access: Access, failure: Option<String>) {
         let was_failing = self.failure_within(access, FAILURE_ALARM_TIME).is_some();
         match &failure {
@@ -263,8 +264,8 @@ impl Bucket {
         .await
     }
 
-    /// Deletes an object, if it exists. It counts as a read for the alarm: a full store can still delete, so a success
-    /// must not clear a write failure.
+    /// Deletes an object, if it exists. The failure alarm treats a delete as a read. A full store still accepts
+    /// deletes, so a successful delete must not clear a write failure.
     pub async fn remove(&self, key: &str) -> Result<(), BucketError> {
         let (s3, path) = self.target(key);
         self.request(Access::Read, async move {
@@ -293,7 +294,8 @@ impl Bucket {
         self.request(Access::Read, async move { s3.list_paginated(Some(&prefix), options).await }).await
     }
 
-    /// Lists the bucket. With `may_write`, also writes an object, reads it, finds it in the list and removes it.
+    /// Checks access to the bucket with a list request. With `may_write`, also writes a test object, reads and lists
+    /// it, then removes it.
     pub async fn check(&self, may_write: bool) -> Result<(), BucketError> {
         let folder = format!("check/{}/", uuid::Uuid::new_v4().simple());
         if !may_write {

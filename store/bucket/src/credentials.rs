@@ -15,7 +15,7 @@ pub enum Credentials {
 }
 
 impl Credentials {
-    /// Reads the usual variables of AWS. `None` unless both parts of the key are there.
+    /// Reads the standard AWS variables. Returns `None` unless both the access key id and the secret key are set.
     pub fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let value =
             |name| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());

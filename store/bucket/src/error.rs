@@ -10,7 +10,7 @@ pub enum BucketError {
     /// The store refused the request, or did not answer in time.
     #[error("{0}")]
     Unavailable(String),
-    /// The store sent an object that is not what was stored under this key.
+    /// The store returned an object whose content differs from what was stored under this key.
     #[error("the object {0} is damaged")]
     Damaged(String),
 }

@@ -45,7 +45,7 @@ pub struct Headers {
     pub media_type: &'static str,
     /// `Cache-Control`.
     pub cache: &'static str,
-    /// Whether browsers save it instead of showing it.
+    /// Whether browsers save the file instead of showing it.
     pub is_download: bool,
 }
 
@@ -114,7 +114,7 @@ impl Bucket {
         Ok(())
     }
 
-    /// Stores a file. `read` returns its parts, of which only the last is shorter than [`PART_BYTES`].
+    /// Stores a file. Each call of `read` returns the next part. Only the last part is shorter than [`PART_BYTES`].
     pub async fn upload<E: From<BucketError>>(
         &self,
         key: &str,

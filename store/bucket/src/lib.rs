@@ -1,7 +1,8 @@
-//! Attachments and other files in a bucket of an S3-compatible object store. This is the only crate that speaks S3.
+//! Stores attachments and other files in a bucket of an S3-compatible object store. This is the only crate that speaks
+//! S3.
 //!
-//! Promise: a caller gets only attachments that match their SHA-256. Every call has a deadline and stays below the
-//! prefix. No error and no log line contains a credential.
+//! Promise: every attachment that is returned matches its SHA-256. Every call has a deadline and accesses only keys
+//! under the configured prefix. No error and no log line contains a credential.
 #![forbid(unsafe_code)]
 
 mod client;

@@ -1,4 +1,4 @@
-//! Small JSON objects that nodes keep in the bucket. The version of the format is part of each name.
+//! Small JSON objects that nodes keep in the bucket. Each object's name includes its format version.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +12,12 @@ use crate::objects::Folder;
 
 /// An object with a fixed name.
 pub trait Note: Serialize + DeserializeOwned + Sync {
-    /// Its key below the prefix.
+    /// The object's key, relative to the bucket's prefix.
     const KEY: &'static str;
 }
 
-/// The owner of the objects: the only cluster and epoch that may remove them. No other cluster or epoch knows which
-/// objects the owner's forms reference.
+/// Identifies the cluster and epoch that own the bucket's objects. Only this owner may remove objects, because only the
+/// owner knows which objects its forms reference.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Owner {
     /// The cluster's identifier, hexadecimal.

@@ -19,8 +19,8 @@ use crate::error::BucketError;
 /// The header `x-amz-meta-rakit-scan`. It holds the format number (1), the verdict, the time and the escaped name of
 /// the scan engine.
 const SCAN: Attribute = Attribute::Metadata(std::borrow::Cow::Borrowed("rakit-scan"));
-/// Maximum number of list requests for one page. Bounds the loop if a store keeps returning results that contain no
-/// attachment.
+/// Maximum number of list requests sent to fetch one page. The limit ends the loop if a store keeps returning results
+/// without any attachment.
 const LISTS_MAX: usize = 100;
 
 /// A folder below the prefix.
@@ -152,7 +152,7 @@ impl Bucket {
         self.remove(&folder.key(id)).await
     }
 
-    /// Lists up to a thousand attachments after an id. The page may be empty although more follow.
+    /// Lists up to a thousand attachments whose ids come after `after`. A page may be empty even if more pages follow.
     pub async fn page(&self, folder: Folder, after: Option<AttachmentId>) -> Result<Page, BucketError> {
         let (shard, offset) = match after {
             None => (0, None),

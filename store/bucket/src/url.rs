@@ -13,7 +13,7 @@ pub struct BucketUrl {
 }
 
 impl BucketUrl {
-    /// Accepts only characters that no store escapes or normalises.
+    /// Parses a bucket address. Rejects any character that an object store might escape or normalise.
     pub fn parse(text: &str) -> Option<Self> {
         let (scheme, rest) = text.trim().split_once("://")?;
         let mut parts = rest.trim_end_matches('/').split('/');

@@ -1,4 +1,5 @@
-//! Attachments: files named by the SHA-256 of their bytes, outside of log, state and snapshots.
+//! Stores attachments as files, each named by the SHA-256 of its bytes. They are not part of the Raft log, the state or
+//! snapshots.
 //!
 //! Invariant: after any crash, an attachment's file is complete or absent. Readers get only bytes that match the hash
 //! in the file's name. Files are spread over 4,096 directories, which are listed one at a time, so reads and writes do
@@ -35,8 +36,8 @@ const STAGING: &str = "blobs/staging";
 const DAMAGED: &str = "blobs/damaged";
 /// The file with the number and total size of the attachments.
 const TOTALS_FILE: &str = "blobs/TOTALS";
-/// Number of directories, named after the first three hexadecimal digits of an id. Five million files make 1,221 per
-/// directory.
+/// Number of directories. Each is named after the first three hexadecimal digits of the attachment ids in it. With five
+/// million files, a directory holds about 1,221.
 const SHARDS: usize = 4_096;
 const SHARD_DIGITS: usize = 3;
 
@@ -118,7 +119,7 @@ impl<F: Disk> AttachmentFiles<F> {
         AttachmentWriter::new(self.clone(), bytes_max)
     }
 
-    /// Whether a file of that name exists. Use [`Self::check`] to detect damage.
+    /// Whether the attachment's file exists. Use [`Self::check`] to detect damage.
     pub fn contains(&self, id: AttachmentId) -> Result<bool, StoreError> {
         let path = path_of(id);
         self.shared.files.exists(&path).map_err(failed("looking for", &path))
@@ -155,7 +156,8 @@ impl<F: Disk> AttachmentFiles<F> {
         }
     }
 
-    /// Returns unverified bytes and the record, for a peer that verifies the whole file itself.
+    /// Returns part of an attachment and its record, without verifying the bytes. The peer that requests them verifies
+    /// the whole file itself.
     pub fn read_unchecked(
         &self,
         id: AttachmentId,
@@ -290,7 +292,8 @@ impl<F: Disk> AttachmentFiles<F> {
         self.shared.damaged.load(Ordering::Relaxed)
     }
 
-    /// Recounts one more directory if the totals are not exact. Returns whether more remain.
+    /// If the totals are not exact, recounts the files of the next directory. Returns whether more directories remain
+    /// to be counted.
     pub fn recount_next_shard(&self) -> Result<bool, StoreError> {
         let Some(shard) = self.shared.tracker.next_to_count() else { return Ok(false) };
         let directory = directory(shard);
@@ -310,7 +313,7 @@ impl<F: Disk> AttachmentFiles<F> {
         self.shared.tracker.save(&self.shared.files)
     }
 
-    /// Makes the directories that every writer needs, once.
+    /// Creates the directories that every writer needs, unless an earlier call has done so.
     fn prepare(&self) -> Result<(), StoreError> {
         let mut prepared = self.shared.prepared.lock();
         if !*prepared {

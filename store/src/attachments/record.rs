@@ -39,7 +39,8 @@ fn parse(slot: &[u8]) -> Option<AttachmentRecord> {
     codec::decode_attachment_record(rest.get(..usize::from(u16::from_be_bytes(*length)))?).ok()
 }
 
-/// Reads a file's record and its slot number. `None` unless the record matches `id` and the file's length.
+/// Reads the record from a file's trailer, with the number of the slot that holds it. Returns `None` unless the record
+/// matches `id` and the file's length.
 pub(super) fn read<F: Disk>(
     files: &F,
     path: &str,

@@ -1,7 +1,8 @@
-//! Tracks the number and size of attachments, so that a start need not scan them.
+//! Tracks the number and total size of attachments, so that a node need not scan them at startup.
 //!
-//! Invariant: the `TOTALS` file is marked exact only while no attachment was added or removed since it was written.
-//! Otherwise the node starts with the saved totals and recounts in the background, directory by directory.
+//! Invariant: the `TOTALS` file is marked exact only if no attachment has been added or removed since the file was
+//! written. If it is not marked exact, the node starts with the saved totals and recounts in the background, directory
+//! by directory.
 
 use parking_lot::Mutex;
 
@@ -41,7 +42,7 @@ struct State {
     saved_exact: bool,
     /// Number of operations in progress. Their effect on the disk is not known yet.
     in_progress: u32,
-    /// During a recount: the next directory, and the totals of the directories before it.
+    /// Set during a recount: the next directory to count, and the totals of the directories counted so far.
     recount: Option<(usize, Totals)>,
 }
 
@@ -65,7 +66,8 @@ impl TotalsTracker {
         self.0.lock().current
     }
 
-    /// Call before a change. Marks the file as inexact, and creates it if needed, so that a crash is noticed.
+    /// Call before adding or removing an attachment. Marks the `TOTALS` file as inexact, creating it if needed, so that
+    /// the node recounts after a crash.
     pub(super) fn begin<F: Disk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {
@@ -76,7 +78,8 @@ impl TotalsTracker {
         Ok(())
     }
 
-    /// Call after a change. `change` is its effect on the directory `shard`, or `None` if the effect is unknown.
+    /// Call after adding or removing an attachment. `change` is the effect on the totals of directory `shard`, or
+    /// `None` if the effect is unknown.
     pub(super) fn end(&self, shard: usize, change: Option<Change>) {
         let mut state = self.0.lock();
         state.in_progress -= 1;
@@ -110,7 +113,7 @@ impl TotalsTracker {
         self.0.lock().recount.as_ref().map(|(next, _)| *next)
     }
 
-    /// Records the count of a directory that did not change while it was counted.
+    /// Records the totals of one recounted directory. The directory must not have changed during the count.
     pub(super) fn record_count(&self, shard: usize, count: u64, bytes: u64) {
         let mut state = self.0.lock();
         let Some((next, counted)) = &mut state.recount else { return };

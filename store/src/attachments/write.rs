@@ -54,7 +54,7 @@ impl<F: Disk> AttachmentWriter<F> {
         })
     }
 
-    /// Appends bytes. Fails beyond the size limit, after which the writer is unusable.
+    /// Appends bytes. Fails if the attachment would exceed its size limit; the writer is then unusable.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), StoreError> {
         self.size += units::to_u64(bytes.len());
         if self.size > self.bytes_max {
@@ -74,8 +74,8 @@ impl<F: Disk> AttachmentWriter<F> {
         Ok(())
     }
 
-    /// Stores the attachment durably and returns its record. An intact existing copy is kept and renewed; a damaged one
-    /// is replaced.
+    /// Stores the attachment durably and returns its record. If an intact copy exists, keeps that copy and renews it at
+    /// log time `at`. A damaged copy is replaced.
     pub fn finish(self, about: &AttachmentMetadata, at: LogTime) -> Result<AttachmentRecord, StoreError> {
         self.finish_as(None, about, at)
     }
@@ -153,7 +153,7 @@ impl<F: Disk> Drop for AttachmentWriter<F> {
             return;
         }
         if let Err(error) = self.attachment_files.shared.files.remove_tree(&self.path) {
-            // The next start removes the staged file.
+            // The staged file will be removed at the next startup.
             tracing::warn!(%error, path = self.path, "an unfinished attachment could not be removed");
         }
     }

@@ -19,7 +19,7 @@ use crate::snapshot::{CHUNK_BYTES_MAX, digest};
 /// A directory of backups that share their objects. [`super`] describes the layout.
 pub struct BackupDirectory<D: Disk> {
     pub(super) disk: D,
-    /// Held when opened for writing.
+    /// The directory lock. Held only if the directory was opened for writing.
     _lock: Option<D::Lock>,
 }
 
@@ -110,8 +110,7 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(ids.into_iter().map(str::to_owned).collect())
     }
 
-    /// Whether a manifest matches its checksum file. A manifest that matches but cannot be decoded is from a newer
-    /// release.
+    /// Whether a manifest matches its checksum file. If it matches but cannot be decoded, a newer release wrote it.
     pub fn is_intact(&self, id: &str) -> bool {
         let read = |path: String| self.disk.read(&path).ok().flatten();
         let files = read(manifest_path(id)).zip(read(hash_path(id)));
@@ -177,7 +176,8 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(ObjectProgress::Partly(size))
     }
 
-    /// Writes a chunk of an incomplete object: at most [`CHUNK_BYTES_MAX`], without a hole before it.
+    /// Writes a chunk of an incomplete object. The chunk must not exceed [`CHUNK_BYTES_MAX`], and `offset` must not
+    /// leave a gap in the file.
     pub fn write(&mut self, object: &BackupObject, offset: u64, bytes: &[u8]) -> Result<(), StoreError> {
         let path = partial_path(object);
         let failed = || StoreError::file(format!("writing {path}"));
@@ -193,7 +193,8 @@ impl<D: Disk> BackupDirectory<D> {
         self.disk.write_at(&path, offset, bytes).map_err(failed())
     }
 
-    /// Reads an object back and gives it its final name. Removes it if its hash is wrong.
+    /// Verifies a received object by reading it from disk, then gives it its final name. Removes the object if its hash
+    /// is wrong.
     pub fn finish_object(&mut self, object: &BackupObject) -> Result<(), StoreError> {
         let (partial, path) = (partial_path(object), object_path(&object.sha256));
         let failed = || StoreError::file(format!("keeping {path}"));
@@ -211,9 +212,9 @@ impl<D: Disk> BackupDirectory<D> {
         self.disk.rename(&partial, &path).map_err(failed())
     }
 
-    /// Completes a backup whose objects are all present, and returns the stored manifest. Its id gets a numeric suffix
-    /// if another backup has the same id, as when two nodes are backed up at the same index. Removes leftover partial
-    /// objects.
+    /// Completes a backup and returns the stored manifest. All objects must be present. If another backup has the same
+    /// id, the new id gets a numeric suffix; this happens when two nodes are backed up at the same index. Also removes
+    /// leftover partial objects.
     pub fn finish(&mut self, manifest: &BackupManifest) -> Result<BackupManifest, StoreError> {
         let id = &manifest.id;
         let failed = || StoreError::file(format!("completing backup {id}"));

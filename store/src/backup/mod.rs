@@ -25,7 +25,7 @@ pub use source::BackupSource;
 pub(crate) use verify::founded_ledger;
 pub use verify::{Fault, VerifiedBackup};
 
-/// Format of the directory that this build writes, and the newest it reads.
+/// Format version of the backup directory. This build writes this version and cannot read newer ones.
 pub const BACKUP_FORMAT: u32 = 1;
 
 /// Name of the file that holds the format number.

@@ -15,7 +15,7 @@ use crate::{codec, keys};
 pub struct Fault {
     /// The file, relative to the directory of backups.
     pub file: String,
-    /// A description of the fault. It uses the name that the file has inside the database.
+    /// A description of the fault. It refers to the file by its original name in the database.
     pub detail: String,
 }
 
@@ -59,8 +59,8 @@ impl<D: Disk> BackupDirectory<D> {
         })
     }
 
-    /// Opens a backup whose objects have no fault and compares its rows with the manifest. The database is assembled on
-    /// `scratch` from read-only references to the objects.
+    /// Opens a backup and compares its rows with the manifest. The backup's objects must be free of faults. The
+    /// database is assembled on `scratch` from read-only links to the objects.
     pub fn verify_rows(&self, manifest: &BackupManifest, scratch: &D) -> Result<VerifiedBackup, StoreError> {
         let id = &manifest.id;
         for object in &manifest.objects {

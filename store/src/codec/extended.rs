@@ -1,5 +1,5 @@
-//! Rows with an extra field. Feature level 4 adds one to the ledger, regions, stations and contests; level 9 adds one
-//! to accounts.
+//! Encodes rows that have an extra field. Feature level 4 adds such a field to the ledger, regions, stations and
+//! contests. Level 9 adds one to accounts.
 //!
 //! Invariant: if the extra field has its default value, the row is written in format 1, so earlier releases can read it
 //! and get the same hash. Otherwise it is written in format 2: the fields of format 1, then the extra field. Level 9

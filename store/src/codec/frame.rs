@@ -31,7 +31,7 @@ pub enum CodecError {
     /// The checksum matches, but the body is not valid for its format.
     #[error("its body is malformed: {0}")]
     Body(String),
-    /// A value that its type does not allow.
+    /// A decoded value is not valid for its type.
     #[error("it holds an invalid {0}")]
     Value(&'static str),
 }

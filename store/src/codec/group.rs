@@ -13,15 +13,15 @@ use super::frame::{CodecError, Format};
 use super::meta::{LogPositions, decode_positions, encode_positions};
 use crate::entry::LogEntry;
 
-/// Size of the header: format byte, header checksum, sequence number, length of the entries, length of the body, body
-/// checksum.
+/// Size of a group's header. Its fields are: format byte, header checksum, sequence number, length of the entries,
+/// length of the body, body checksum.
 const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
-/// Offset of the first header byte that the header's checksum covers.
+/// Offset at which the checksummed part of the header begins.
 const COVERED_FROM: usize = 5;
 /// Size of the prefix before each entry: its index and length.
 const ENTRY_PREFIX_BYTES: usize = 8 + 4;
-/// The sequence numbers of groups start just above this value. The sequence numbers of the log's `RocksDB` database
-/// never get this high, so a `SYNCED` mark above this value proves that the log must have segments.
+/// Group sequence numbers start just above this value. The log's `RocksDB` database never reaches such high sequence
+/// numbers. So if the `SYNCED` file records a number above this value, the log must have segments.
 pub(crate) const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
 /// Upper bound on the number of groups. A node does not reach it in thirty years.
 const GROUPS_MAX: u64 = 1 << 44;
@@ -40,7 +40,7 @@ impl Salt {
     }
 }
 
-/// A group that still takes entries.
+/// A group that is being built: entries can still be added.
 pub(crate) struct OpenGroup(Vec<u8>);
 
 impl OpenGroup {
@@ -100,7 +100,8 @@ fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
     (front.get_u8() == Format::GroupV1.byte() && front.get_u32() == salt.checksum(covered)).then_some(covered)
 }
 
-/// Whether a valid group header lies anywhere after the start of `bytes`. If so, the group at the start was flushed.
+/// Whether `bytes` contains a valid group header at any offset other than 0. Such a later group proves that the group
+/// at offset 0 was flushed.
 pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
     let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
     let mut headers = starts.filter_map(|(start, _)| header(salt, bytes.get(start..)?));

@@ -1,4 +1,4 @@
-//! Stored metadata: identity, vote, marks, applied position, hashes, manifests.
+//! Stored metadata: identity, vote, `SYNCED` marks, applied position, hashes and manifests.
 
 use bytes::Bytes;
 
@@ -13,7 +13,7 @@ use crate::records::{
     MediaType, ObjectKind, Scan, ScanResult, SnapshotMeta, StateSums, Totals,
 };
 
-/// How far the state has applied the log. It is one row, stored atomically with the rows that it describes.
+/// Records how much of the log has been applied to the state. This row is written atomically with the applied changes.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct AppliedRecord {
     /// Last entry applied.
@@ -27,14 +27,14 @@ pub(crate) struct AppliedRecord {
 /// The durable position of the log, recorded in the `SYNCED` file to detect lost flushes.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Mark {
-    /// Grows with each write, and so identifies the newer slot of the `SYNCED` file.
+    /// Incremented with each write. Of the slots in the `SYNCED` file, the one with the higher generation is newer.
     pub(crate) generation: u64,
     /// The sequence number that a flush has made durable. It comes from the log database or, if the log uses segments,
     /// from the last group.
     pub(crate) sequence: u64,
-    /// The vote at that flush.
+    /// The Raft vote at the time of the recorded flush.
     pub(crate) vote: Option<Vote>,
-    /// The last entry at that flush.
+    /// The last log entry at the time of the recorded flush.
     pub(crate) last: Option<LogId>,
 }
 

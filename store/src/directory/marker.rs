@@ -1,11 +1,12 @@
-//! The `FORMAT` file: which format the data has. Written last at creation, read first at opening.
+//! The `FORMAT` file, which holds the format version of the data. It is written last when a data directory is created,
+//! and read first when one is opened.
 
 use super::{SNAPSHOTS, contents, damaged_file, line, place};
 use crate::codec::CodecError;
 use crate::engine::Disk;
 use crate::error::StoreError;
 
-/// Format of the data that this build writes, and the newest it reads.
+/// Format version of the data directory. This build writes this version and cannot read newer ones.
 pub const DATA_FORMAT: u32 = 1;
 
 pub(super) const FILE: &str = "FORMAT";
@@ -25,7 +26,8 @@ pub(crate) fn check<D: Disk>(disk: &D) -> Result<(), StoreError> {
         return Err(if found.is_empty() {
             StoreError::Missing { dir }
         } else if found.iter().any(|name| name == SNAPSHOTS) {
-            // The snapshots directory proves an earlier successful open, so `FORMAT` existed and was lost.
+            // The snapshots directory exists only after the data was opened successfully. So `FORMAT` once existed and
+            // has been lost.
             StoreError::FileMissing { dir, file: FILE }
         } else {
             StoreError::Incomplete { dir }

@@ -1,4 +1,4 @@
-//! The layout of a data directory: its names, its lock, and the small files for format, identity and current state.
+//! The layout of a data directory: the file names, the lock, and the small files `FORMAT`, `IDENTITY` and `CURRENT`.
 //!
 //! Nothing here opens a database.
 
@@ -25,7 +25,7 @@ const CURRENT: &str = "CURRENT";
 /// The identity file. Checked before any database is opened, because opening one replays its log and rewrites its
 /// files.
 const IDENTITY: &str = "IDENTITY";
-/// Prefix of the directories of state databases.
+/// The directory name of every state database starts with this prefix.
 pub(crate) const STATE_PREFIX: &str = "state-";
 /// The lock file. It may exist in an otherwise empty directory.
 pub(crate) const LOCK: &str = "LOCK";
@@ -52,12 +52,12 @@ pub(crate) fn lock<D: Disk>(disk: &D) -> Result<Arc<D::Lock>, StoreError> {
     lock.map(Arc::new).ok_or_else(|| StoreError::Locked { dir: place(disk) })
 }
 
-/// Makes later reads come from the disk instead of the page cache; see [`Disk::evict`]. Call it while holding the lock,
-/// before any file is treated as durable.
+/// Makes later reads come from the disk instead of the page cache; see [`Disk::evict`]. Call it while holding the
+/// directory lock, before any file is treated as durable.
 ///
 /// Attachments and finished snapshots need no eviction, because they get their final names only after they are flushed.
-/// The databases need none either: opening a database turns its write-ahead log into tables, writes a new manifest, and
-/// flushes the tables and the manifest.
+/// The databases need no eviction either. Opening a database turns its write-ahead log into tables, writes a new
+/// manifest, and flushes these new files.
 pub(crate) fn evict<D: Disk>(disk: &D) -> Result<(), StoreError> {
     ["", SEGMENTS, SNAPSHOTS].into_iter().try_for_each(|name| {
         disk.evict(name).map_err(StoreError::file(format!("flushing {}", disk.root().join(name).display())))
@@ -119,7 +119,7 @@ pub(crate) fn inspect<D: Disk>(disk: &D) -> Result<(Identity, String), StoreErro
     require(disk, LOG, "log").map(|()| found)
 }
 
-/// [`inspect`] for a directory that may lack its log.
+/// Like [`inspect`], but does not require the log database to exist.
 pub(crate) fn inspect_state<D: Disk>(disk: &D) -> Result<(Identity, String), StoreError> {
     let state = current(disk)?;
     require(disk, &state, "state")?;
@@ -131,7 +131,7 @@ fn require<D: Disk>(disk: &D, database: &str, which: &'static str) -> Result<(),
     if exists { Ok(()) } else { Err(StoreError::HalfMissing { dir: place(disk), which }) }
 }
 
-/// An error that names a file of the directory.
+/// Builds the error for a damaged file in the data directory. The error includes the file's path.
 pub(crate) fn damaged_file<D: Disk>(disk: &D, file: &str, source: CodecError) -> StoreError {
     StoreError::Damaged { what: disk.root().join(file).display().to_string(), source }
 }

@@ -114,8 +114,8 @@ fn ingested_rows_are_durable<D: Disk>(disk: &D) {
     assert_eq!(all(&engine), [(b"b".to_vec(), b"3".to_vec()), (b"c".to_vec(), b"4".to_vec())]);
 }
 
-/// `scan_ranges` returns the same rows as one scan per range. Covers runs of deleted rows of any length before, inside
-/// and after the ranges.
+/// `scan_ranges` returns the same rows as a separate scan of each range. The test puts short and long runs of deleted
+/// rows before, inside and after the ranges.
 fn ranges_equal_single_scans<D: Disk>(disk: &D) {
     let engine = disk.open("database", Purpose::State, OpenMode::Create).unwrap();
     let keys: Vec<[u8; 2]> = (0..2_000_u16).map(u16::to_be_bytes).collect();

@@ -20,7 +20,7 @@ pub enum OpenMode {
     ReadOnly,
 }
 
-/// Space on the file system that holds a root.
+/// Disk space of the file system that contains the root directory.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Space {
     /// Bytes that this process may still write.
@@ -54,9 +54,9 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// Held while this process owns the root.
     type Lock: Send + Sync + 'static;
 
-    /// The root, for messages.
+    /// The path of the root directory, for use in messages.
     fn root(&self) -> &Path;
-    /// Makes the root and takes the lock; `None` when another owner holds it.
+    /// Creates the root directory and locks it. Returns `None` if another owner holds the lock.
     fn lock(&self) -> io::Result<Option<Self::Lock>>;
     /// Names in a directory, sorted; empty when it is not there.
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
@@ -82,9 +82,11 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn duplicate(&self, from: &str, to: &str) -> io::Result<()>;
     /// Space on the root's file system. May block on a hung disk.
     fn space(&self) -> io::Result<Space>;
-    /// Creates a file that only reserves space, unless it exists. Removing it frees the space at once.
+    /// Creates a placeholder file that reserves `bytes` of disk space. Does nothing if the file exists. Removing the
+    /// file frees the space at once.
     fn reserve(&self, path: &str, bytes: u64) -> io::Result<()>;
-    /// Links a file of another disk under `path`, for reading only. Creates the parent directories.
+    /// Creates a link at `path` to a file on another disk. The link is for reading only. Also creates the parent
+    /// directories.
     fn refer(&self, path: &str, other: &Self, other_path: &str) -> io::Result<()>;
     /// Removes a file, or a directory with all its contents. Does nothing if the path does not exist.
     fn remove_tree(&self, path: &str) -> io::Result<()>;
@@ -95,9 +97,10 @@ pub trait Disk: Clone + Send + Sync + 'static {
     }
 
     /// Flushes a file and drops it from the page cache, so that the next read shows what the disk holds. For a
-    /// directory, flushes its names and evicts its files. Does nothing if the path does not exist.
+    /// directory, flushes its entries and evicts its files. Does nothing if the path does not exist.
     ///
-    /// Needed because Linux marks a page clean when its write fails: it stays readable but never reaches the disk.
+    /// This is needed because Linux marks a page clean even if writing it to disk fails. The page then stays readable
+    /// but never reaches the disk.
     fn evict(&self, _path: &str) -> io::Result<()> {
         Ok(())
     }
@@ -107,7 +110,8 @@ pub trait Disk: Clone + Send + Sync + 'static {
         None
     }
 
-    /// The first failed flush of a file or directory since the disk was locked. The caller must stop the node.
+    /// The error of the first file or directory flush that failed after the disk was locked. If there is one, the
+    /// caller must stop the node.
     fn failed_flush(&self) -> Option<String> {
         None
     }

@@ -1,7 +1,7 @@
 //! Files of a data directory, written so that a crash leaves either the old or the new content.
 //!
-//! Invariant: a name is durable once its directory was synced. Every function that promises durability syncs that
-//! directory.
+//! Invariant: a file's name is durable only after its parent directory is synced. Every function that promises
+//! durability syncs the parent directory.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -40,8 +40,8 @@ pub(super) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// A name that listings omit. The root of every ext4 disk has this directory, and any of the store's directories may be
-/// a mount point.
+/// Listings omit this directory. It exists in the root of every ext4 file system, and any of the store's directories
+/// may be a mount point.
 const LOST_AND_FOUND: &str = "lost+found";
 
 impl DataFile for File {
@@ -210,7 +210,7 @@ impl Files {
         }
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(&target)?;
         if let Err(error) = fallocate(&file, FallocateFlags::empty(), 0, bytes) {
-            // Remove the partly allocated file, which would be mistaken for a complete reserve.
+            // Remove the partly allocated file. Otherwise the next call would assume that all the space is reserved.
             drop(fs::remove_file(&target));
             return Err(error.into());
         }

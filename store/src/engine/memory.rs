@@ -13,7 +13,7 @@ use parking_lot::{Condvar, Mutex};
 use crate::engine::memory_faults::{InjectedFault, InjectedFaults};
 use crate::engine::{Batch, Change, Direction, EngineError, Reader, Visit};
 
-/// One version of a value: the sequence that wrote it, and the value, or `None` once deleted.
+/// One version of a value: the sequence number of the write, and the value itself (`None` for a delete).
 type Version = (u64, Option<Bytes>);
 
 /// The current rows, and the older versions that snapshots still see.
@@ -21,9 +21,10 @@ type Version = (u64, Option<Bytes>);
 pub(super) struct Rows {
     versions: BTreeMap<Vec<u8>, Vec<Version>>,
     pub(super) sequence: u64,
-    /// Keys with obsolete versions, each with the sequence number from which those versions can be removed.
+    /// Keys that have obsolete versions. Each key is paired with the sequence number at which its old versions became
+    /// obsolete.
     stale: VecDeque<(u64, Vec<u8>)>,
-    /// Sequences that snapshots pin, with their reference counts.
+    /// The sequence numbers that open snapshots are pinned to, each with a reference count.
     pub(super) pins: BTreeMap<u64, usize>,
 }
 
@@ -100,7 +101,7 @@ impl Rows {
     }
 }
 
-/// The rows and sequence of the last sync, which survive a crash.
+/// The rows and the sequence number as of the last sync. They survive a crash.
 #[derive(Debug, Default)]
 struct Durable {
     rows: BTreeMap<Vec<u8>, Bytes>,
@@ -132,7 +133,8 @@ pub(super) struct Database {
     pub(super) pending: Vec<Batch>,
     /// Set by tests: the next `sync` or `flush` fails.
     fail_next: bool,
-    /// Set by tests: `flush` blocks until `set_hangs` removes and notifies this condition variable.
+    /// Set by tests to make `flush` block on this condition variable. `set_hangs` ends the wait by clearing the field
+    /// and notifying the variable.
     pub(super) hanging: Option<Arc<Condvar>>,
     pub(super) faults: InjectedFaults,
 }

@@ -49,7 +49,7 @@ pub struct MemoryDisk {
     owned: Arc<AtomicBool>,
 }
 
-/// Holds a [`MemoryDisk`] for one owner.
+/// The lock that gives one owner exclusive use of a [`MemoryDisk`].
 #[derive(Debug)]
 pub struct MemoryLock {
     owned: Arc<AtomicBool>,
@@ -119,8 +119,9 @@ impl MemoryDisk {
         self.copy_with(&mut |_, _| 0)
     }
 
-    /// Like [`Self::copy`], but keeps some unsynced data. `survivors` gets a path and its number of unsynced writes
-    /// (for a database) or bytes (for a file), and returns how many reached the disk. Writes survive in order.
+    /// Like [`Self::copy`], but keeps some unsynced data. `survivors` is called with a path and a count: a database's
+    /// number of unsynced writes, or an unsynced file's length in bytes. It returns how many of these writes or bytes
+    /// reached the disk, counted from the first.
     #[must_use]
     pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
         let contents = self.contents.lock();

@@ -57,7 +57,7 @@ impl InjectedFaults {
             .any(|(fault, _)| matches!(fault, InjectedFault::Omits(prefix) if key.starts_with(prefix)))
     }
 
-    /// The batch without the writes that a `Drops` fault loses.
+    /// Returns a copy of the batch, minus the writes that a `Drops` fault discards.
     pub(super) fn cut(&mut self, batch: &Batch) -> Batch {
         let mut written = batch.clone();
         for (fault, count) in &mut self.0 {
@@ -71,7 +71,8 @@ impl InjectedFaults {
         written
     }
 
-    /// With a `Tears` fault, the part of an unsynced batch that survives a crash. `None` without that fault.
+    /// Returns the part of an unsynced batch that survives a crash under a `Tears` fault. Returns `None` if no such
+    /// fault is injected.
     pub(super) fn torn(&self, batch: &Batch) -> Option<Batch> {
         let torn = self.0.iter().find_map(|(fault, _)| {
             if let InjectedFault::Tears(prefix) = fault { Some(prefix) } else { None }

@@ -34,7 +34,8 @@ impl File {
         }
     }
 
-    /// The file after a crash in which `bytes` bytes of the newest content reached the disk.
+    /// Returns the file's content after a crash in which only the first `bytes` bytes of the current content reached
+    /// the disk.
     pub(super) fn torn(&self, bytes: usize) -> Option<Vec<u8>> {
         let mut left = self.durable.clone();
         if bytes > 0 {

@@ -41,7 +41,8 @@ pub struct EngineError {
 pub enum Purpose {
     /// The Raft log, vote and log positions. Every write goes to a write-ahead log that [`Engine::sync`] makes durable.
     Log,
-    /// The state: no write-ahead log. A crash goes back to the last [`Engine::ingest`] or [`Engine::flush`].
+    /// The state database. It has no write-ahead log, so a crash loses all writes since the last [`Engine::ingest`] or
+    /// [`Engine::flush`].
     State,
 }
 
@@ -158,7 +159,8 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
     /// Moves all earlier writes to table files, durably.
     fn flush(&self) -> Result<(), EngineError>;
 
-    /// Stores rows durably, all or none. They come in key order, each key once. One call may run at a time.
+    /// Stores rows durably and atomically. The rows must be sorted by key, without duplicate keys. Calls must not run
+    /// concurrently.
     fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError>;
 
     /// Frees the space of deleted rows now. Slow.
@@ -167,7 +169,8 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
     /// A reader of the state as it is now.
     fn snapshot(&self) -> Self::Snapshot;
 
-    /// A number that grows with each change. After a crash it is the number of the last surviving change.
+    /// A sequence number that grows with each change. After a crash, it is the sequence number of the last change that
+    /// survived.
     fn sequence(&self) -> u64;
 
     /// A weak reference that expires when the database closes, after its last clone and snapshot are dropped.
@@ -177,8 +180,8 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
 /// Number of rows that [`walk`] copies at a time before visiting them.
 const PAGE_ROWS: usize = 1_000;
 
-/// Like a forward scan from `lower` (included) to `upper` (excluded), but copies each page before visiting it. The
-/// callback may be slow and may read the same database. `reader` must not change meanwhile.
+/// Scans forward from `lower` (included) to `upper` (excluded), copying a page of rows at a time before visiting them.
+/// The callback may therefore be slow and may read the same database. `reader` must not change during the scan.
 pub(crate) fn walk<R: Reader>(
     reader: &R,
     lower: &[u8],

@@ -287,7 +287,7 @@ impl Disk for RocksDisk {
     fn checkpoint(&self, engine: &RocksEngine, path: &str) -> Result<(), EngineError> {
         let checkpoint = Checkpoint::new(&engine.database).map_err(failed("checkpoint"))?;
         checkpoint.create_checkpoint(self.path(path)).map_err(failed("checkpoint")).inspect_err(|error| {
-            // The library distinguishes a failed flush from other I/O errors only in its text.
+            // The library has no error kind for a failed flush, so detect it from the error message.
             if ["While fsync", "While fdatasync"].iter().any(|call| error.message.contains(call)) {
                 self.files.note_failed_flush(&self.path(path), error);
             }

@@ -13,7 +13,7 @@ const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
 const LOG_BUFFERS: i32 = 8;
 /// While a table file is written, it is synced in steps of this many bytes.
 const UNSYNCED_TABLE_BYTES: u64 = 1024 * 1024;
-/// With this many sorted runs in level 0 of the state, a flush waits for compaction.
+/// A flush waits for compaction when level 0 of the state database has this many sorted runs.
 pub(super) const RUNS_MAX: u8 = 40;
 /// Size limit of the diagnostic `LOG` file of `RocksDB`, in bytes. Two such files are kept.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
@@ -33,15 +33,16 @@ impl Shared {
 fn table(shared: &Shared) -> BlockBasedOptions {
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(&shared.cache);
-    // Feature level 1 fixes the table format: every release of that level can read format 5 and the filters below.
+    // Pin the table format for feature level 1. Every release that supports this level can read format 5 and the
+    // filters configured below.
     table.set_format_version(5);
     // When entries are applied, most reads are for rows that do not exist yet (a station's first form, a new
     // idempotency key). A Bloom filter with ten bits per key answers 99 % of those reads from memory.
     table.set_bloom_filter(10.0, false);
     table.set_block_size(8 * 1024);
-    // Partition the filters. The filter of a large file takes megabytes, and applying entries reads random keys. Once
-    // unpartitioned filters exceed the cache, each read would load a whole filter. With partitions of 4 KiB, a read
-    // loads only the part it needs.
+    // Partition the Bloom filters. A large file's filter takes megabytes, and the state machine reads random keys. If
+    // unpartitioned filters did not all fit in the cache, each read would load a whole filter. With partitions of 4
+    // KiB, a read loads only the part it needs.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_partition_filters(true);
     table.set_metadata_block_size(4 * 1024);
@@ -73,7 +74,7 @@ fn common(create: bool) -> Options {
     options
 }
 
-/// How a flush writes its table. Like [`common`], it syncs incrementally.
+/// The options with which a flush writes its table file. As in [`common`], the file is synced incrementally.
 pub(super) fn table_file() -> EnvOptions {
     let mut options = EnvOptions::default();
     options.set_bytes_per_sync(UNSYNCED_TABLE_BYTES);
@@ -89,7 +90,8 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     // The default mode, `PointInTime`, silently drops acknowledged entries after a damaged one. The mode set here
     // refuses to open the database instead. It accepts a torn tail, which is then checked against the `SYNCED` mark.
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
-    // Opening rewrites the recovered entries into tables, so no entry depends on a write-ahead log whose flush failed.
+    // Write the recovered entries to table files when the database opens. Then no entry depends on a write-ahead log
+    // whose flush may have failed.
     options.set_avoid_flush_during_recovery(false);
     // Required by the recovery mode.
     options.set_recycle_log_file_num(0);
@@ -109,16 +111,16 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
 pub(super) fn state(shared: &Shared, create: bool) -> Options {
     let mut options = common(create);
     options.set_block_based_table_factory(&table(shared));
-    // A restore writes without a write-ahead log. A flush must then be all or nothing.
+    // A restore writes without a write-ahead log, so its flush must be atomic.
     options.set_atomic_flush(true);
     // A restore that is interrupted must leave none of its writes.
     options.set_avoid_flush_during_shutdown(true);
-    // Idempotency keys are random, so each flushed file overlaps all others. Leveled compaction would rewrite its base
-    // level after every few small files. Universal compaction needs only three fifths of the time of leveled
-    // compaction. Older releases can still open the database.
+    // Use universal compaction. Idempotency keys are random, so each flushed file overlaps all others, and leveled
+    // compaction would rewrite its base level after every few small files. Universal compaction takes only three fifths
+    // as long. Older releases can still open the database.
     options.set_compaction_style(DBCompactionStyle::Universal);
-    // A scan seeks in every sorted run, so keep them few. A trigger of 20 would save only a tenth of the compaction
-    // time.
+    // Keep the number of sorted runs low, because a scan seeks in every run. Raising the trigger to 20 would save only
+    // a tenth of the compaction time.
     options.set_level_zero_file_num_compaction_trigger(12);
     // Allow a second compaction thread. It starts only when sorted runs pile up during a long compaction.
     options.set_max_background_jobs(3);

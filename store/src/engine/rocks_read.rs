@@ -38,9 +38,9 @@ impl Damage {
 /// Read-ahead size of `survey`, in bytes.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
-/// Maximum number of deleted or overwritten rows that the shared iterator of `scan_ranges` skips in one move. Above
-/// this limit, the current range gets its own scan. Without a limit, the iterator could read all deleted forms of a
-/// rehearsal between two ranges.
+/// The iterator of `scan_ranges` skips at most this many deleted or overwritten rows in one move. If there are more,
+/// the current range is scanned separately. Without a limit, the iterator could step over all the deleted forms of a
+/// rehearsal just to reach the next range.
 const SKIPPED_ROWS_MAX: u64 = 64;
 
 pub(super) fn bounds(lower: &[u8], upper: &[u8]) -> ReadOptions {

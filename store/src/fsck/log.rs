@@ -83,7 +83,7 @@ fn entries<E: Engine>(log: &StoredLog<E>, purged: Option<LogId>, report: &mut Re
     before
 }
 
-/// Checks that the log holds everything that the `SYNCED` mark acknowledges.
+/// Checks that the log still holds everything that the `SYNCED` file records as flushed.
 fn synced<E: Engine>(
     disk: &E::Disk,
     log: &StoredLog<E>,

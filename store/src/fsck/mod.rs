@@ -121,7 +121,8 @@ fn same_identity<R: Reader>(
     report.add("identity", findings);
 }
 
-/// Reports a quarantine. The other checks can miss its cause: a diverged state may still be consistent in itself.
+/// Reports whether the state is quarantined. The other checks may find nothing wrong, because a state that has diverged
+/// from its peers can still be internally consistent.
 fn quarantine<D: Disk>(disk: &D, report: &mut Report) {
     let mut findings = Findings::default();
     findings.count();

@@ -1,4 +1,4 @@
-//! Checks the state: every row, and all derived data against a recount.
+//! Checks every row of the state, and compares all derived data with a recount.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -158,7 +158,8 @@ fn walk<E: Engine>(rows: &Rows<'_, E>, kinds: &mut FindingsByKind) -> Option<Sta
     Some(builder.finish())
 }
 
-/// Checks the state hash and the hash points. Also checks that the state's applied index is within the log's bounds.
+/// Checks the state hash and the hashes stored for earlier indexes (hash points). Also checks that the state's applied
+/// index is within the log's bounds.
 fn position<R: Reader>(reader: &R, found: Option<&StateSums>, log: Option<Ends>, report: &mut Report) {
     let mut hash = Findings::default();
     let mut points = Findings::default();

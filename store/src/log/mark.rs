@@ -1,5 +1,5 @@
-//! The `SYNCED` file holds the mark: the log's durable position. It is stored outside the log so that lost flushes are
-//! detected.
+//! The `SYNCED` file holds a `Mark`, which records how far the log is durable. The mark is stored outside the log, so
+//! that lost flushes can be detected.
 //!
 //! Invariant: the mark never claims more than was flushed. The file has two slots. Writes go to one slot until it is
 //! flushed, then to the other, so one slot is always intact.
@@ -14,9 +14,9 @@ use crate::engine::Disk;
 pub(crate) const MARK_FILE: &str = "SYNCED";
 /// Bytes of a slot. Slots share no disk sector, so a torn write of one cannot damage the other.
 const SLOT_BYTES: u64 = 4096;
-/// Offset of the mark within a slot once the log uses segments. Offset 0 then holds an empty mark for release 0.1.0,
+/// Offset of the `Mark` within a slot once the log uses segments. Offset 0 then holds an empty mark for release 0.1.0,
 /// which cannot read segments. That release compares the mark at offset 0 with the log before it checks the feature
-/// level. If it found the real mark there, it would report lost data instead of an unsupported feature level.
+/// level. With the real mark at offset 0, the release would report lost data instead of an unsupported feature level.
 const SEGMENTS_MARK_OFFSET: usize = 256;
 /// Shortest time between two flushes of the file, in microseconds.
 const FLUSH_INTERVAL_US: u64 = 1_000_000;
@@ -60,12 +60,12 @@ fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
 }
 
 impl MarkFile {
-    /// Makes the file of a new node, with its first mark.
+    /// Creates the `SYNCED` file of a new node, and writes the first `Mark`.
     pub(crate) fn create<D: Disk>(disk: &D, mark: Mark) -> io::Result<()> {
         Self { generation: 0, slot: 0, flushed_us: 0, now_us: monotonic_us }.record(disk, mark, true)
     }
 
-    /// Finds the newer intact mark; `None` if the file holds none.
+    /// Opens the `SYNCED` file and returns its newest intact `Mark`, or `None` if neither slot has one.
     pub(crate) fn open<D: Disk>(disk: &D) -> io::Result<(Self, Option<Mark>)> {
         let marks = [read_slot(disk, 0)?, read_slot(disk, 1)?];
         let newest = marks.iter().flatten().copied().max_by_key(|mark| mark.generation);
@@ -78,7 +78,7 @@ impl MarkFile {
         Self { now_us, ..self }
     }
 
-    /// Writes a mark. Flushes the file if that is due or `now` is set.
+    /// Writes a `Mark`. Flushes the file if a flush is due or if `now` is true.
     pub(crate) fn record<D: Disk>(&mut self, disk: &D, mark: Mark, now: bool) -> io::Result<()> {
         self.generation = self.generation.saturating_add(1);
         let mut bytes = Vec::new();

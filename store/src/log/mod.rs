@@ -74,7 +74,7 @@ struct Ends {
     /// The number of truncations, so that a read can detect a concurrent one.
     truncations: u64,
     tail: Tail,
-    /// `None` while writes go to the database.
+    /// The appender for the segment files. `None` while the log still writes to its database.
     segments: Option<Appender>,
 }
 
@@ -269,8 +269,8 @@ impl<E: Engine> Log<E> {
         Ok(())
     }
 
-    /// Writes a batch to the database. Does nothing if the log uses segments, because the next group written to a
-    /// segment records the same change.
+    /// Writes a batch to the database. Does nothing if the log uses segments, because the next flush then records the
+    /// same change in a segment.
     fn write_to_database(&self, ends: &Ends, fill: impl FnOnce(&mut Batch)) -> Result<(), StoreError> {
         if ends.segments.is_some() {
             return Ok(());
@@ -278,7 +278,8 @@ impl<E: Engine> Log<E> {
         let mut batch = Batch::new();
         fill(&mut batch);
         self.shared.engine.write(&batch).map_err(|error| {
-            // A write-ahead log that failed once may have lost earlier writes, so the log must stop.
+            // After a failed write, the database's write-ahead log may have lost earlier writes too. So the Raft log
+            // must stop.
             self.shared.worker.fail(&error.to_string());
             StoreError::from(error)
         })

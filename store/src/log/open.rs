@@ -53,7 +53,7 @@ pub(crate) struct LogInspection {
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<LogId>,
     pub(crate) last: Option<LogId>,
-    /// Describes the loss, if the log lacks data that `SYNCED` records as flushed.
+    /// A description of the lost data, if the log lacks anything that the `SYNCED` file records as flushed.
     pub(crate) broken: Option<String>,
     /// The first entry that is missing or cannot be read.
     pub(crate) hole: Option<StoreError>,
@@ -147,7 +147,7 @@ impl Entries {
             .survey(&lower, &stored.database_end(), &mut |key, value| {
                 if let Err(error) = entries.check(key, value) {
                     entries.broken.get_or_insert(error);
-                    // Recovery needs to know where the usable entries end.
+                    // Continue past the error, because recovery needs to know where the usable entries end.
                     let index = keys::entry_index(key).unwrap_or_default();
                     let entry = codec::decode_entry(index, &Bytes::copy_from_slice(value));
                     entries.last = entry.map(|entry| entry.id).ok().or(entries.last);

@@ -8,7 +8,7 @@ use crate::directory::{self, LOG};
 use crate::engine::{Disk as _, Engine};
 
 impl<E: Engine> Log<E> {
-    /// The first missing file among those that a restart needs. Call it from a thread that may block.
+    /// Checks the files that a restart needs, and returns the first missing one. Call it from a thread that may block.
     pub fn missing_file(&self) -> io::Result<Option<String>> {
         let disk = &self.shared.disk;
         let segments = || self.shared.ends.lock().segments.as_ref().map(Appender::needed_files);

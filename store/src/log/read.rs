@@ -58,7 +58,8 @@ impl<E: Engine> Log<E> {
         Ok(found.entries)
     }
 
-    /// The next entries to read from disk. `None` if memory has supplied the rest.
+    /// Plans the next disk read. If no more entries must come from disk, adds the rest to `found` from memory and
+    /// returns `None`.
     fn next_disk_read(&self, source: Source, end: u64, found: &mut ReadBatch) -> Option<DiskRead> {
         let ends = self.shared.ends.lock();
         let kept = ends.state.purged.map_or(0, LogId::next_index);

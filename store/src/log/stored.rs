@@ -25,7 +25,8 @@ impl<E: Engine> StoredLog<E> {
         Ok(Self { database, disk: disk.clone(), segments: recover(disk, &identity.incarnation)? })
     }
 
-    /// Reads the vote or a log position: from the last group if there are segments, otherwise from the database.
+    /// Reads the vote or a log position. The value comes from the last group in the segments, or from the database if
+    /// there are no segments.
     fn position<T>(
         &self,
         key: &[u8],
@@ -82,8 +83,8 @@ impl<E: Engine> StoredLog<E> {
         Ok(())
     }
 
-    /// Describes the loss, if the log lacks data that `mark` records as flushed. A log that grew or was truncated after
-    /// the mark was written has a larger sequence number and passes.
+    /// Returns a description of the lost data, if the log lacks anything that `mark` records as flushed. A log that
+    /// grew or was truncated after `mark` was written has a higher sequence number than `mark`, and passes the check.
     pub(crate) fn missing(&self, mark: Mark, vote: Option<Vote>, last: Option<LogId>) -> Option<String> {
         let sequence =
             self.segments.as_ref().map_or_else(|| self.database.sequence(), |found| found.sequence);

@@ -83,7 +83,7 @@ fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
     drop(ends);
     let mut writer = shared.writer.lock();
     if !writer.has_begun() {
-        // The first group builds on writes to the database that may not be durable yet.
+        // Earlier writes to the database may not be durable yet, and the first group in a segment depends on them.
         shared.engine.sync().map_err(|error| error.to_string())?;
     }
     let written = writer.write(&shared.disk, &shared.spares, &group);
@@ -107,7 +107,8 @@ fn save_committed<E: Engine>(engine: &E, ends: &mut Ends) -> Result<(), EngineEr
     engine.write(&batch)
 }
 
-/// The threads of a log. Dropped with the last clone of the log: stops them, flushes, and writes the mark.
+/// The threads of a log. This value is dropped with the last clone of the log. Dropping it stops the threads, flushes
+/// the log, and updates the `SYNCED` file.
 pub(super) struct Threads<E: Engine> {
     shared: Arc<Shared<E>>,
     handles: Vec<JoinHandle<()>>,

@@ -12,7 +12,7 @@ use super::worker::UpkeepTasks;
 use crate::engine::{Batch, Direction, Engine, EngineError};
 use crate::keys;
 
-/// The state that upkeep keeps between rounds.
+/// The state of the log's background work, kept from one run to the next.
 pub(super) struct Upkeep {
     mark: MarkFile,
     first_segment: u64,
@@ -62,7 +62,8 @@ fn delete<E: Engine>(engine: &E, end: Vec<u8>) -> Result<(), EngineError> {
     engine.write(&batch)
 }
 
-/// Deletes all entries of the log database. Flushes and compacts it too, because no later write would trigger that.
+/// Deletes all entries of the log database. Also flushes and compacts the database, because no later write would
+/// trigger a flush or compaction.
 fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
     let mut holds_entries = false;
     engine.scan(&keys::entry(0), &keys::ENTRIES_END, Direction::Forward, &mut |_, _| {
@@ -77,7 +78,7 @@ fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
     Ok(())
 }
 
-/// Does the pending tasks. When the log is `closing`, it only records the mark, durably.
+/// Runs the pending tasks. If `closing` is set, only writes the pending `Mark` to `SYNCED` and flushes that file.
 pub(super) fn run_once<E: Engine>(shared: &Shared<E>, closing: bool) {
     let Some(tasks) = shared.worker.take_tasks().filter(|_| !shared.worker.failed()) else { return };
     if let Err(message) = shared.upkeep.lock().run(shared, &tasks, closing) {

@@ -22,7 +22,7 @@ pub(super) struct UpkeepTasks {
     pub(super) purge_through: Option<u64>,
     /// The oldest segment that is still needed.
     pub(super) first_segment: Option<u64>,
-    /// Whether a segment was opened, which may have used the last spare.
+    /// Whether to prepare a spare file. Set when a segment is opened, because that may have used the last spare.
     pub(super) refill: bool,
     /// Whether the segments have replaced all entries of the database.
     pub(super) empty_database: bool,

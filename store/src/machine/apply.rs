@@ -80,7 +80,7 @@ fn updated_catalog<E: Engine>(
         }
     }
     let mut catalog = before.catalog().clone();
-    // Add new contests with the regions as they were before the round. The loop below applies the round's changes.
+    // Add new contests using the regions from before this apply round. The loop below then applies the round's changes.
     catalog.add(added, |code| before.region(code))?;
     for (key, stored) in &round.watched {
         if catalog.depends_on(key)
@@ -152,8 +152,8 @@ impl<E: Engine> Machine<E> {
         chunks.into_iter().try_for_each(|chunk| buffer.push(chunk))?;
 
         let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
-        // The catalog keeps the time at which each election's sums last changed. Reload the catalog once a rehearsal's
-        // forms are removed, to reset that time.
+        // The catalog records when each election's sums last changed. To reset those times, reload the catalog once a
+        // rehearsal's forms have been removed.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let contests = round.contests();
         let catalog = updated_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());

@@ -1,6 +1,6 @@
-//! Tracks the attachments that forms referenced since the last poll.
+//! Tracks which attachments were newly referenced by forms since the last poll.
 //!
-//! Invariant: every new reference is listed, or the result is [`NewAttachments::Any`].
+//! Invariant: a poll either lists every new reference or returns [`NewAttachments::Any`].
 
 use tally::ids::AttachmentId;
 use tally::row::RowKey;

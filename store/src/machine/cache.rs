@@ -3,8 +3,8 @@
 //! Each key maps to one cell, and keys may share a cell. A cell records the last log index that changed any of its
 //! keys.
 //!
-//! Invariant: a lookup hits only if the cell has changed neither after the reader's log index nor after the index at
-//! which the cached row was read. No method waits: a locked cell counts as a miss.
+//! Invariant: a lookup misses if the cell changed after the reader's log index. It also misses if the cell changed
+//! after the index at which the cached row was read. No method waits: a locked cell counts as a miss.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use tally::row::{Row, RowKey};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A row, or its absence.
+/// The result of reading one key: a row, or the fact that no row exists.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Slot {
     pub(super) row: Option<Arc<Row>>,
@@ -32,7 +32,8 @@ pub(super) struct RowCache {
     cells: Box<[Cell]>,
 }
 
-/// The number that selects a row's cell; `None` for rows that are rarely read twice.
+/// The number that selects a row's cache cell. `None` for kinds of rows that are not cached, because they are rarely
+/// read twice.
 #[allow(clippy::wildcard_enum_match_arm, reason = "a new kind of row is not cached")]
 fn place_of(key: &RowKey) -> Option<u64> {
     match key {
@@ -62,7 +63,7 @@ impl RowCache {
         self.cell(key).is_some()
     }
 
-    /// The row as the database has it at a log index.
+    /// Returns the cached row as of log index `index`, or `None` on a cache miss.
     pub(super) fn get(&self, key: &RowKey, index: u64) -> Option<Slot> {
         let cell = self.cell(key)?;
         let content = cell.content.try_lock()?;
@@ -70,7 +71,8 @@ impl RowCache {
         (cell.changed_index.load(Ordering::Acquire) <= index.min(*read_in)).then(|| slot.clone())
     }
 
-    /// Caches a row that was read from the database at `index`, unless its cell is locked or has changed since.
+    /// Caches a row that was read from the database at `index`. Does nothing if the row's cache cell is locked or
+    /// changed after `index`.
     pub(super) fn offer(&self, key: &RowKey, slot: &Slot, index: u64) {
         let current = |cell: &&Cell| cell.changed_index.load(Ordering::Acquire) <= index;
         if let Some(mut content) = self.cell(key).filter(current).and_then(|cell| cell.content.try_lock()) {

@@ -46,8 +46,8 @@ impl DirtyRegions {
         }
         match key {
             RowKey::Aggregate(contest, region) => regions.push((*contest, *region)),
-            // Mark the village as dirty, because the publisher then checks the pages of its stations. The publisher
-            // uses the village's version to decide whether the village's own page changed too.
+            // Mark the village as dirty, so that the publisher checks the pages of the village's stations. The
+            // publisher decides from the village's version whether the village page changed too.
             RowKey::Complaints(station, contest) => regions.push((*contest, station.village())),
             RowKey::Region(_)
             | RowKey::Station(_)
@@ -55,8 +55,8 @@ impl DirtyRegions {
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
             | RowKey::Amendment(..) => *self = Self::ALL,
-            // A changed form or event marks no region here: the same round also changes the region's sums, or at least
-            // their version.
+            // A changed form or event need not mark its region as dirty. The same apply round also changes the region's
+            // `Aggregate` row (at least its version), and that row marks the region.
             RowKey::Ledger
             | RowKey::Account(_)
             | RowKey::Username(_)

@@ -16,15 +16,16 @@ use crate::error::StoreError;
 use crate::keys;
 
 impl<E: Engine> StateSnapshot<E> {
-    /// Returns a copy of the state for flushing. The copy's buffer also holds the applied position and the hash sums,
-    /// and is closed.
+    /// Returns a copy of the state for flushing. Adds the applied position and the hash sums to the copy's write
+    /// buffer, then closes the buffer's tables to further changes.
     fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
         let AppliedPosition { id, membership_id, membership } = self.applied.clone();
         let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };
         let (mut closed, mut chunk) = (self.clone(), Chunk::with_capacity(2));
         chunk.add(&keys::APPLIED, Some(&codec::encode_applied(&record)));
         chunk.add(&keys::SUMS, Some(&codec::encode_sums(&self.sums)));
-        // A failed round may have left rows in the open table. Use a new table, so that those rows stay invisible.
+        // A failed apply round may have left rows in the write buffer's current table. Start a new table, so that those
+        // rows stay invisible.
         if has_failed {
             closed.buffer.close();
         }
@@ -42,7 +43,8 @@ impl<E: Engine> Machine<E> {
         Ok(self.persisted_applied())
     }
 
-    /// Bounds the buffer when the regular flushes are too slow, or do not run.
+    /// Flushes the write buffer if it is full. This limits its size when the regular flushes are too slow or do not
+    /// run.
     pub(super) fn flush_if_full(&self) -> Result<(), StoreError> {
         if self.is_buffer_full() { self.flush_if(|| self.is_buffer_full()) } else { Ok(()) }
     }
@@ -52,7 +54,7 @@ impl<E: Engine> Machine<E> {
         self.bytes_since_flush() > tally::units::to_u64(self.shared.memory.buffer_bytes_max)
     }
 
-    /// Waits for a running flush, and then flushes if that is still due.
+    /// Waits until any running flush ends, then flushes if `is_due` returns true.
     fn flush_if(&self, is_due: impl Fn() -> bool) -> Result<(), StoreError> {
         let mut failure = self.shared.flushing.lock();
         if failure.is_none()
@@ -89,7 +91,7 @@ impl<E: Engine> Machine<E> {
         Ok(())
     }
 
-    /// Removes replaced states after their last reader has closed them.
+    /// Deletes each state database that a snapshot has replaced, once its last reader has closed it.
     fn remove_retired(&self) {
         // Removal is slow, so do it without holding the lock.
         let mut retired = std::mem::take(&mut *self.shared.retired.lock());
@@ -111,7 +113,7 @@ impl<E: Engine> Machine<E> {
         self.shared.state.load().stored.id
     }
 
-    /// Applied entries that are not durable in the state yet.
+    /// Number of applied entries that are not durable in the state yet.
     pub fn entries_since_flush(&self) -> u64 {
         self.shared.entries_since_flush.load(Ordering::Acquire)
     }

@@ -16,8 +16,8 @@ use crate::records::{BUCKETS, INDEX_LEAP, StateSums};
 use crate::{codec, keys};
 
 pub(super) const POINTS_MAX: usize = 64;
-/// Number of buckets for rows outside any regency. There is one each for the small tables, the change feed, the
-/// idempotency records, and the nation with its provinces.
+/// Number of buckets for rows outside any regency. The four buckets hold the small tables, the change feed, the
+/// idempotency records, and the national and provincial rows.
 const BUCKETS_BEFORE_REGENCIES: u64 = 4;
 /// Number of buckets for the regencies. A regency's code modulo this number selects its bucket.
 const REGENCY_BUCKETS: u64 = 60;
@@ -104,7 +104,7 @@ pub(super) fn contribution(scratch: &mut Vec<u8>, key: &[u8], value: &[u8]) -> u
     contribution_of(scratch)
 }
 
-/// Like [`contribution`], for a key and value in one piece.
+/// Like [`contribution`], but `row` holds the key followed by the value.
 pub(super) fn contribution_of(row: &[u8]) -> u128 {
     xxhash_rust::xxh3::xxh3_128(row)
 }
@@ -183,15 +183,16 @@ pub struct Sums {
     /// The state hash.
     pub state: u128,
     /// The content hash, which a restore leaves unchanged. It omits the ledger, sessions, epoch records, the
-    /// transparency log, the records of each node's release, and node starts after the first epoch.
+    /// transparency log, and the records of each node's release. After the first epoch, it also omits the audit records
+    /// of node starts.
     pub content: u128,
     /// Number of current forms.
     pub forms: u64,
 }
 
-/// Whether a row is the audit record of a node's start after a restore or recovery. The content hash omits these
-/// records, because a restore renumbers all nodes, which adds more of them. Start records of the first epoch are
-/// included, so that a backup's content hash stays the same as the one that earlier releases printed.
+/// Whether a row is a `NodeStarted` audit record written after a restore or recovery. The content hash omits these
+/// records, because a restore renumbers all nodes and so causes new records. The hash does include the `NodeStarted`
+/// records of the first epoch, so that it equals the content hash that earlier releases printed for the same backup.
 fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
     let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
     let row = codec::decode_row(&key, value);

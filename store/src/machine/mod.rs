@@ -1,7 +1,7 @@
 //! The state machine: applies entries and returns answers.
 //!
-//! Invariant: a round takes effect whole or not at all, and the database always holds the state at one log index. A
-//! view is a snapshot and never changes. After the first error nothing more is applied.
+//! Invariant: each batch of entries (an apply round) takes effect atomically, and the database always holds the state
+//! at one log index. A view is a snapshot and never changes. After the first error nothing more is applied.
 
 mod apply;
 mod attachments;
@@ -58,7 +58,8 @@ use dirty::DirtyRegions;
 use recent::RecentSums;
 use view::StateSnapshot;
 
-/// The sums at the hash points, oldest first. In an `Arc`, because the view of every round holds them.
+/// The hash sums saved at recent `Command::Mark` entries, oldest first. The list is in an `Arc`, because all views
+/// share it.
 type Points = Arc<Vec<SumsPoint>>;
 
 /// The applied position and membership of the state.
@@ -68,7 +69,7 @@ pub struct AppliedPosition {
     pub id: Option<LogId>,
     /// The log entry that holds the last applied membership.
     pub membership_id: Option<LogId>,
-    /// That membership, as the cluster layer encoded it.
+    /// The last applied membership, as the cluster layer encoded it.
     pub membership: Option<Bytes>,
 }
 
@@ -145,7 +146,8 @@ impl<E: Engine> Machine<E> {
         self.shared.state.load_full().hash()
     }
 
-    /// The sums at the last 64 hash points, oldest first. Each entry with a `Command::Mark` adds a point.
+    /// The hash sums at the last 64 hash points, oldest first. A hash point is a log entry that contains a
+    /// `Command::Mark`.
     pub fn hash_points(&self) -> Arc<Vec<SumsPoint>> {
         Arc::clone(&self.shared.state.load().points)
     }
@@ -163,12 +165,12 @@ impl<E: Engine> Machine<E> {
         log.finish()
     }
 
-    /// Makes the next [`Self::take_dirty`] return everything.
+    /// Marks all regions as dirty for the next [`Self::take_dirty`].
     pub fn mark_dirty(&self) {
         *self.shared.dirty.lock() = DirtyRegions::ALL;
     }
 
-    /// Takes the attachments that forms referenced since the last call.
+    /// Returns the attachments that were newly referenced by forms since the last call, and resets the list.
     pub fn take_new_attachments(&self) -> NewAttachments {
         std::mem::take(&mut *self.shared.attachments.lock())
     }

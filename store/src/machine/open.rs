@@ -206,7 +206,8 @@ impl<E: Engine> Machine<E> {
         self.shared.core.lock().directory.clone()
     }
 
-    /// Switches to another state database, which must be durable already. The old one closes with its last view.
+    /// Switches to another state database, which must be durable already. The old database closes when its last `View`
+    /// is dropped.
     pub(crate) fn replace(&self, engine: E, directory: String) -> Result<AppliedPosition, StoreError> {
         let (fresh, state) =
             core(engine, self.disk().root(), directory, self.levels(), self.shared.memory, &self.identity())?;

@@ -12,7 +12,7 @@ use crate::machine::Machine;
 
 /// Name of the file in the data directory.
 pub(crate) const FILE: &str = "QUARANTINE";
-/// The text before the reason.
+/// In the quarantine file, this header line precedes the reason.
 const PREFIX: &str = "rakit quarantine 1\n";
 
 /// Reads the quarantine reason of a directory. A malformed file also means quarantine.

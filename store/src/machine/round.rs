@@ -23,7 +23,7 @@ use crate::error::StoreError;
 use crate::records::StateSums;
 use crate::{codec, keys};
 
-/// Number of rows that a form adds to a round.
+/// Number of rows that applying one form adds to a `Round`.
 const FORM_ROWS: usize = 12;
 
 /// The state before a round.
@@ -50,7 +50,8 @@ impl<E: Engine> Base<'_, E> {
         self.lookup.slot(&self.rows, self.index, key)
     }
 
-    /// A contest or station from memory. The row comes without its hash, so it serves only for reading.
+    /// Looks up a contest or station in memory. The row's hash is not available there, so the result can be used for
+    /// reading but not for an update.
     fn resident(&self, key: &RowKey) -> Option<Row> {
         if let RowKey::Contest(id) = key {
             return self.contests.get(id).cloned().map(Row::Contest);
@@ -64,20 +65,20 @@ impl<E: Engine> Base<'_, E> {
 enum Status {
     Read,
     Changed,
-    /// Changed, and its current value is already encoded in a chunk.
+    /// The row was changed, and its current value is already encoded in a `Chunk`.
     Encoded,
 }
 
-/// The rows of a round, on top of the state before it.
+/// The rows that one apply round has read or changed, as an overlay on the previous state.
 pub(super) struct Round<'a, E> {
     base: Base<'a, E>,
     rows: RowMap<(Slot, Status)>,
     /// The old values of changed rows. Only rows that the contests or the catalog may depend on are listed.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
-    /// Whether the current item is a `Command::OnForm`. Such an item always reads an existing event, change feed row or
-    /// request queue row before overwriting it. So if it writes one without reading it, the row is new and no old value
-    /// is looked up.
+    /// Whether the current item is a `Command::OnForm`. That command never overwrites an event, a change feed row or a
+    /// request queue row without reading it first. So if it writes such a row without reading it, the row must be new,
+    /// and the lookup of the old value is skipped.
     pub(super) is_form_step: bool,
     /// Why a row could not be read.
     pub(super) failure: Option<StoreError>,
@@ -157,7 +158,8 @@ impl<E: Engine> State for Round<'_, E> {
         if std::mem::replace(&mut held.get_mut().1, Status::Changed) == Status::Read {
             let key = held.key();
             self.has_contests |= matches!(key, RowKey::Contest(_));
-            // A new contest may depend on any region and on its own sums, so keep the old values of those rows too.
+            // A contest added in this round may depend on any region row and on the contest's sums. So keep the old
+            // values of those rows too.
             if self.has_contests || matches!(key, RowKey::Region(_)) || self.base.catalog.depends_on(key) {
                 self.watched.push((key.clone(), held.get().0.row.clone()));
             }

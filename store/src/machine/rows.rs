@@ -47,7 +47,7 @@ impl Lookup {
         }
     }
 
-    /// Records that a row has changed at a log index. Call it before anything reads that index.
+    /// Records that a row has changed at a log index. Call it before anything reads the state at that index.
     pub(super) fn change(&self, key: &RowKey, slot: &Slot, index: u64) {
         self.cache.change(key, slot, index);
         if let RowKey::Station(code) = key {
@@ -57,7 +57,7 @@ impl Lookup {
         }
     }
 
-    /// A row and its hash, through the cache.
+    /// Reads a row and its hash, using the cache.
     pub(super) fn slot<R: Reader>(&self, database: &R, index: u64, key: &RowKey) -> Result<Slot, StoreError> {
         if let Some(slot) = self.cache.get(key, index) {
             return Ok(slot);

@@ -10,7 +10,7 @@ use crate::engine::{Engine, walk};
 use crate::keys;
 use crate::scrub::{Rest, RowCounter, ScrubResult};
 
-/// The names of the buckets in which two states differ, in one line.
+/// Lists, in one line, the names of the hash buckets that differ between two states.
 pub fn differing_parts(one: &StateSums, other: &StateSums) -> String {
     let names: Vec<String> = one.differing(other).into_iter().map(bucket_name).collect();
     if names.is_empty() { "no single part".to_owned() } else { names.join("; ") }

@@ -1,7 +1,7 @@
-//! The stations in memory, 16 bytes each. A station that has a name or is withdrawn is only in the database.
+//! An in-memory cache of stations, 16 bytes each. Named stations and withdrawn stations are not cached.
 //!
-//! Invariant: a reader gets a station only if its village is unchanged since the reader's log index. No reader waits: a
-//! locked table counts as a miss.
+//! Invariant: a lookup hits only if no station in the same village has changed since the reader's log index. No reader
+//! waits: a locked table counts as a miss.
 
 use indexmap::IndexMap;
 use parking_lot::RwLock;
@@ -41,7 +41,7 @@ impl Village {
 pub(super) struct StationTable(RwLock<IndexMap<RegionCode, Village, FxBuildHasher>>);
 
 impl StationTable {
-    /// The station as the database has it at a log index. `None` is a cache miss.
+    /// Returns the cached station as of log index `at`, or `None` on a cache miss.
     pub(super) fn get(&self, code: StationCode, at: u64) -> Option<Station> {
         let villages = self.0.try_read()?;
         let stations = &villages.get(&code.village()).filter(|village| village.changed <= at)?.stations;
@@ -66,7 +66,7 @@ impl StationTable {
         }
     }
 
-    /// Records a change. Call it before anything reads that log index.
+    /// Records that a station has changed at log index `at`. Call it before anything reads the state at that index.
     pub(super) fn change(&self, code: StationCode, station: Option<&Station>, at: u64) {
         let mut villages = self.0.write();
         let village = villages.entry(code.village()).or_default();

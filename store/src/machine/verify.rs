@@ -1,7 +1,7 @@
 //! Reads all data once in the background, to find damage before the data is needed.
 //!
-//! Invariant: runs at low priority and changes only damaged snapshots, which it replaces. Damage to the state is
-//! reported through [`Machine::damage`], and the caller stops the node.
+//! Invariant: the check runs at low priority. It replaces damaged snapshots and changes nothing else. Damage to the
+//! state is reported through [`Machine::damage`], and the caller stops the node.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -15,13 +15,13 @@ const STRIDE_BYTES: usize = 1024 * 1024;
 const STRIDE_PAUSE: Duration = Duration::from_millis(10);
 
 impl<E: Engine> Machine<E> {
-    /// The first error that any reader got when reading this node's data. That reader received no damaged data. The
-    /// caller must stop the node.
+    /// The first error that occurred while reading this node's data. The failed read returned the error, not damaged
+    /// data. The caller must stop the node.
     pub fn damage(&self) -> Option<String> {
         self.disk().damage()
     }
 
-    /// The first failed flush of an attachment, a snapshot's file or a directory. The caller must stop the node.
+    /// The first error from flushing an attachment, a snapshot file or a directory. The caller must stop the node.
     pub fn failed_flush(&self) -> Option<String> {
         self.disk().failed_flush()
     }

@@ -26,7 +26,8 @@ pub(super) struct FlushedState<E: Engine> {
     pub(super) sums: StateSums,
 }
 
-/// A database snapshot, the later changes, and the matching in-memory state.
+/// The state at one log index: a database snapshot, the write buffer with all later changes, and in-memory data such as
+/// the catalog.
 #[derive(Clone)]
 pub(super) struct StateSnapshot<E: Engine> {
     pub(super) stored: Arc<FlushedState<E>>,
@@ -53,7 +54,7 @@ impl<E: Engine> StateSnapshot<E> {
     }
 }
 
-/// A consistent view of the state. Keeps its write buffer in memory while it lives: hold it for one request.
+/// A consistent view of the state. A view keeps its write buffer in memory, so hold it for only one request.
 pub struct View<E: Engine> {
     pub(super) state: Arc<StateSnapshot<E>>,
 }

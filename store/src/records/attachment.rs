@@ -2,7 +2,8 @@
 
 use tally::ids::{AttachmentId, LogTime};
 
-/// Longest name of a virus scan engine, in bytes, so that a record fits into its slot.
+/// Maximum length of a virus scanner's name, in bytes. The limit ensures that an `AttachmentRecord` fits into its slot
+/// in the file.
 pub const ENGINE_BYTES_MAX: usize = 100;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -84,7 +85,7 @@ pub struct AttachmentMetadata {
     pub scan: Option<Scan>,
 }
 
-/// The record in one of the two slots at the end of an attachment's file.
+/// An attachment's metadata record. The attachment's file ends with two slots, and each slot holds one such record.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentRecord {
     /// Grows with each update, and so identifies the newer slot.

@@ -32,7 +32,8 @@ pub struct ManifestFile {
 /// The files of a snapshot and the state they hold.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Manifest {
-    /// Name of the snapshot: index and term of its last entry, and a number.
+    /// Name of the snapshot: the index and term of its last entry, plus a counter that makes the name unique on the
+    /// node that built it.
     pub id: String,
     /// Identity and position of the state.
     pub meta: SnapshotMeta,
@@ -40,8 +41,9 @@ pub struct Manifest {
     pub files: Vec<ManifestFile>,
 }
 
-/// The kind of a backup object. A new kind needs a variant here, a number in the codec, a source like
-/// [`crate::backup::BackupSource`] and handling in `restore`. All other code treats objects as bytes addressed by hash.
+/// The kind of a backup object. To add a kind, add a variant here, a number in the codec, and a source like
+/// [`crate::backup::BackupSource`]. Then handle the kind in `restore`. All other code treats objects as bytes addressed
+/// by hash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ObjectKind {
     /// A file of the state database.
@@ -62,7 +64,7 @@ pub struct BackupObject {
 /// The objects of a backup and the state they hold.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BackupManifest {
-    /// Name of the backup: index and term of its last entry, and a number.
+    /// Name of the backup, taken from its snapshot: the index and term of the last entry, plus a counter.
     pub id: String,
     pub name: String,
     /// The node it was taken from.

@@ -1,6 +1,7 @@
-//! Plain data types that `codec` stores on behalf of attachments, the state, snapshots and backups.
+//! Plain data types that `codec` encodes for attachments, the state, snapshots and backups.
 //!
-//! They are defined here, so that `codec` does not depend on the modules that call it. Those modules re-export them.
+//! They are defined here, so that `codec` does not depend on the modules that call it. Those modules re-export the
+//! types.
 
 mod attachment;
 mod manifest;

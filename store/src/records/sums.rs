@@ -1,6 +1,6 @@
 //! The stored sums of the state hash. `machine::hash` computes them.
 
-/// Number of parts of the state that have their own sum.
+/// Number of buckets. A bucket is a part of the state that has its own hash sum.
 pub const BUCKETS: usize = 64;
 
 /// The sums over all rows.

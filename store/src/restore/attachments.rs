@@ -1,4 +1,4 @@
-//! Counts the attachments that the state references but that no data directory holds.
+//! Counts lost attachments: the state references them, but no data directory has their files.
 
 use std::ops::ControlFlow;
 

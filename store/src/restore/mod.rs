@@ -43,7 +43,7 @@ pub struct EpochPlan {
     pub membership: Bytes,
     /// Describes the source of the new epoch's data.
     pub record: EpochRecord,
-    /// Whether to end every session, and with them the SMS secrets of the entry app.
+    /// Whether to end every session. This also invalidates the SMS secrets of the data entry app.
     pub end_sessions: bool,
 }
 
@@ -56,12 +56,12 @@ pub struct NewEpoch {
     pub sums: Sums,
 }
 
-/// The position at which a new epoch continues a history that ended at `last`.
+/// The log position at which a new epoch begins, if the old log ended at `last`.
 pub const fn leap(last: LogId) -> LogId {
     LogId { term: last.term.saturating_add(TERM_LEAP), index: last.index.saturating_add(INDEX_LEAP) }
 }
 
-/// Makes data on an empty disk from a backup that was verified.
+/// Restores a verified backup onto an empty disk.
 pub fn restore<D: Disk>(
     disk: &D,
     backup: &BackupDirectory<D>,
@@ -85,7 +85,7 @@ pub fn restore<D: Disk>(
     })
 }
 
-/// Creates data on an empty disk from a survivor's state and its whole log.
+/// Creates a data directory on an empty disk, from the state and the whole log of a surviving node.
 pub fn recover<D: Disk>(disk: &D, survivor: &Survivor<D>, plan: &EpochPlan) -> Result<NewEpoch, StoreError> {
     establish(disk, plan, |state, lock| survivor.copy_and_replay(disk, state, lock))
 }

@@ -24,9 +24,9 @@ use crate::options::Options;
 use crate::snapshot::is_info_log_or_lock;
 use crate::{codec, directory, keys, log};
 
-/// Maximum number of entries read or applied in one round.
+/// Maximum number of entries read or applied in one batch.
 const ROUND_ENTRIES_MAX: usize = 1_024;
-/// Byte limit of a round.
+/// A batch of entries ends once it reaches this size, in bytes.
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// The contents of a survivor's data directory.
@@ -51,8 +51,8 @@ pub struct SurvivorReport {
     pub membership: Bytes,
     /// The faults found. A survivor with faults cannot be used for recovery, unless `state_only` is set.
     pub faults: Vec<String>,
-    /// Whether the log has faults but the state has none. The other fields then describe only the state, which holds
-    /// only committed data.
+    /// Whether the log has faults but the state has none. If so, the other fields ignore the log and describe the
+    /// state, which holds only committed data.
     pub state_only: bool,
 }
 
@@ -114,9 +114,9 @@ impl<D: Disk> Survivor<D> {
         &self.report
     }
 
-    /// Counts the attachments that the survivor's state or log references and that none of `holders` has. The count may
-    /// include attachments of refused forms, because the log references those too. `None` if attachments may be in an
-    /// object storage bucket.
+    /// Counts lost attachments: the survivor's state or log references them, but none of `holders` has them. The count
+    /// may include attachments of refused forms, because the log references those too. `None` if attachments may be in
+    /// an object storage bucket.
     pub fn lost_attachments(&self, holders: &[D]) -> Result<Option<u64>, StoreError> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
         let (mut only_in_log, mut has_moved) = (BTreeSet::new(), false);
@@ -172,8 +172,8 @@ impl<D: Disk> Survivor<D> {
 /// Why a log cannot be used.
 struct LogFault {
     text: String,
-    /// Whether the log is damaged. False if another release, another OS user or a retry may be able to read it.
-    /// Recovery must not discard the log in that case.
+    /// Whether the log is damaged. False if the log may be readable by another release, by another OS user or on a
+    /// retry. Recovery must not discard a log that may be readable.
     is_damage: bool,
 }
 
@@ -190,7 +190,7 @@ impl From<StoreError> for LogFault {
     }
 }
 
-/// Checks the log, and advances `report` from the end of the state to the end of the log. An error leaves `report`
+/// Checks the log, and updates `report` with the entries that are not in the state yet. An error leaves `report`
 /// unchanged.
 fn continue_with_log<D: Disk>(
     disk: &D,
@@ -272,7 +272,7 @@ fn first_index<E: Engine>(log: &StoredLog<E>) -> Result<u64, StoreError> {
     Ok(found)
 }
 
-/// Applies an entry's effect on the ledger fields that the report shows.
+/// Applies a log entry to `ledger`. Updates only the fields that `SurvivorReport` shows.
 fn apply_to_ledger(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), StoreError> {
     let proposal =
         codec::decode_proposal(frame).map_err(|source| StoreError::Undecodable { index, source })?;
@@ -289,7 +289,7 @@ fn apply_to_ledger(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), 
     Ok(())
 }
 
-/// Visits the entries from `first` to `last`, both included, in rounds. A gap or a damaged entry is an error.
+/// Visits the entries from `first` to `last`, both included, in batches. A gap or a damaged entry is an error.
 fn walk<E: Engine>(
     log: &StoredLog<E>,
     first: u64,

@@ -1,6 +1,6 @@
 //! The snapshots on this node.
 //!
-//! Invariant: the two newest are kept, and any older one with a live handle.
+//! Invariant: the two newest snapshots are kept. An older one is kept while a `SnapshotHandle` to it exists.
 
 use std::sync::{Arc, Weak};
 
@@ -132,7 +132,8 @@ impl<E: Engine> SnapshotDirectory<E> {
         Ok(())
     }
 
-    /// Completes the snapshot whose database is in the unfinished directory.
+    /// Completes the snapshot in the `UNFINISHED` directory: writes the manifest, and renames the directory to the
+    /// snapshot's ID.
     pub(crate) fn finish(&self, manifest: &Manifest) -> Result<(), StoreError> {
         let failed = || StoreError::file(format!("keeping snapshot {}", manifest.id));
         let unfinished = path(&[SNAPSHOTS, UNFINISHED]);

@@ -45,7 +45,7 @@ pub(crate) fn name_allowed(name: &str) -> bool {
     !name.is_empty() && name.len() <= NAME_BYTES_MAX && !name.starts_with('.') && name.bytes().all(allowed)
 }
 
-/// Whether a file is the database's own info log or lock, which holds no rows.
+/// Whether a file is RocksDB's info log or lock file. Neither contains any rows.
 pub(crate) fn is_info_log_or_lock(name: &str) -> bool {
     name.starts_with("LOG") || name == "LOCK"
 }

@@ -103,9 +103,14 @@ struct Pairs {
     held: u64,
     noted: u64,
     passed: u64,
-    /// Counts of proposed repairs, indexed by whether the printed sum is right. The six counts are: all rows; rows with
-    /// one proposal; rows whose only proposal is correct; rows with several proposals; rows with several proposals that
-    /// include the correct one; rows whose first proposal is correct.
+    /// Statistics of proposed repairs. The outer index is 1 if the printed sum is right, and 0 otherwise. Each inner
+    /// array counts, in this order:
+    /// - all rows
+    /// - rows with one proposal
+    /// - rows whose only proposal is correct
+    /// - rows with several proposals
+    /// - rows with several proposals, one of which is correct
+    /// - rows whose first proposal is correct
     proposals: [[u64; 6]; 2],
 }
 
@@ -201,7 +206,7 @@ fn published(row: &Row<'_>) -> Option<Form> {
     })
 }
 
-/// A row is clean when all of its parts are known and every sum holds.
+/// A row is clean if its voter, turnout and total counts are known and all its sums add up.
 fn clean(form: &Form, flags: &[u8]) -> bool {
     let known =
         form.registered.is_some() && form.turnout.is_some() && form.total.is_some_and(|total| total > 0);
@@ -240,7 +245,7 @@ fn flagged() {
 }
 
 fn main() {
-    // Check that the last of the three options has a `Field`.
+    // Check that `Field` can address the votes of the third and last ballot option.
     assert!(Field::votes(2).is_some());
     match std::env::args().nth(1).as_deref() {
         Some("pairs") => pairs(),

@@ -15,9 +15,9 @@ pub enum Role {
     SuperAdmin,
     /// Manages accounts within its scope.
     Admin,
-    /// Certifies, holds, releases and approves forms within its scope.
+    /// Certifies forms, puts them on hold, releases them and approves corrections, within its scope.
     Certifier,
-    /// Reads forms a second time within its scope.
+    /// Checks forms within its scope by entering an independent second reading.
     Reviewer,
     /// Reports and corrects the forms of its own stations.
     Officer,
@@ -29,7 +29,7 @@ pub enum Role {
 
 /// The feature level from which forms can come by SMS.
 pub const SMS_LEVEL: u32 = 8;
-/// The feature level from which the entry app's SMS secret comes from [`Account::sms_key`].
+/// From this feature level on, the entry app's SMS secret is derived from [`Account::sms_key`].
 pub const SMS_KEY_LEVEL: u32 = 9;
 
 impl Role {
@@ -77,7 +77,8 @@ impl Role {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
-    /// Whether this role may create and change accounts of another role. An admin manages the roles that work on forms.
+    /// Whether this role may create and change accounts that have the role `other`. An admin may do so for officers,
+    /// reviewers and certifiers.
     pub const fn governs(self, other: Self) -> bool {
         match self {
             Self::SuperAdmin => true,
@@ -107,7 +108,7 @@ impl Role {
     }
 }
 
-/// Where an account may act: below a region, or at one station.
+/// Where an account may act: anywhere within a region, or at one station.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Scope {
     /// A region and all below it.
@@ -166,7 +167,8 @@ pub const SECRET_BYTES_MAX: usize = 64;
 /// The first use of a one-time code.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct CodeUse {
-    /// The idempotency key of the sign-in that used the code, so that the client can retry after a lost answer.
+    /// The idempotency key of the sign-in that used the code. It lets the client retry that sign-in if the response is
+    /// lost.
     pub attempt: RequestKey,
     /// The last session that the code opened.
     pub session: SessionId,
@@ -208,7 +210,8 @@ pub struct Account {
     pub second_factor: Option<SecondFactor>,
     /// Whether it may sign in and act.
     pub active: bool,
-    /// Sessions opened at or before this log time are invalid (password changed or account disabled).
+    /// Sessions opened at or before this log time are invalid. A password change or disabling the account advances this
+    /// time.
     pub sessions_after: LogTime,
     /// The stored SMS key, from [`SMS_KEY_LEVEL`] on. It may be outdated, so read it with [`Self::current_sms_key`].
     pub sms_key: Option<SmsKey>,
@@ -223,7 +226,8 @@ pub struct SmsKey {
 }
 
 impl Account {
-    /// The value of [`Self::sessions_after`] that ends all sessions opened so far, including those of this millisecond.
+    /// Returns the value to store in [`Self::sessions_after`] to end all existing sessions, including any opened in the
+    /// current millisecond.
     pub fn ending_sessions(&self, now: LogTime) -> LogTime {
         now.max(self.sessions_after.plus_ms(1))
     }
@@ -252,7 +256,7 @@ pub struct Session {
     pub expires_at: LogTime,
     /// Idle timeout in milliseconds.
     pub idle_ms: u64,
-    /// Last recorded use, in log time. Lags by at most an eighth of `idle_ms`.
+    /// Log time of the last recorded use. It lags behind the actual last use by at most an eighth of `idle_ms`.
     pub seen_at: LogTime,
     /// Where it was opened from, if known.
     pub address: Option<Address>,

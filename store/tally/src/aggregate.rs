@@ -1,7 +1,7 @@
-//! Sums of a region in a contest, kept up to date form by form (promise P5).
+//! The sums of one region in one contest. They are updated whenever a form changes (promise P5).
 //!
-//! Invariant: a region's aggregate is the sum over its children, down to the stations. The decision that stores a form
-//! also adds it to every region above its station. Removing the form subtracts exactly the same amounts.
+//! Invariant: a region's aggregate is the sum over its children, down to the stations. Storing a form also adds it to
+//! every region above its station, in the same decision. Removing the form subtracts exactly the same amounts.
 
 use alloc::vec::Vec;
 
@@ -16,7 +16,7 @@ pub struct Totals {
     pub votes: Vec<u64>,
     pub valid: u64,
     pub invalid: u64,
-    /// Valid and invalid votes.
+    /// Sum of valid and invalid votes, as written on the forms.
     pub total: u64,
     /// Voters on the voter list (DPT), according to the forms.
     pub registered: u64,
@@ -25,7 +25,7 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// Zero sums, with every option present.
+    /// Totals that are all zero, with one vote count for each option.
     pub fn zero(options: usize) -> Self {
         Self { votes: alloc::vec![0; options], ..Self::default() }
     }
@@ -63,6 +63,6 @@ pub struct Aggregate {
     pub index: u64,
     /// Log time of that change.
     pub updated_at: LogTime,
-    /// Number of changes to this row: one for each event of a station in the region.
+    /// Number of changes to this row. Each form event at a station in the region counts as one change.
     pub version: u64,
 }

@@ -25,7 +25,7 @@ pub const DISQUALIFICATION_LEVEL: u32 = 9;
 pub enum Amendment {
     /// Replaces the definition of a contest. Options are matched by identifier.
     CorrectContest(Contest),
-    /// Closes a contest. Its forms stay with it.
+    /// Closes a contest. Its forms are kept and still belong to it.
     RetireContest {
         contest: ContestId,
         /// A new contest that replaces it and starts without forms.
@@ -57,7 +57,8 @@ pub enum Amendment {
     RestoreRegion(RegionCode),
     /// Begins a rehearsal in a cluster without forms.
     BeginRehearsal,
-    /// Stops a rehearsal and removes one batch of its forms. Repeat the command until it changes nothing.
+    /// Stops a rehearsal and removes one batch of its forms. The caller must repeat the command until the outcome
+    /// reports no change.
     EndRehearsal,
     /// Disqualifies an option, or reinstates it. Forms and sums stay as they are.
     SetDisqualified {
@@ -87,7 +88,7 @@ pub enum Obstacle {
     RegionMissing(RegionCode),
     /// The region still has stations.
     RegionHasStations,
-    /// This region has forms and would drop out of the contest.
+    /// The amendment would remove this region from the contest, but the region has forms.
     RegionHasForms(RegionCode),
     /// The contest has forms, so it can neither gain nor lose an option.
     OptionsHaveForms,
@@ -96,7 +97,8 @@ pub enum Obstacle {
     TargetUnfit,
     /// The new code or identifier is in use.
     CodeTaken,
-    /// The station has a form in this contest, but the contest is not held at the station's new code.
+    /// The station cannot move: it has a form in this contest, and the contest's regions do not include the new station
+    /// code.
     ContestNotAtTarget(ContestId),
     /// A rehearsal cannot begin: there are forms.
     FormsExist,
@@ -113,7 +115,7 @@ pub enum Obstacle {
 pub enum Withdrawal {
     /// No vote was held there.
     NotHeld,
-    /// Its voters went to this station.
+    /// The station was merged into the given station, which took over its voters.
     MergedInto(StationCode),
     MovedTo(StationCode),
 }
@@ -146,10 +148,10 @@ pub struct MasterData {
     /// Log index of the last change to regions, stations, contests or the rehearsal. It is 0 while the feature level is
     /// below [`AMENDMENTS_LEVEL`].
     pub index: u64,
-    /// The rehearsal, until its last form is removed.
+    /// The current rehearsal, if any. It stays set until the last rehearsal form is removed.
     pub rehearsal: Option<Rehearsal>,
-    /// Idempotency records with a sequence number below this one are invalid if they refer to an event: the events of a
-    /// rehearsal are removed.
+    /// An idempotency record is invalid if it refers to an event and its sequence number is below this value. The
+    /// reason is that ending a rehearsal deletes its events.
     pub first_valid_request: u64,
     /// When the last rehearsal ended. A form with an earlier `observed_at` is a rehearsal form, even if not marked so.
     pub rehearsal_ended_at: Option<LogTime>,
@@ -159,7 +161,8 @@ pub struct MasterData {
 pub struct Rehearsal {
     /// Log index at which it began.
     pub index: u64,
-    /// The log index up to which the change feed has been cleared of rehearsal forms; `None` while the rehearsal runs.
+    /// Progress of the cleanup: rehearsal forms have been removed from the change feed up to this log index. `None`
+    /// while the rehearsal runs.
     pub cleared_index: Option<u64>,
 }
 
@@ -182,7 +185,7 @@ pub enum Subject {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AmendmentRecord {
     pub at: LogTime,
-    /// The reason; `None` if the change came from loading a file of master data again.
+    /// The reason for the change; `None` if the change came from reloading a master data file.
     pub reason: Option<String>,
     /// The values that changed.
     pub changes: Vec<ValueChange>,

@@ -20,7 +20,7 @@ pub use crate::ids::Address;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Actor {
     System,
-    /// An operator at the ops listener.
+    /// An operator who sent the request to the `ops` listener.
     Operator,
     Account(AccountId),
     /// An anonymous member of the public.
@@ -28,7 +28,7 @@ pub enum Actor {
 }
 
 impl Actor {
-    /// The actor behind a principal.
+    /// Converts a command's `Principal` to the `Actor` that the audit log records.
     pub const fn of(principal: Principal) -> Self {
         match principal {
             Principal::System => Self::System,
@@ -94,7 +94,8 @@ impl RejectionKind {
     }
 }
 
-/// Identical rejections within a few seconds, merged into one record so that a flood of requests cannot fill the log.
+/// A group of identical rejections that occurred within a few seconds. They share one record, so that a flood of
+/// requests cannot fill the log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Observation {
     pub sighting: RejectionKind,
@@ -208,9 +209,9 @@ pub enum AuditEvent {
         /// The new public key.
         key: [u8; 32],
     },
-    /// A move of the attachments between the nodes and a bucket began or finished.
+    /// A migration of the attachments, from the nodes to a bucket or back, began or finished.
     StorageChanged {
-        /// The new storage.
+        /// Where attachments are stored after this change.
         storage: Storage,
         /// The address of the bucket.
         url: String,

@@ -31,14 +31,14 @@ pub struct Header {
     pub principal: Principal,
     /// The leader that proposed it.
     pub node: NodeId,
-    /// The leader's clock.
+    /// The time on the leader's clock when it made the proposal.
     pub proposed_at: LogTime,
 }
 
 /// Identifies a request, so that a retry is recognised (promise P2).
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct RequestIdentity {
-    /// The client's key.
+    /// The idempotency key that the client sent.
     pub key: RequestKey,
     /// Fingerprint of the request that first used the key.
     pub fingerprint: Fingerprint,
@@ -150,7 +150,7 @@ pub enum Command {
         account: AccountId,
         /// The credential offered.
         proof: Proof,
-        /// Time step of the second factor's code, if one was offered and is right.
+        /// The TOTP time step of the second-factor code; `None` unless the client sent a correct code.
         second_factor_step: Option<u64>,
         /// Maximum lifetime in milliseconds.
         lifetime_ms: u64,
@@ -173,14 +173,14 @@ pub enum Command {
         /// The argon2id hash of the new password, in PHC form.
         after: String,
     },
-    /// Sets or removes the caller's second factor. Before a factor is set, the gateway has checked a code generated
-    /// from it.
+    /// Sets or removes the caller's second factor. Before proposing a new factor, the gateway verifies a code generated
+    /// from its secret.
     SetSecondFactor(Option<SecondFactor>),
     /// Stores this random SMS key for the calling officer, unless the account has a key. From level 9 on.
     SetSmsKey([u8; 32]),
-    /// Begins or finishes a move of the attachments between the nodes and a bucket. From level 9 on.
+    /// Begins or finishes a migration of the attachments, from the nodes to a bucket or back. From level 9 on.
     SetStorage {
-        /// The new storage.
+        /// Where attachments are stored after this command.
         storage: Storage,
         /// The address of the bucket.
         url: String,
@@ -190,7 +190,7 @@ pub enum Command {
     /// Records which release a node started with, both in the state and in the audit log. From level 2 on.
     NoteStart {
         node: NodeId,
-        /// The release it runs, at most [`RELEASE_BYTES_MAX`].
+        /// The release that the node runs. The name is at most [`RELEASE_BYTES_MAX`] bytes long.
         release: String,
     },
     /// Replaces the seat plan of an election. From level 3 on.
@@ -217,7 +217,7 @@ pub enum Command {
     },
 }
 
-/// A step in the life of a form.
+/// An action on a form, such as reporting, correcting or certifying it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum FormStep {
     /// Reports the first form of a station.
@@ -232,7 +232,7 @@ pub enum FormStep {
         /// The form with its confirmations, reason and photos.
         submission: Submission,
     },
-    /// Adds the photos that a form waits for (R31). From level 5 on.
+    /// Adds photos to a form that was submitted with its photos still to follow (R31). From level 5 on.
     Attach {
         /// The revision the officer saw.
         revision: u32,
@@ -267,7 +267,7 @@ pub enum FormStep {
         level: Option<Level>,
         reason: String,
     },
-    /// Approves a correction as the second person (R27).
+    /// Approves a large correction (R27). The caller must not be the correction's author.
     Approve {
         /// The revision the caller saw.
         revision: u32,

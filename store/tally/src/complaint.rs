@@ -23,7 +23,7 @@ pub const COMPLAINTS_MAX: u32 = 100;
 /// The kind of a complaint. The stored numbers are frozen.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum ComplaintKind {
-    /// A number differs from the paper or the photo.
+    /// A published number differs from the number on the paper form or its photo.
     WrongNumber,
     /// The photo is unreadable or missing.
     UnreadablePhoto,
@@ -110,11 +110,11 @@ impl ComplaintVerdict {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NewComplaint {
     pub kind: ComplaintKind,
-    /// The box that is wrong, if one is named.
+    /// The form box that the complaint says is wrong, if it names one.
     pub field: Option<Field>,
-    /// The number that the reporter reads in that box. Requires `field`.
+    /// The correct number for the box `field`, according to the complainant. Requires `field`.
     pub read: Option<u32>,
-    /// The reporter's text. May be empty if the kind says enough.
+    /// The complainant's description of the problem. May be empty unless the kind is `Other`.
     pub text: String,
 }
 
@@ -124,11 +124,11 @@ pub struct Complaint {
     /// Revision of the form that it is about.
     pub revision: u32,
     pub kind: ComplaintKind,
-    /// The box that is wrong, if one is named.
+    /// The form box that the complaint says is wrong, if it names one.
     pub field: Option<Field>,
-    /// The number that the reporter reads in that box.
+    /// The correct number for the box `field`, according to the complainant.
     pub read: Option<u32>,
-    /// The reporter's text.
+    /// The complainant's description of the problem.
     pub text: String,
     /// Log time of submission.
     pub at: LogTime,
@@ -187,7 +187,7 @@ pub struct ComplaintReceipt {
     /// Raft term of the entry at `index`.
     pub term: u64,
     pub at: LogTime,
-    /// The leader that proposed it.
+    /// The leader that proposed the entry at `index`.
     pub node: NodeId,
 }
 

@@ -1,6 +1,7 @@
 //! A contest: its kind, its regions and its ballot.
 //!
-//! Invariant: an option keeps its position once the contest has a form, so votes are kept by position.
+//! Invariant: once the contest has a form, the positions of its options never change. Votes can therefore be stored by
+//! position.
 
 use alloc::collections::BTreeSet;
 use alloc::string::String;
@@ -26,7 +27,7 @@ pub fn same_name(one: &str, other: &str) -> bool {
     one == other || (letters(one).next().is_some() && letters(one).eq(letters(other)))
 }
 
-/// A rule that does not apply in a region of a contest.
+/// Exempts one region of a contest from one validation rule.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Exemption {
     /// The rule that is skipped.
@@ -69,7 +70,7 @@ pub struct Contest {
     pub regions: Vec<RegionCode>,
     /// Whether officers may omit parts of the form. Used for imports of older feeds.
     pub partial_forms: bool,
-    /// Whether a confirmation requires a photo.
+    /// Whether an officer must attach a photo when confirming a form that breaks a rule.
     pub photo_required: bool,
     /// Whether a correction requires a reason.
     pub reason_required: bool,
@@ -79,9 +80,9 @@ pub struct Contest {
     pub options: Options,
     /// Rules that do not apply in some regions.
     pub exemptions: Vec<Exemption>,
-    /// Log index that defined it.
+    /// Index of the log entry that defined this contest.
     pub index: u64,
-    /// Status set by amendments. Not part of a definition.
+    /// The status that amendments have set. It is not part of the contest's definition.
     pub status: ContestStatus,
 }
 

@@ -20,7 +20,7 @@ pub fn form_digest(form: &Form, contest: &Contest) -> FormDigest {
 /// The form as canonical JSON. If the form has more vote counts than the contest has options, the extra counts are left
 /// out. An accepted form has no extra counts.
 pub fn canonical_json(form: &Form, contest: &Contest) -> String {
-    // Enough for three digits in every box and identifiers of nine bytes.
+    // This capacity is enough if every count has three digits and every option identifier has nine bytes.
     let mut json = String::with_capacity(16 * form.votes.len() + 512);
     json.push_str("{\"ballots\":");
     optional(&mut json, form.ballots.as_ref(), ballots);
@@ -57,7 +57,8 @@ fn count(json: &mut String, number: u32) {
     json.extend(char::from_digit(number % 10, 10));
 }
 
-/// Writes a JSON object of counts. Each member pairs a count with the literal JSON text that precedes it.
+/// Writes a JSON object of counts. Each element of `members` is the JSON text to write before a count, and the count
+/// itself.
 fn counts<const N: usize>(json: &mut String, members: [(&str, u32); N]) {
     for (before, number) in members {
         json.push_str(before);
@@ -120,7 +121,7 @@ mod tests {
     use crate::ids::hex;
     use crate::tests::fixtures;
 
-    // The three vectors of docs/reference/log.md, made by another program.
+    // Checks one of the three test vectors in `docs/reference/log.md`, which another program computed.
     fn check(form: &Form, contest: &Contest, json: &str, digest: &str) {
         assert_eq!(canonical_json(form, contest), json);
         assert_eq!(hex(&form_digest(form, contest).0), digest);

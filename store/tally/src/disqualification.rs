@@ -18,7 +18,7 @@ pub enum Recipient {
     Option,
     /// The candidate's party. The value is the position of the party's own option on the ballot.
     Party(usize),
-    /// None: the votes do not count.
+    /// The votes have no recipient and do not count.
     Void,
 }
 

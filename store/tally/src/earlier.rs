@@ -32,7 +32,7 @@ pub struct Contestant {
     pub name: String,
     /// The votes in the earlier election.
     pub votes: u32,
-    /// The ballot number of the current party or candidate that this contestant is compared with.
+    /// The ballot number of this contestant's counterpart in the current election, used for the comparison.
     pub number_now: Option<u32>,
 }
 

@@ -1,7 +1,7 @@
 //! Records of disaster recovery: one permanent record per epoch.
 //!
-//! Invariant: no command creates or changes such a record. It is part of the rows that a new epoch starts with, so
-//! every node of that epoch has it. It is hashed like all rows.
+//! Invariant: no command creates or changes such a record. The record is one of the initial rows of a new epoch, so
+//! every node of that epoch has it. The state hash covers it like any other row.
 
 use alloc::vec::Vec;
 
@@ -55,7 +55,7 @@ pub struct EpochRecord {
     /// Index of the last entry kept.
     pub index: u64,
     pub term: u64,
-    /// Last index that the node knew to be committed. Entries from there to `index` were kept as well.
+    /// Last log index that `node` knew to be committed. Later entries, up to `index`, were kept as well.
     pub committed: u64,
     /// State hash at `index`, before anything was changed.
     pub hash: u128,

@@ -1,4 +1,4 @@
-//! Rule numbers, severities and flags. These are the only rule types that are stored in rows.
+//! Rule numbers, severities and flags. Of all the types that the rules use, only these are stored in rows.
 
 use alloc::vec::Vec;
 use core::fmt;
@@ -38,7 +38,8 @@ impl fmt::Display for RuleId {
 /// R16: the voter list total on the form differs from the register.
 pub const VOTER_LIST_DIFFERS: RuleId = RuleId(16);
 
-/// R18: two readings of the form differ. Only a note: the state `disputed` is what blocks the form.
+/// R18: two readings of the form differ. This flag is only a note. The form is blocked by its `disputed` state, not by
+/// the flag.
 pub const READINGS_DIFFER: RuleId = RuleId(18);
 
 /// R26: another station submitted the same photo or numbers.
@@ -73,7 +74,7 @@ impl FromIterator<RuleId> for RuleSet {
     }
 }
 
-/// The consequence of a broken rule, from mild to severe. The stored numbers are frozen.
+/// The consequence of a broken rule, from mild to severe. The numbers stored for the variants must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Severity {
     /// The form is counted and flagged (TANDAI).

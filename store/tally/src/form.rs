@@ -4,7 +4,7 @@
 
 use alloc::vec::Vec;
 
-/// Men, women and their sum, as written.
+/// A line of the form that counts people: men, women and their sum, as written on paper.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct People {
     /// Laki-laki (L).
@@ -79,7 +79,7 @@ impl Form {
             || self.total.is_none()
     }
 
-    /// Parts that are not known, each named by its first box, in the order of the form.
+    /// The first box of each unknown part of the form, in the order in which the parts appear on paper.
     pub fn parts_missing(&self) -> impl Iterator<Item = Field> + use<> {
         [
             (self.registered.is_none(), Field(0)),
@@ -134,12 +134,13 @@ impl Form {
     }
 }
 
-/// One number box of the form. The API names it by a JSON pointer. The stored numbers are frozen.
+/// Identifies one numeric box of the form. The API names it by a JSON pointer. Field numbers are stored, so they must
+/// never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Field(pub u16);
 
 impl Field {
-    /// Where the options' votes begin: the votes of option `i` are field `VOTES + i`.
+    /// The number of the first vote box. The votes of option `i` are in field `VOTES + i`.
     pub const VOTES: u16 = 256;
     /// JSON pointers of the fixed boxes, in the order of their numbers.
     pub const FIXED: [&'static str; 25] = [

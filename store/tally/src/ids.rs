@@ -12,7 +12,8 @@ pub struct AccountId(pub u64);
 impl AccountId {
     /// The account for housekeeping commands.
     pub const SYSTEM: Self = Self(0);
-    /// The anonymous public. No account gets this number, so its request keys never collide with an account's.
+    /// The account number of the anonymous public. No real account gets it, so public request keys never collide with
+    /// an account's keys.
     pub const PUBLIC: Self = Self(u64::MAX);
 }
 
@@ -67,8 +68,8 @@ pub const CONTEST_ID_BYTES_MAX: usize = 24;
 #[derive(Clone, Copy, Eq, Hash, PartialEq)]
 pub struct ContestId([u8; CONTEST_ID_BYTES_MAX]);
 
-/// Orders by bytes. Equality is tested first: that test needs no `memcmp` call, and the identifiers in two compared row
-/// keys are usually equal.
+/// Orders by bytes. Equality is tested first, because that needs no `memcmp` call and is the usual case when two row
+/// keys are compared.
 impl Ord for ContestId {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {

@@ -1,11 +1,11 @@
-//! The rules of the count: what a command does to the state, and its answer.
+//! The rules of the vote count: how each command changes the state, and which answer it gets.
 //!
-//! Promise: the same rows and the same command give the same changes and answer, on every node, in every build. This
+//! Guarantee: the same rows and the same command give the same changes and answer, on every node, in every build. This
 //! crate uses no clock, randomness, hash order, float or I/O. It fails only on a bug or on damaged rows. The caller
 //! implements [`state::State`] and calls [`decide()`] for each item.
 //!
-//! A missing ledger is `Ledger::default()`. Before [`command::Command::Found`] the level is 0 and every command but
-//! `Mark` and `Found` is refused with `LevelTooLow`.
+//! A missing ledger is treated as `Ledger::default()`. Before [`command::Command::Found`] is applied, the feature level
+//! is 0, and every command except `Mark` and `Found` is refused with `LevelTooLow`.
 #![no_std]
 #![forbid(unsafe_code)]
 #![warn(clippy::as_conversions)]

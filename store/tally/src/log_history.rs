@@ -5,14 +5,14 @@ use crate::row::{Change, Ledger};
 use crate::station::Event;
 
 impl LogState {
-    /// Whether the feed still holds the events of this log. The end of a rehearsal removes them.
+    /// Whether the change feed still contains the events of this log. They are removed when a rehearsal ends.
     pub fn has_feed_of(&self, ledger: &Ledger) -> bool {
         self.name.rehearsal == ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index)
             && !ledger.master_data.clearing()
     }
 
-    /// Whether this log is for the ledger's cluster, epoch and rehearsal (if any). Only then may it be extended or
-    /// signed.
+    /// Whether this log has the same cluster, epoch and rehearsal (if any) as the ledger. Only then may the log be
+    /// extended or signed.
     pub fn belongs_to(&self, ledger: &Ledger) -> bool {
         self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
     }

@@ -1,7 +1,7 @@
 //! A summary of each village's forms. R25 and R26 compare a new form with this summary.
 //!
-//! Invariant: a village's row has exactly one entry per current form of its stations, sorted by station number. A
-//! report or correction updates it in the same decision.
+//! Invariant: a village's row has exactly one entry for each station with a current form, sorted by station number. The
+//! decision that accepts a report or correction also updates this row.
 
 use alloc::vec::Vec;
 

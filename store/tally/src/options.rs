@@ -1,5 +1,5 @@
-//! The options of a contest, with a cache of their order when sorted by identifier. Computing a form's digest needs
-//! that order.
+//! The options of a contest, with a cached order that sorts them by identifier. That order is needed to compute a
+//! form's digest.
 //!
 //! Invariant: the cached order either matches the current list or is empty.
 

@@ -29,7 +29,7 @@ pub enum Outcome {
         state: TallyState,
         /// The broken rules.
         flags: Vec<Flag>,
-        /// Whether this was the first report: 201 instead of 200.
+        /// Whether this was the form's first report. If so, the HTTP status is 201 instead of 200.
         first: bool,
         /// Boxes in which two readings differ.
         differences: Vec<Field>,
@@ -38,7 +38,7 @@ pub enum Outcome {
     Defined {
         created: u32,
         changed: u32,
-        /// Rows that already had these values.
+        /// Number of rows that already had the submitted values.
         unchanged: u32,
     },
     SessionOpened {
@@ -54,16 +54,17 @@ pub enum Outcome {
     LevelRaised(u32),
     /// A complaint was filed or answered.
     Complained(ComplaintReceipt),
-    /// The command was refused. Only its idempotency record was written.
+    /// The command was refused and had no effect, except that an idempotency record may be stored.
     Refused(Refusal),
 }
 
-/// Why a command was refused. Grouped by what the caller does next; codes are in [`Refusal::code`].
+/// Why a command was refused. The variants are grouped by what the caller should do next. [`Refusal::code`] gives their
+/// error codes.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Refusal {
-    /// The session is unknown, closed or expired, or the account is not active: sign in.
+    /// The session is unknown, closed or expired, or the account is not active. The caller must sign in.
     Unauthenticated,
-    /// The role or the scope does not allow it.
+    /// The caller's role or scope does not allow the command.
     Forbidden,
     /// The step needs a second person, but the caller is the form's author or has already reviewed it.
     SamePerson,
@@ -82,7 +83,7 @@ pub enum Refusal {
         /// Current digest, if there is a form.
         digest: Option<FormDigest>,
     },
-    /// The state of the form does not allow it.
+    /// The form's state does not allow the command.
     InvalidState { state: TallyState, current_revision: u32 },
     /// The form is impossible: a missing part, a number out of bounds, or a wrong number of options.
     InvalidForm(Vec<FormProblem>),
@@ -92,17 +93,17 @@ pub enum Refusal {
         flags: Vec<Flag>,
         /// Whether a required reason is missing. False while a broken rule is unconfirmed.
         reason_missing: bool,
-        /// Whether the rules are confirmed but the photo is missing.
+        /// Whether a required photo is missing. False while a broken rule is unconfirmed.
         photo_missing: bool,
     },
     /// Master data is malformed or contradicts stored data.
     DefinitionConflict(DefinitionProblem),
-    /// The active feature level does not know this command yet.
+    /// The command needs a higher feature level than the active one.
     LevelTooLow {
         /// The active level.
         level: u32,
     },
-    /// The level asked for is not the next one.
+    /// The requested feature level is not exactly one above the active level.
     LevelOutOfOrder {
         /// The active level.
         level: u32,
@@ -117,7 +118,7 @@ pub enum Refusal {
     ComplaintAnswered,
     /// A complaint or an answer is invalid.
     InvalidComplaint(ComplaintProblem),
-    /// The master data, or a rehearsal, does not allow it.
+    /// The master data, or a rehearsal, does not allow the command.
     Obstructed(Obstacle),
 }
 
@@ -128,21 +129,22 @@ pub enum ComplaintProblem {
     Text,
     /// The form has no such box.
     Field,
-    /// The number exceeds what a box can hold at that station, or the complaint gives a number without a box.
+    /// The complaint gives a number that exceeds the box limit for that station, or gives a number without naming a
+    /// box.
     Count,
 }
 
 /// Why a form is invalid.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FormProblem {
-    /// A box holds more than the station's kind allows (R03).
+    /// The number in a box exceeds the limit for this kind of station (R03).
     CountTooLarge {
         field: Field,
         /// The largest count allowed.
         count_max: u32,
     },
-    /// A part is missing, but this contest requires whole forms from officers and reviewers. The field is the part's
-    /// first box.
+    /// A part of the form is missing, but this contest requires complete forms from officers and reviewers. The `Field`
+    /// is the first box of the missing part.
     PartMissing(Field),
     /// The form does not have exactly one vote count per option of the contest.
     OptionsDiffer,

@@ -14,10 +14,11 @@ pub enum Principal {
     Session { account: AccountId, session: SessionId },
     /// An anonymous member of the public. All of them share this one principal.
     Public,
-    /// An officer whose SMS a node has verified. It can only report and correct.
+    /// An officer who sent an SMS that a node has verified. This principal can only report and correct forms.
     Sms {
         account: AccountId,
-        /// The account's `sessions_after` when the SMS was verified. If it has changed since, the command is refused.
+        /// The value of the account's `sessions_after` when the SMS was verified. If that value has changed since, the
+        /// command is refused.
         sessions_after: LogTime,
     },
 }

@@ -52,7 +52,7 @@ impl Level {
         }
     }
 
-    /// Digits of a code of this level.
+    /// The number of digits in a region code at this level.
     pub const fn digits(self) -> usize {
         match self {
             Self::Nation => 1,
@@ -63,7 +63,7 @@ impl Level {
         }
     }
 
-    /// The number of codes of this level that fit below one parent.
+    /// How many regions of this level one parent can have, given the digits available in the code.
     const fn fan(self) -> u64 {
         match self {
             Self::Nation => 1,
@@ -73,7 +73,7 @@ impl Level {
     }
 }
 
-/// Code of a region. Ordered by level, then by number, which is the order of its key.
+/// Code of a region. Codes sort by level, then by number, in the same order as their row keys.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct RegionCode {
     level: Level,
@@ -226,9 +226,9 @@ pub struct Region {
     pub name: String,
     /// The number of its stations that are not withdrawn, regardless of contest.
     pub stations: u64,
-    /// Voters in the register at those stations, as far as known.
+    /// The number of registered voters at the region's stations. Stations with an unknown count add nothing.
     pub registered: u64,
-    /// The number of those stations whose count of registered voters is known.
+    /// The number of the region's stations whose count of registered voters is known.
     pub stations_registered: u64,
     /// The log index of the last change to this row.
     pub index: u64,

@@ -1,4 +1,4 @@
-//! The rows of the state and their keys: the only things a decision reads and the only things it changes.
+//! The rows of the state and their keys. A decision reads and changes nothing but these rows.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -20,7 +20,7 @@ use crate::seats::SeatPlan;
 use crate::station::{Event, Station, Tally};
 use crate::storage::StorageChoice;
 
-/// Key of a row. The order of variants is the order of the prefixes on disk.
+/// Key of a row. The variants are in the same order as their key prefixes on disk.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum RowKey {
     /// The ledger, the one row that every decision reads.
@@ -42,15 +42,16 @@ pub enum RowKey {
     Change(u64, u16),
     /// The stored answer to a request.
     Request(AccountId, RequestKey),
-    /// An entry in the expiry queue of idempotency records, keyed by sequence number in order of arrival.
+    /// An entry in the expiry queue of idempotency records. The key is a sequence number, assigned in order of arrival.
     RequestQueue(u64),
     /// An attachment that an accepted form references.
     Attachment(AttachmentId),
     /// The summary of a village's forms.
     Neighbourhood(ContestId, RegionCode),
-    /// A record of the audit log, by log index, item, and number among the item's records.
+    /// A record of the audit log. The key is the Raft log index, the item in that entry, and the record's number within
+    /// that item.
     Audit(u64, u16, u32),
-    /// The origin of an epoch after the first.
+    /// The record of how an epoch began. The first epoch has none.
     Epoch(u64),
     /// A complaint about the form of a station, by number from 1.
     Complaint(ContestId, StationCode, u32),
@@ -125,7 +126,7 @@ pub enum Row {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeRelease {
     pub release: String,
-    /// Log time of that start.
+    /// The log time at which the node first started with this release.
     pub since: LogTime,
 }
 
@@ -162,7 +163,7 @@ pub struct Ledger {
 pub struct Change {
     pub contest: ContestId,
     pub station: StationCode,
-    /// The event's sequence in the station's history.
+    /// The event's number in the form's history, from 1.
     pub event: u32,
 }
 
@@ -182,12 +183,13 @@ impl Change {
 pub struct RequestRecord {
     /// Fingerprint of the request that used the key.
     pub fingerprint: Fingerprint,
-    /// Position in the queue.
+    /// The record's sequence number in the expiry queue.
     pub sequence: u64,
     pub answer: RememberedAnswer,
 }
 
-/// A stored answer. A receipt is rebuilt from the form's history. Other outcomes are short, so they are stored whole.
+/// The answer stored in an idempotency record. A receipt is not stored, but rebuilt from the form's history. Other
+/// outcomes are short, so they are stored whole.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RememberedAnswer {
     /// An event; the receipt is rebuilt from it.

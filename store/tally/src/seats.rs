@@ -15,11 +15,12 @@ pub const SEATS_MAX: u32 = 100;
 /// 100 %, in hundredths of a percent.
 pub const WHOLE_BASIS_POINTS: u32 = 10_000;
 
-/// The seats of an election. Seat estimates are shown only while the plan lists at least one constituency.
+/// The number of seats in each constituency of an election. Seat estimates are shown only while the plan lists at least
+/// one constituency.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct SeatPlan {
     pub election: ContestId,
-    /// The share of a council's valid votes that a party needs, in hundredths of a percent.
+    /// The threshold: a party needs this share of all valid votes cast for a council. In hundredths of a percent.
     pub threshold_basis_points: u32,
     /// The seats of each constituency, sorted by contest identifier.
     pub constituencies: Vec<ConstituencySeats>,
@@ -47,7 +48,7 @@ impl SeatPlan {
     }
 }
 
-/// A party's votes divided by 1, 3, 5 and so on.
+/// A Sainte-Lague quotient: a party's votes divided by one of 1, 3, 5 and so on.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Quotient {
     /// The party's index in the list of vote counts.
@@ -70,7 +71,8 @@ impl Quotient {
 pub struct Allocation {
     /// The quotients that win a seat, largest first.
     pub winners: Vec<Quotient>,
-    /// The largest quotients that win no seat, all equal. They tie for any seats that `winners` leaves open.
+    /// The largest quotients that win no seat. They are all equal, so they tie for any seats that `winners` leaves
+    /// unfilled.
     pub runners_up: Vec<Quotient>,
 }
 

@@ -6,7 +6,7 @@
 use crate::aggregate::Aggregate;
 use crate::form::Form;
 
-/// A part and its whole, summed over the same forms.
+/// The numerator and denominator of a ratio, both summed over the same forms.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Ratio {
     pub forms: u64,
@@ -27,7 +27,7 @@ impl Ratio {
     }
 }
 
-/// The shares of one form, or of the counted forms of a region.
+/// The turnout and the share of invalid votes, for one form or for a region's counted forms.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Shares {
     /// The number of people who voted, divided by the number on the voter list.
@@ -37,7 +37,7 @@ pub struct Shares {
 }
 
 impl Shares {
-    /// The shares of one form.
+    /// The turnout and the share of invalid votes of one form.
     pub fn of(form: &Form) -> Self {
         let voted = form.turnout.map(|turnout| turnout.total.total);
         Self {
@@ -46,7 +46,8 @@ impl Shares {
         }
     }
 
-    /// The shares of a region. `None` if any form is partial, because the sums do not record which part it lacks.
+    /// A region's turnout and share of invalid votes. `None` if any form is incomplete, because the sums do not record
+    /// which part that form lacks.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
         let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
         (sums.partial == 0).then_some(Self {
@@ -61,7 +62,8 @@ impl Shares {
         self.invalid.shift(other.invalid, u64::strict_add);
     }
 
-    /// Subtracts shares that were added before. Saturates at zero, because the verifier calls it on an untrusted log.
+    /// Subtracts `Shares` that were added before. Saturates at zero, because the verifier calls this method on an
+    /// untrusted log.
     pub fn remove(&mut self, other: Self) {
         self.turnout.shift(other.turnout, u64::saturating_sub);
         self.invalid.shift(other.invalid, u64::saturating_sub);

@@ -1,4 +1,4 @@
-//! The interface through which a decision reads the state's rows and changes them in place.
+//! The interface through which the state machine reads rows and changes them in place while it decides a command.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -12,12 +12,12 @@ use crate::row::{Change, Row, RowKey};
 /// All contests, retired ones too.
 pub type Contests = Arc<BTreeMap<ContestId, Arc<Contest>>>;
 
-/// A row cannot be read, or its kind does not match its key. The input never causes this.
+/// A row cannot be read, or its kind does not match its key. Invalid input never causes this error.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("a decision needs a row that is unreadable or of another kind: {0:?}")]
 pub struct RowError(pub RowKey);
 
-/// The state, with the changes of all earlier items.
+/// The state that a command sees. It includes the changes of all earlier commands.
 pub trait State {
     fn row(&mut self, key: &RowKey) -> Result<Option<Arc<Row>>, RowError>;
 

@@ -39,8 +39,8 @@ pub struct StorageChoice {
 }
 
 impl StorageChoice {
-    /// Whether the storage may change to `next`. A move can be reversed at any time, but it can be finished only in its
-    /// current direction.
+    /// Whether the storage may change to `next`. A move between nodes and bucket can be reversed at any time. It can
+    /// end only at the destination that it is currently moving to.
     pub fn allows(&self, next: Storage, url: &str) -> bool {
         let follows = match next {
             Storage::MovingToBucket => return !url.is_empty() && url.len() <= BUCKET_URL_BYTES_MAX,

@@ -1,4 +1,4 @@
-//! Any mix of amendments preserves every invariant, regardless of how it is split into apply rounds. The encoding of
+//! Any sequence of amendments preserves every invariant, however it is split into apply batches. The encoding of
 //! amendments matches the golden bytes.
 
 use std::collections::BTreeMap;
@@ -193,7 +193,7 @@ fn every_obstacle() -> Vec<Answer> {
         .into()
 }
 
-/// The four kinds of rows that feature level 4 extends, and the kinds that it adds.
+/// One row of each kind that feature level 4 extends (four kinds) or adds.
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     for (index, entry) in (1..).zip(country()) {

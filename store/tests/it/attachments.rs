@@ -54,8 +54,8 @@ fn all<F: Disk>(files: &AttachmentFiles<F>) -> Vec<AttachmentId> {
     }
 }
 
-/// Recounts the attachments until their total number and size are exact, then compares these totals with the stored
-/// records.
+/// Recounts the attachments until their total number and size are exact. Then checks these totals against the
+/// attachments' individual records.
 fn check_totals<F: Disk>(files: &AttachmentFiles<F>) -> Totals {
     while files.recount_next_shard().unwrap() {}
     let totals = files.totals();
@@ -162,7 +162,7 @@ fn attachment_with_flipped_bit_is_reported_as_damaged() {
         flip(&disk, &path(id), place);
     }
     assert_eq!(reader.read(0, 10).unwrap(), bytes[..10]);
-    // Damage to the record at the end of the file is detected too, and so is truncation.
+    // Damage to the metadata record at the end of the file is detected too, and so is truncation.
     flip(&disk, &path(id), 200_010);
     assert_eq!(files.check(id).unwrap(), Condition::Damaged);
     assert!(files.quarantine(id).unwrap());
@@ -273,7 +273,7 @@ fn disk_operations_do_not_grow_with_attachment_count() {
     put(&files, &content(0, 5), 1).unwrap();
     let costs: Vec<u64> = (1..400)
         .map(|number| {
-            // The content repeats every 256 numbers, so a different length keeps each attachment unique.
+            // `content` repeats after 256 values of `number`, so vary the length to keep each attachment unique.
             let before = disk.steps.operations();
             let id = put(&files, &content(number, 300 + number), 1).unwrap().id;
             files.open_checked(id).unwrap().unwrap().read(0, 300).unwrap();

@@ -1,5 +1,5 @@
-//! Backup verification checks every row and names each fault. Restore and recovery give the same count under a new
-//! epoch.
+//! Backup verification checks every row and reports each fault. Restore and recovery reproduce the vote count, under a
+//! new epoch.
 
 use bytes::Bytes;
 use store::backup::{BackupDirectory, BackupSource, ObjectProgress};
@@ -204,7 +204,8 @@ fn backup_verification_identifies_the_damaged_file() {
     assert_eq!(directory.faults(&directory.manifest(id).unwrap()).unwrap(), []);
 }
 
-/// Recovers from a stopped node whose flushed state has the first `applied` entries. The rest are only in its log.
+/// Tests recovery from a stopped node. Its flushed state includes the first `applied` entries; the rest are only in its
+/// log.
 fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) {
     let (log, machine) = create_on(disk, identity, Options::default()).unwrap();
     let all: Vec<_> = founding().into_iter().chain(reports(6)).collect();

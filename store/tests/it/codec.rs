@@ -24,7 +24,8 @@ use tally::station::TallyState;
 use crate::fixture::{form, founding, ppwp, proposal, proposals, reports, station, submission};
 use crate::golden::{golden, golden_values};
 
-/// The proposals that found the sample country, one report, and one proposal with the remaining commands.
+/// Proposals that cover every command: those that create the sample country, one report, and one proposal with the
+/// remaining commands.
 fn every_command() -> Vec<Proposal> {
     let account = AccountDefinition {
         username: "petugas".to_owned(),
@@ -179,7 +180,8 @@ fn epoch() -> EpochRecord {
     }
 }
 
-/// A row of each kind: the rows of a short history, plus an account, its session, audit records and an epoch record.
+/// One row of each kind. Applying a few commands gives most of them. An account, its session, audit records and an
+/// epoch record are added.
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     let mut asked = reports(1);

@@ -29,8 +29,8 @@ fn driven() -> Options {
     Options { flusher: Flusher::Driven, fatal, segment_bytes, levels: LEVELS_NEXT, ..Options::default() }
 }
 
-/// Runs `work` once for each of its steps, with a power loss before that step. Runs `check` after each run. Returns the
-/// number of steps.
+/// Runs `work` repeatedly, and each time simulates a power loss before a different disk step. Runs `check` after each
+/// run. Returns the number of steps.
 fn at_every_step(
     prepare: impl Fn() -> MemoryDisk,
     work: impl Fn(&StepDisk<MemoryDisk>) -> Result<(), StoreError>,
@@ -122,8 +122,8 @@ fn snapshot_install_is_atomic_across_crashes() {
 }
 
 /// A short workload: appends and applies entries, saves votes, builds snapshots, purges the log and raises the feature
-/// level. `acknowledged` receives the index of the last entry whose flush was confirmed. The log switches to segments
-/// before the entry at position `segments_from`.
+/// level. `acknowledged` receives the index of the last entry whose flush was confirmed. The log starts using segment
+/// files just before it appends `all[segments_from]`.
 fn run_workload<D: Disk>(
     disk: &D,
     all: &[LogEntry],
@@ -209,7 +209,7 @@ fn places(directory: &Path) -> (PathBuf, PathBuf) {
     (directory.join("source"), directory.join("target"))
 }
 
-/// The process that dies in the test below.
+/// The child process that is killed in the test below.
 #[test]
 #[ignore = "run by snapshot_install_survives_kills_on_real_disk, in a process of its own"]
 fn child_installs_snapshot_until_killed() {

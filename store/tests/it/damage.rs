@@ -185,13 +185,15 @@ fn kind(path: &Path) -> String {
     format!("{place}{what}")
 }
 
-/// Whether this damage may go undetected because it affects no bytes that the node needs. All data must then be intact.
+/// Whether the node may fail to detect this damage, because it needs none of the affected bytes. All data must then be
+/// intact.
 fn may_be_harmless(kind: &str, damage: Damage) -> bool {
     match kind {
         // `SYNCED` has two slots. A power loss can tear the write to one of them, so one damaged slot must be
         // tolerated.
         "SYNCED" => !matches!(damage, Damage::Cut(0) | Damage::Remove),
-        // A crash can tear the last record of a manifest. The previous state, or the log, is then used.
+        // A crash can tear the last record of a RocksDB manifest. The node then falls back on the previous state or on
+        // the log.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
         // RocksDB never reads its `OPTIONS` and `IDENTITY` files. The state's write-ahead log is empty. A snapshot with
         // a damaged manifest is removed when the store opens.
@@ -223,8 +225,8 @@ fn file_damage_is_either_detected_or_harmless() {
             copy(fixture.place.path(), &directory);
             damage_file(&directory.join(path), damage);
             let name = path.file_name().unwrap().to_str().unwrap();
-            // The error for a truncated or missing write-ahead log names the log directory. The error for a damaged
-            // `CURRENT` may name the manifest that it points to.
+            // If a write-ahead log is truncated or missing, the error mentions the log directory. If `CURRENT` is
+            // damaged, the error may mention the manifest that `CURRENT` points to.
             let named = |text: &str| {
                 text.contains(name)
                     || (kind == "log/wal" && text.contains("log/ with"))

@@ -1,4 +1,4 @@
-//! The sums of an election equal those of its forms after every round, and after a restart.
+//! An election's sums match its forms after every batch of applied entries, and after a restart.
 
 use proptest::prelude::*;
 use store::codec::encode_row;
@@ -176,8 +176,8 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     machine.flush().unwrap();
     drop((log, machine));
 
-    // Restart, so that the contest's row of sums is not cached. Then overwrite that row to claim five forms, while the
-    // catalog counts two for the whole election.
+    // Restart, so that the contest's sums are not cached. Then overwrite their stored row to claim five forms. The
+    // `Catalog` still counts only two forms in the whole election.
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let (contest, nation) = (id("pdpr-1"), RegionCode::NATION);
     let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();
@@ -191,6 +191,6 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     let view = machine.view();
     let election = view.catalog().election(&id("pdpr")).unwrap();
     let sums = election.aggregate(nation, |contest| view.aggregate(contest, nation)).unwrap().unwrap();
-    // A catalog that only clamped its sum at zero would lose the form of the other constituency.
+    // If the `Catalog` merely clamped the election's sum at zero, it would lose the other constituency's form.
     assert_eq!(sums.reported, 6 + 1);
 }

@@ -192,13 +192,13 @@ fn any_item() -> impl Strategy<Value = Item> {
         .prop_map(|(request, command)| Item { request, command })
 }
 
-/// Arbitrary proposals after the founding.
+/// Arbitrary proposals to apply after those of `founding`.
 pub(crate) fn proposals() -> impl Strategy<Value = Vec<Proposal>> {
     proptest::collection::vec(proptest::collection::vec(any_item(), 1..5), 1..25)
         .prop_map(|entries| (0..).zip(entries).map(|(number, items)| proposal(100 + number, items)).collect())
 }
 
-/// A feature level that this build does not know, as a later release would add it.
+/// A feature level that this build does not support. It stands for the level that a later release would add.
 pub(crate) const LEVEL_NEXT: u32 = tally::LEVEL_NEWEST + 1;
 
 /// The feature levels of a release that knows `LEVEL_NEXT`.
@@ -232,7 +232,7 @@ pub(crate) fn reports(count: u64) -> Vec<Proposal> {
     (0..count).map(|number| proposal(50 + number, vec![item(report(number))])).collect()
 }
 
-/// A proposal with `Command::Mark`. Applying it records a hash point.
+/// A proposal with `Command::Mark`. Applying it records the state hash at that index (a `HashPoint`).
 pub(crate) fn mark(number: u64) -> Proposal {
     sample::proposal(Principal::System, 1_000 + number, vec![item(Command::Mark)])
 }
@@ -250,7 +250,7 @@ pub(crate) fn accounts(count: usize) -> Proposal {
     sample::proposal(Principal::System, 2_000, commands.collect())
 }
 
-/// Applies everything in one round.
+/// Applies all proposals in one batch.
 pub(crate) fn apply<E: Engine>(machine: &Machine<E>, first: u64, proposals: &[Proposal]) {
     let answers = machine.apply(entries(first, proposals)).unwrap();
     assert_eq!(answers.len(), proposals.len());

@@ -26,8 +26,8 @@ pub(crate) fn golden(name: &str, frames: &[impl AsRef<[u8]>]) {
     panic!("{path} was not there and is written now: look at it, and keep it");
 }
 
-/// Checks that the values round-trip, and that the golden file holds their frames: each proposal, one frame of all
-/// answers if there are any, then each row.
+/// Checks that the values round-trip, and that the golden file holds their frames. The order is: one frame per
+/// proposal, one frame for all answers (if any), then one frame per row.
 pub(crate) fn golden_values(name: &str, proposals: &[Proposal], answers: &[Answer], rows: &[(RowKey, Row)]) {
     let mut frames = Vec::new();
     for proposal in proposals {

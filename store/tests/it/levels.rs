@@ -1,4 +1,4 @@
-//! A release changes no data whose feature level it does not know. The encodings of each level never change.
+//! A release never changes data at a feature level that it does not support. The encodings of each level never change.
 
 use store::engine::Disk as _;
 use store::{MemoryDisk, Options, StoreError, create_on, open_on};
@@ -87,7 +87,7 @@ fn open_fails_if_the_feature_level_is_too_old() {
     let error = open_on(&disk, None, Options { levels, ..Options::default() }).map(drop).unwrap_err();
     assert!(matches!(error, StoreError::LevelOlder { known: LEVEL_NEXT, .. }), "{error}");
     assert!(error.to_string().contains("rakit level raise"));
-    // Every release opens data of a cluster that is not founded yet.
+    // If the cluster is not founded yet, every release can open its data.
     let empty = MemoryDisk::new();
     drop(create_on(&empty, &IDENTITY, Options { levels, ..Options::default() }).unwrap());
     drop(open_on(&empty, None, Options::default()).unwrap());

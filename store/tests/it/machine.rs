@@ -84,7 +84,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
     }
 }
 
-/// Applies in rounds of the given sizes.
+/// Applies the entries in batches, whose sizes `rounds` gives.
 fn apply_in_rounds<E: Engine>(machine: &Machine<E>, all: &[LogEntry], rounds: &[usize]) -> Vec<Vec<Answer>> {
     let mut answers = Vec::new();
     let mut rest = all;
@@ -118,7 +118,8 @@ proptest! {
         prop_assert_eq!(&on_disk.apply(log).unwrap(), &expected);
         check_rows(&in_memory, &model);
         check_rows(&on_disk, &model);
-        // The hash does not depend on the rounds or the engine, and equals the hash recomputed from all rows.
+        // The state hash does not depend on the batch sizes or the engine, and equals the hash recomputed from all
+        // rows.
         prop_assert_eq!(in_memory.state_hash(), on_disk.state_hash());
         prop_assert_eq!(in_memory.recompute_hash().unwrap(), in_memory.state_hash());
         prop_assert_eq!(on_disk.recompute_hash().unwrap(), on_disk.state_hash());
@@ -265,7 +266,7 @@ fn membership_and_recorded_state_hashes_survive_restart() {
         LogEntry { id: LogId { term: 3, index: 5 }, payload: Payload::Membership(frame.clone()) };
     let blank = |index| LogEntry { id: LogId { term: 3, index }, payload: Payload::Blank };
     let mut round = vec![membership];
-    // Every third entry is a time mark. Each gives one hash point, wherever the rounds end.
+    // Every third entry is a `Command::Mark`. Each records one `HashPoint`, regardless of where the apply batches end.
     round.extend((6..=LAST).map(|index| match index % 3 {
         0 => entries(index, &[mark(index)]).remove(0),
         _ => blank(index),

@@ -59,13 +59,14 @@ fn torn_final_write_is_always_discarded() {
     let (old, new) = (before.read(&last).unwrap().unwrap(), disk.read(&last).unwrap().unwrap());
     let changed: Vec<usize> = (0..old.len()).filter(|place| old[*place] != new[*place]).collect();
     assert!(changed.len() > 280);
-    // A group (the data of one flush) may reach the disk end first, so tear it both ways.
+    // The end of a write group (the data of one flush) may reach the disk before its start, so test a torn write in
+    // both orders.
     for (place, front_first) in changed[1..].iter().flat_map(|place| [(*place, true), (*place, false)]) {
         let (front, back) = if front_first { (&new, &old) } else { (&old, &new) };
         let torn = before.copy();
         torn.write_whole(&last, &[&front[..place], &back[place..]].concat()).unwrap();
         assert_eq!(read_all(&torn).unwrap(), entries(0..ENTRIES), "at {place}");
-        // Write a shorter group over the remains of the torn one.
+        // Write a shorter group of entries over the remains of the torn write.
         let (log, machine) = open_on(&torn, None, options()).unwrap();
         log.append(vec![entry(ENTRIES, 2, 0)], Box::new(drop)).unwrap();
         drop((log, machine));

@@ -16,7 +16,7 @@ use store::engine::{
     Batch, Direction, Disk, Engine, EngineError, OpenMode, Purpose, Reader, SortedRow, Visit,
 };
 
-/// What happens at the fatal step.
+/// How the crash is simulated when the step limit is reached.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CrashMode {
     /// Every call fails from then on. The test then simulates a power loss.
@@ -77,7 +77,7 @@ impl Steps {
         self.taken.load(Ordering::SeqCst) + self.accesses.load(Ordering::SeqCst)
     }
 
-    /// Whether the fatal step was reached.
+    /// Whether the simulated crash has happened.
     pub(crate) fn over(&self) -> bool {
         self.taken.load(Ordering::SeqCst) > self.limit.load(Ordering::SeqCst)
     }

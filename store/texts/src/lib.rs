@@ -1,6 +1,8 @@
-//! A node's refusals in Indonesian and English. Each has a code and named values, so a client can choose the language.
+//! A node's refusal messages in Indonesian and English. Each has a code and named values, so a client can choose the
+//! language.
 //!
-//! Invariant: the name of a function here is the code on the wire. A released code keeps its name and its values.
+//! Invariant: each function's name is also the message's code on the wire. Once released, a message keeps its code and
+//! the names of its values.
 #![forbid(unsafe_code)]
 
 /// Defines one function for each message, and the list of their templates.
@@ -79,12 +81,12 @@ impl Message {
         Some(Self { template, values: template.names.iter().map(|name| value(name)).collect::<Option<_>>()? })
     }
 
-    /// Its code. A [`verbatim`] text has none.
+    /// The message's code. A [`verbatim`] text has none.
     pub fn code(&self) -> Option<&'static str> {
         Some(self.template.code).filter(|code| !code.is_empty())
     }
 
-    /// Its values, each with its name.
+    /// The message's placeholder values, each with its name.
     pub fn into_values(self) -> impl ExactSizeIterator<Item = (&'static str, String)> {
         self.template.names.iter().copied().zip(self.values)
     }

@@ -18,9 +18,9 @@ use crate::note::{Note, Signature, is_key_name};
 /// The role of a key, which determines what its signature covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum KeyRole {
-    /// Signs the text alone.
+    /// A log key signs only the note's text.
     Log,
-    /// Signs the text and the time at which the witness verified it.
+    /// A witness key signs the note's text and the time at which the witness verified that text.
     Witness,
 }
 
@@ -37,9 +37,9 @@ impl KeyRole {
 /// The result of verifying a note with one key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Verification {
-    /// No signature line names the key.
+    /// No signature line has this key's name and ID.
     Absent,
-    /// A signature line names the key and does not verify. The caller must reject the whole note.
+    /// A signature line has this key's name and ID but fails verification. The caller must reject the whole note.
     Invalid,
     /// The key signed the text.
     Valid {

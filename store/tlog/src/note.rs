@@ -9,7 +9,8 @@ use core::fmt;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// Largest note, in bytes. It fits 16 post-quantum signatures, the minimum that a verifier must accept.
+/// Maximum size of a note, in bytes. It allows for 16 post-quantum signatures, because a verifier must accept at least
+/// 16.
 pub const NOTE_BYTES_MAX: usize = 128 * 1024;
 /// Maximum number of signatures in a note. It bounds the work of verification.
 pub const SIGNATURES_MAX: usize = 100;

@@ -39,7 +39,8 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Option<Vec<Range<u64>>> {
     let Some(last) = old_size.checked_sub(1) else { return Some(Vec::new()) };
     (old_size <= size).then(|| {
         let (shared, mut ranges) = descend(size, last, |subtree| subtree.end == old_size);
-        // A subtree that begins at leaf 0 is the whole old tree. The verifier has its root, so the proof omits it.
+        // If `shared` begins at leaf 0, it is the whole old tree. The verifier already has that root, so the proof
+        // omits it.
         if shared.start > 0 {
             ranges.insert(0, shared);
         }

@@ -1,4 +1,5 @@
-//! The Merkle tree of RFC 6962, section 2.1: its hashes, and a tree that grows in logarithmic memory.
+//! The Merkle tree of RFC 6962, section 2.1: its hash functions, and an append-only tree that needs only logarithmic
+//! memory.
 
 use alloc::vec::Vec;
 
@@ -21,7 +22,7 @@ pub fn empty_root() -> Hash {
     Sha256::digest([]).into()
 }
 
-/// The root of a tree, from the hashes of its complete subtrees, largest first.
+/// Computes a tree's root from the hashes of its complete subtrees. `subtrees` lists the largest subtree first.
 pub fn root_of(subtrees: &[Hash]) -> Hash {
     subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right)).unwrap_or_else(empty_root)
 }

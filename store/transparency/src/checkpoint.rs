@@ -14,11 +14,11 @@ use crate::encoding::{parse_hash, to_base64};
 use crate::error::ProofError;
 use crate::keys::KeyList;
 
-/// The earlier transparency log that a new log continues after a restore or recovery.
+/// After a restore or recovery, a new transparency log continues an earlier one. This identifies the earlier log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Previous {
     pub origin: String,
-    /// The size and root of the entries that the new log kept.
+    /// The tree size and root of the earlier log's entries that the new log kept.
     pub head: TreeHead,
 }
 
@@ -41,7 +41,7 @@ pub struct Statement {
 }
 
 impl Statement {
-    /// The statement that covers all current entries of `log`, without totals.
+    /// Builds a `Statement` that covers all current entries of `log`, without totals.
     pub fn of(log: &LogState, keys: &KeyList, index: u64, at: LogTime) -> Self {
         let previous = log.previous.map(|previous| Previous {
             origin: previous.name.origin(),

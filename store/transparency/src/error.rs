@@ -9,7 +9,7 @@ pub enum ProofError {
     /// The signed note is malformed.
     #[error(transparent)]
     Note(#[from] NoteError),
-    /// The named part is malformed.
+    /// One part of the input is malformed. The string says which part.
     #[error("the {0} is malformed")]
     Malformed(&'static str),
     /// The checkpoint and the keys belong to different logs.
@@ -37,7 +37,7 @@ pub enum ProofError {
     /// The hash of a region's table differs from the commitment in its parent's table.
     #[error("the table of region {0} does not match its commitment")]
     Commitment(RegionCode),
-    /// A region's total is not the sum of its table.
+    /// A region's total is not the sum of its children's rows.
     #[error("the total of region {0} is not the sum of its parts")]
     Sum(RegionCode),
 }

@@ -12,7 +12,7 @@ use tlog::tile::{Tile, TileKind};
 
 use crate::encoding::{put_varint, take, take_varint};
 
-/// The path of the file that holds an entry bundle's forms, such as `forms/x001/234.p/17`.
+/// The path of the forms file for an entry bundle, such as `forms/x001/234.p/17`.
 pub fn path(entries: Tile) -> String {
     Tile { kind: TileKind::Entries, ..entries }.path().replacen("tile/entries/", "forms/", 1)
 }

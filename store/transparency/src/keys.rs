@@ -26,7 +26,7 @@ pub struct KeyList {
 }
 
 impl KeyList {
-    /// The current list of a log; `None` while fewer than a majority of the voters have a key.
+    /// The current key list of a log; `None` until a majority of the voters have a key.
     pub fn of(origin: &str, signatures: &Signatures) -> Option<Self> {
         let keys = signatures
             .signers

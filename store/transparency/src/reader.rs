@@ -48,7 +48,7 @@ pub(crate) fn form_at<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Re
     Err(state.missing_event(change))
 }
 
-/// The stored root of the 256 entries in the bundle with this index; `None` until that bundle is full.
+/// The stored Merkle root over the 256 entries of bundle `index`; `None` until that bundle is full.
 fn bundle_node<Q: StateQueries + ?Sized>(state: &Q, index: u64) -> Result<Option<LogNode>, Q::Error> {
     Ok(if let Some(Row::LogNode(node)) = state.row(&RowKey::LogNode(1, index))? { Some(node) } else { None })
 }
@@ -148,7 +148,8 @@ pub fn subtree_hashes<E, B: AsRef<[u8]> + Clone>(
     failure.map_or(Ok(hashes), Err)
 }
 
-/// The number of entries that precede a position in the change feed, in a log of `size` entries.
+/// Counts the log entries that come before `position` in the change feed. `size` is the total number of entries in the
+/// log.
 fn entries_before<Q: StateQueries + ?Sized>(
     state: &Q,
     size: u64,
@@ -167,8 +168,8 @@ fn entries_before<Q: StateQueries + ?Sized>(
     Ok(low * WIDTH + to_u64(within))
 }
 
-/// Whether the log in `state` had the statement's origin and tree at the statement's Raft index. Does not check the
-/// keys or the totals.
+/// Whether `state` agrees with the statement: at the statement's Raft index, the transparency log had the same origin
+/// and tree. Does not check the keys or the totals.
 pub fn has_history<Q: StateQueries + ?Sized>(state: &Q, statement: &Statement) -> Result<bool, Q::Error> {
     let Some(log) = state.log()?.filter(|log| log.name.origin() == statement.origin) else {
         return Ok(false);
@@ -191,7 +192,8 @@ pub fn checkpoint<Q: StateQueries + ?Sized>(state: &Q) -> Result<Option<Note>, Q
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointChoice<'a> {
     Newest,
-    /// With `None`, the checkpoint with the most cosignatures. With a witness's name, that witness's last checkpoint.
+    /// With `None`, selects the checkpoint with the most cosignatures. With a witness's name, selects the last
+    /// checkpoint that this witness cosigned.
     Cosigned(Option<&'a str>),
 }
 

@@ -25,7 +25,8 @@ pub enum RecountError {
     /// The form does not match the digest in the entry.
     #[error("its form does not have the digest that the log names")]
     Digest,
-    /// The entry's event number does not follow the form's previous event, or its log index goes backwards.
+    /// The entry's event number is not the next one for its form, or its Raft log index is lower than the previous
+    /// entry's.
     #[error("it does not continue the history")]
     History,
 }
@@ -39,7 +40,8 @@ pub struct CheckedEntry {
 }
 
 impl CheckedEntry {
-    /// Checks that `form`, an item of a forms bundle, has the entry's digest. `options` belong to the entry's contest.
+    /// Checks that `form`, an item of a forms bundle, matches the digest in `entry`. `options` must be those of the
+    /// entry's contest.
     pub fn new(entry: Entry, form: &[u8], options: &Options) -> Result<Self, RecountError> {
         if entry.has_form() {
             let decoded = forms::decode(form).ok_or(RecountError::MalformedForm)?;
@@ -87,7 +89,7 @@ fn rows(forms: &Forms, contest: ContestId, region: RegionCode) -> Vec<TableRow> 
     forms.range(first..=last).filter_map(|(station, form)| form.row(*station)).collect()
 }
 
-/// The count after the entries so far.
+/// The vote count, recomputed from the log entries read so far.
 #[derive(Clone, Debug, Default)]
 pub struct Recount {
     frontier: Frontier,
@@ -99,12 +101,13 @@ pub struct Recount {
 }
 
 impl Recount {
-    /// Counts the log's next entry. After an error nothing has changed.
+    /// Adds the log's next entry to the count. On an error, the count is unchanged.
     pub fn push(&mut self, checked: CheckedEntry) -> Result<(), RecountError> {
         let CheckedEntry { entry, leaf, form } = checked;
         let forms = self.forms.entry(entry.contest).or_default();
         let before = forms.get(&entry.station);
-        // A moved form keeps the events of its former code, so a `Move` entry may skip event numbers.
+        // When a station moves to a new code, its form keeps its earlier events. So a `Move` entry may skip event
+        // numbers.
         let follows = before.map_or(0, |before| before.event).checked_add(1) == Some(entry.event);
         if entry.index < self.index || !(follows || entry.kind == EventKind::Move) {
             return Err(RecountError::History);
@@ -120,7 +123,7 @@ impl Recount {
         Ok(())
     }
 
-    /// The size and root of the entries so far.
+    /// The size and root of the Merkle tree over the entries counted so far.
     pub fn head(&self) -> TreeHead {
         self.frontier.head()
     }

@@ -8,7 +8,7 @@ use tlog::note::Note;
 /// A witness counts as agreeing if its checkpoint is at most ten minutes older than the newest cosigned checkpoint.
 const BEHIND_MS_MAX: u64 = 600_000;
 
-/// How many witnesses agree, and up to when.
+/// How many witnesses agree on the log, and up to which log time.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Agreement {
     /// The number of registered witnesses.
@@ -21,7 +21,8 @@ pub struct Agreement {
     pub size: u64,
 }
 
-/// The agreement of the witnesses that are up to date. A lagging witness is left out, so it does not lower `until`.
+/// Computes how far the up-to-date witnesses have cosigned the log. A lagging witness is left out, so it does not lower
+/// `until`.
 pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Error> {
     let (signatures, current) = (state.signatures()?, state.log()?.is_some());
     let cosigned =
@@ -41,7 +42,7 @@ pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Er
 /// text.
 pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     for cosigned in signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()) {
-        // The API stores a cosigned note with the witness's signature line last.
+        // In a cosigned note that the API has stored, the last signature line is the witness's.
         let theirs = Note::parse(&cosigned.note).ok().filter(|theirs| theirs.text == note.text);
         note.signatures.extend(theirs.and_then(|mut theirs| theirs.signatures.pop()));
     }

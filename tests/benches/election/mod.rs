@@ -64,8 +64,8 @@ impl Drop for Processes {
     }
 }
 
-/// Kills and restarts a node. Returns the node's peak memory, and how long it takes to serve each of pages, trends and
-/// totals.
+/// Kills and restarts a node. Returns the node's peak memory and three startup times: until it serves pages, until it
+/// serves trends, and until it serves totals.
 async fn restart(
     node: &mut Value,
     site: &Site<'_>,

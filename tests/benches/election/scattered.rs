@@ -1,5 +1,5 @@
-//! Sends forms to random villages after the count has finished. Each form is for a different pair of contest and
-//! village, so each one forces a village of the signed totals to be recomputed.
+//! Sends forms to random villages after the count has finished. No two forms share both contest and village, so each
+//! form forces the node to recompute one village in the signed totals.
 
 use std::cell::RefCell;
 use std::time::SystemTime;
@@ -22,7 +22,7 @@ const STATIONS_PER_CALL: usize = 1_000;
 
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) enum Kind {
-    /// Each village gets a new station, which reports copies of the forms of the village's first station.
+    /// Each village gets a new station. The new station reports the same forms as the village's first station.
     FirstForms,
     /// Each village's first station sends its forms again as corrections.
     Corrections,
@@ -35,7 +35,8 @@ pub(super) struct Write {
     body: String,
 }
 
-/// Returns the definition of a new station for the village, and one write for each form of the village's first station.
+/// Reads the forms of the village's first station and builds one write from each. Returns the definition of a new
+/// station for the village, and the writes.
 async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value, Vec<Write>) {
     let first = &stations[0];
     let mut codes = (first.parse::<u64>().expect("a code")..u64::MAX).map(|code| format!("{code:013}"));
@@ -90,7 +91,8 @@ async fn put(officer: &Officer, Write { path, revision, body }: &Write) -> Resul
     if answer.status == status { Ok(1) } else { Err(format!("{} {}", answer.status, answer.text)) }
 }
 
-/// Sends the forms on schedule. Returns their latencies, and the highest age of the totals in seconds.
+/// Sends the forms on schedule. Returns their latencies, and the maximum age that the signed totals reached during the
+/// run, in seconds.
 pub(super) async fn send_all(
     officers: &[Officer],
     site: &Site<'_>,

@@ -30,7 +30,7 @@ impl Site<'_> {
         serde_json::from_str(&wait::until(path, async || self.get(path).await).await).expect("JSON")
     }
 
-    /// The codes of each region's children, except for regions without stations.
+    /// For each region, returns the codes of its children. Children without stations are left out.
     pub(super) async fn below(&self, regions: Vec<String>) -> Vec<Vec<String>> {
         let children = async |region| {
             let page = self.json(&format!("/api/v1/regions/{region}")).await;
@@ -43,12 +43,12 @@ impl Site<'_> {
         stream::iter(regions).map(children).buffered(READERS).collect().await
     }
 
-    /// The log size stated in the signed note at the path `note`.
+    /// Fetches a signed note from the URL path `note`, and returns the log size that it states.
     pub(super) async fn size(&self, note: &str) -> Option<u64> {
         self.get(note).await?.lines().nth(1)?.parse().ok()
     }
 
-    /// Waits until totals and trends have all entries of the log.
+    /// Waits until the signed totals and the trends cover every log entry.
     pub(super) async fn catch_up(&self) {
         wait::until_within(START_MAX, "totals and trends", async || {
             tokio::time::sleep(SAMPLE_INTERVAL).await;

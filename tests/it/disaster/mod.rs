@@ -1,5 +1,5 @@
-//! The drills of `docs/operating`: restore from a backup and recover from one survivor. The reported loss must equal
-//! the real loss.
+//! Tests the disaster drills in `docs/operating`: restoring from a backup, and recovering from one surviving node. The
+//! reported data loss must equal the real loss.
 
 mod backups;
 
@@ -28,7 +28,7 @@ async fn report(officer: &Officer, station: &str) -> Receipt {
     (station.to_owned(), officer.report(station, [30, 20, 10], 1).await)
 }
 
-/// Reports one station after another until `stop` is set.
+/// Submits a form for one station after another until `stop` is set.
 async fn report_on(officer: Officer, done: Arc<AtomicUsize>, stop: Arc<AtomicBool>) -> Vec<Receipt> {
     let mut receipts = Vec::new();
     for station in stations().iter().take(150) {
@@ -126,7 +126,7 @@ async fn backed_up_under_load(cluster: &Cluster) -> (PathBuf, Value, Vec<Receipt
     let index = at_first["index"].as_u64().unwrap();
     assert_eq!(at_first["forms"], up_to(&receipts, index).len(), "{at_first}: all up to its index, no more");
 
-    // Simulate an interrupted backup: no manifest, and half of the largest object.
+    // Simulate an interrupted backup: remove the manifest, and truncate the largest object to half its size.
     let objects = files_below(&kept.join("objects"));
     let largest = objects.iter().max_by_key(|file| file.metadata().unwrap().len()).unwrap();
     let partial = kept.join("partial").join(largest.file_name().unwrap());
@@ -213,7 +213,8 @@ async fn restored(cluster: &Cluster, old: &Officer, kept: &Path, verified: &Valu
     assert!(lowest > 1_000, "ids of old nodes must not be reused: {status}");
 }
 
-/// Kills a follower, writes more forms, then destroys the other two nodes. Returns the follower's position.
+/// Kills a follower, writes more forms, then destroys the other two nodes. Returns the follower's index in
+/// `cluster.nodes()`.
 async fn lose_majority(cluster: &Cluster, receipts: &mut Vec<Receipt>) -> usize {
     let survivor = (cluster.leader().await + 1) % 3;
     cluster.kill(survivor).await;
@@ -229,7 +230,8 @@ async fn lose_majority(cluster: &Cluster, receipts: &mut Vec<Receipt>) -> usize 
     survivor
 }
 
-/// Runs `rakit recover plan` on the survivor. Returns the cluster's name, the last kept index and the lost voters.
+/// Runs `rakit recover plan` on the surviving node. Returns the cluster's name, the last log index that the recovery
+/// keeps, and the ids of the lost voters.
 async fn planned(cluster: &Cluster, survivor: usize, old: &Path) -> (Value, u64, Vec<u64>) {
     let plan = rakit(["recover", "plan", text(old), "--json"]).await.expect_code(0).json();
     let kept = plan["kept_through"].as_u64().unwrap();
@@ -289,8 +291,8 @@ async fn majority_lost(cluster: &Cluster, signed_in: &Officer, mut receipts: Vec
 #[tokio::test]
 async fn node_can_be_recovered_after_its_log_is_deleted() {
     let cluster = Cluster::with_register().await;
-    // Wait until every node uses log segments. Otherwise, removing the folder could stop a node with a disk error while
-    // it creates its first segment.
+    // Wait until every node uses log segments. The test removes the segments folder, and a node that is still creating
+    // its first segment could then stop with a disk error.
     for node in 0..3 {
         cluster.uses_segments(node).await;
     }

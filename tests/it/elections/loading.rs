@@ -1,4 +1,4 @@
-//! Large contest files and the lists built from them.
+//! Tests importing a large file of contests, and the API routes that list those contests.
 
 use serde_json::{Value, json};
 use tests::client::send;

@@ -43,7 +43,8 @@ fn expectations() -> Vec<(String, &'static str, Value)> {
         (station("pdpr"), "/kode_dapil", json!("3201")),
         (station("pdprdp"), "/chart", Value::Null),
         (station("pdpd"), "/chart", json!({"320000": 120, "320001": 80, "null": null})),
-        // A constituency's own file has the format of a standalone contest, keyed by option ID.
+        // The file for a single constituency has the same format as the file for a standalone contest: votes are keyed
+        // by option ID.
         (station("pdpr-3201"), "/chart/1-1", json!(100)),
     ];
     regions

@@ -12,7 +12,8 @@ use super::{HEADER, load, read, row};
 
 const VILLAGES: [(&str, u32); 3] = [("3101011001", 400), ("3101011002", 400), ("3101021001", 201)];
 const WITHDRAWN: &str = "3101021001001";
-/// A station whose form is held, because its number of registered voters is wrong at first.
+/// A station whose form is held (stored but not counted), because the station's number of registered voters is wrong at
+/// first.
 const HELD: &str = "3101021001002";
 
 /// Runs `rakit` with `words`, split at spaces, and adds a `--reason`.
@@ -30,13 +31,14 @@ fn forms() -> String {
     format!("{HEADER}\n{}\n", rows.join("\n"))
 }
 
-/// Four figures of a region: the numbers of stations, forms and held forms, and the first option's votes.
+/// Returns four figures for a region: its number of stations, of reported forms and of held forms, and the votes for
+/// the first option.
 async fn counted(cluster: &Cluster, region: &str) -> Value {
     let page = read(cluster, &format!("results/ppwp/{region}")).await;
     let progress = &page["progress"];
     let votes = |option: &str| page["totals"]["votes"][option].as_u64().unwrap();
     if region == "0" && votes("100025") > 0 {
-        // The trend is summed from the change feed, so it must follow every amendment too.
+        // The trend page is computed from the change feed. Check that it reflects every amendment too.
         let lead = votes("100025") - votes("100026");
         let lead =
             if lead < 1_000 { lead.to_string() } else { format!("{}.{:03}", lead / 1_000, lead % 1_000) };

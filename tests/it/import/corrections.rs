@@ -72,7 +72,8 @@ async fn reimport_changes_stored_forms_only_with_the_corrections_flag() {
     let preview =
         load(&cluster, "tallies", &day(41), &["--corrections", "--dry-run"]).await.expect_code(0).json();
     assert_eq!((&preview["changes"], votes(&cluster).await), (&change, json!(111)));
-    // Change a number back and forth. A repeated file must be stored again, not answered with its earlier receipt.
+    // Change a number back and forth. When an earlier file is imported again, its form must be stored again; the import
+    // must not just replay the earlier receipt.
     for (first, corrected) in [(41, 1), (41, 0), (91, 1), (41, 1)] {
         let ended =
             load(&cluster, "tallies", &day(first), &["--corrections", "--reason", "salah baca"]).await;

@@ -1,5 +1,5 @@
-//! A repeated vote at a station replaces all numbers of its form. The form stays labelled as a repeated vote, in all
-//! pages and exports that show the station.
+//! When a station repeats its vote, all numbers on its form are replaced. Every page and export that shows the station
+//! keeps labelling the form as a repeated vote.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;

@@ -15,8 +15,7 @@ const PARTIES: &str = "api/v1/results/pdpr/0/index.json";
 const HTML: &str = "ppwp/0/index.html";
 const SIREKAP: &str = "pemilu/hhcw/ppwp.json";
 
-/// A forgery's name, the kind of fault or notice that the verifier must report, and the function that applies the
-/// forgery.
+/// One forgery: its name, the kind of fault or notice that the verifier must report, and the function that applies it.
 type Forgery = (&'static str, &'static str, fn(&SampleSite) -> Vec<Tampered>);
 
 fn rows(page: &mut Value) -> &mut Vec<Value> {
@@ -27,7 +26,7 @@ fn listed<'l>(list: &'l mut Value, id: &str) -> &'l mut Value {
     list["contests"].as_array_mut().unwrap().iter_mut().find(|contest| contest["id"] == id).unwrap()
 }
 
-/// Edits the votes of a page and of all its rows.
+/// Applies `change` to the votes in a page's totals and to the votes in each of its rows.
 fn each_votes(
     site: &SampleSite,
     file: &str,
@@ -45,7 +44,7 @@ fn all<const N: usize>(edits: [Vec<Tampered>; N]) -> Vec<Tampered> {
     edits.into_iter().flatten().collect()
 }
 
-/// Removes the pages of the DPR's national sums, and of one constituency.
+/// Removes the result pages of the national DPR contest and of one DPR constituency.
 fn without_sums(site: &SampleSite) -> Vec<Tampered> {
     all(["api/v1/results/pdpr", "pdpr", "api/v1/results/pdpr-3205", "pdpr-3205"]
         .map(|folder| site.remove(folder)))
@@ -224,7 +223,8 @@ async fn verifier_needs_trusted_keys_to_report_a_site_as_verified() {
     assert_eq!(keyless(&["--json"]).await.expect_code(0).json()["verified"], false);
     keyless(&["--strict"]).await.expect_code(3);
 
-    // Two ballot numbers were swapped, so the output must not claim that the proof's votes are in ballot order.
+    // The sample site swaps the ballot numbers of two candidates. The output must therefore not claim that the proof
+    // lists the votes in ballot order.
     let file = cluster.folder().join("bukti.txt");
     write_file(&file, &cluster.public(0, &format!("/log/totals/ppwp/{}", STATIONS[0])).await.text);
     let receipt =

@@ -26,7 +26,7 @@ impl Random {
     }
 }
 
-/// The JSON pointers of all numbers.
+/// Returns a JSON pointer to each number in `value`.
 fn numbers(value: &Value, pointer: &str) -> Vec<String> {
     let below = |key: String, value| numbers(value, &format!("{pointer}/{key}"));
     match value {
@@ -110,8 +110,10 @@ fn edit_sirekap(before: &str, random: &mut Random) -> (String, Option<String>) {
     (change_number(&mut file, random), Some(file.to_string()))
 }
 
-/// Lists the files in three groups: the JSON pages, the HTML pages of the nation and the province, and Sirekap's
-/// national sums.
+/// Lists the site's files in three groups:
+/// - the JSON result pages
+/// - the HTML pages of the nation and the province
+/// - the national sums in Sirekap's format
 fn files_by_kind(version: &Path) -> [Vec<String>; 3] {
     let mut kinds: [Vec<String>; 3] = Default::default();
     for file in files_below(version) {
@@ -119,7 +121,8 @@ fn files_by_kind(version: &Path) -> [Vec<String>; 3] {
         let kind = match file.split('/').collect::<Vec<_>>()[..] {
             ["api", "v1", "results", _, _, "index.json"] => 0,
             ["index.html"] | [_, "0" | "32", "index.html"] => 1,
-            // Skip elections without parties: their candidates' votes are in the constituencies' files, not here.
+            // Skip the national files of elections without parties. Their candidates' votes appear only in the
+            // constituencies' files.
             ["pemilu", "hhcw", "pdpd.json" | "pkwkk.json"] => continue,
             ["pemilu", "hhcw", name] if name.split('.').next_back() == Some("json") => 2,
             _ => continue,

@@ -10,7 +10,8 @@ use super::go_client::{GoClient, checkpoint_of, write};
 /// The feature level that enables the transparency log.
 const LOG_LEVEL: u32 = 7;
 
-/// Station, revision and `leaf_index` of each entry of a bundle, as `docs/reference/log.md` lays them out.
+/// Parses a bundle of log entries, in the format of `docs/reference/log.md`. Returns each entry's station, revision and
+/// `leaf_index`.
 fn entries(mut bundle: &[u8]) -> Vec<(String, u64, u64)> {
     let number = |bytes: &[u8]| bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
     let mut entries = Vec::new();

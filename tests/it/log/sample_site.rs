@@ -1,4 +1,4 @@
-//! A published site with every kind of contest and form, and the means to forge its files.
+//! A published site with every kind of contest and form, plus helpers that forge its files.
 
 use std::fs;
 use std::io::Write as _;
@@ -17,7 +17,8 @@ use crate::elections;
 
 pub(super) const NATION: &str = "api/v1/results/ppwp/0/index.json";
 pub(super) const LIST: &str = "api/v1/contests/index.json";
-/// The first station is certified, the second held, the third withdrawn, the fourth moved, and the fifth corrected.
+/// Five stations. The first has a certified form and the second a held form. The third is withdrawn, the fourth is
+/// moved, and the fifth has a corrected form.
 pub(super) const STATIONS: [&str; 5] =
     ["3273021001001", "3273021001002", "3273021001003", "3277011001001", "3201011001001"];
 
@@ -30,7 +31,8 @@ pub(super) struct SampleSite {
     pub(super) earlier_page: String,
 }
 
-/// Swaps the first two presidential ballot numbers. Adds a mayoral contest with more options than a page has columns.
+/// Swaps the ballot numbers of the first two presidential options. Adds a mayoral contest whose options do not all fit
+/// in a page's columns.
 async fn amend_ballots(cluster: &Cluster) {
     let (mut swapped, file) = (contests_json(), cluster.folder().join("kontes.json"));
     swapped["contests"][0]["options"][0]["order"] = json!(2);

@@ -63,14 +63,14 @@ async fn majority_signs_while_a_node_is_down_or_has_lost_its_key() {
 
 #[tokio::test]
 async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
-    /// The byte range of the log index in `totals.tree`.
+    /// The bytes of the file `totals.tree` that hold the log index.
     const INDEX: std::ops::Range<usize> = 37..45;
     let mut cluster = Cluster::single_with_register().await;
     let (stations, node) = (stations(), cluster.nodes()[0].clone());
     let file = node.dir.join("data/totals.tree");
     write(&cluster.admin(0).await, &stations[..1], 0).await;
     let first = wait::until("the saved totals", async || std::fs::read(&file).ok()).await;
-    // Report a form in another village, which the saved tree lacks entirely.
+    // Report a form in a second village. The saved totals tree has no entry for that village.
     write(&cluster.admin(0).await, &stations[200..201], 0).await;
     let signed = totals_of(&cluster, 2).await;
     let index: u64 = signed.lines().find_map(|line| line.strip_prefix("index ")?.parse().ok()).unwrap();
@@ -78,11 +78,12 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     mislabelled[INDEX].copy_from_slice(&index.to_be_bytes());
     let mut cut = first.clone();
     cut.pop();
-    // `read` and `rejected` are the expected numbers of log lines that report reading or rejecting a saved tree, summed
-    // over all starts so far.
+    // `read` is how often the node's log must report reading a saved tree, and `rejected` how often it must report
+    // rejecting one. Both counts are cumulative over the restarts.
     for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
-        // Stop the node cleanly before it gets the mislabelled tree. After a kill, the node replays the Raft log and
-        // may reach an older checkpoint that matches the tree. It would then not reject the tree.
+        // `mislabelled` is an old tree with a newer log index. Stop the node cleanly before writing that tree. After a
+        // kill, the node replays the Raft log and may reach an older checkpoint that matches the tree, and would then
+        // not reject it.
         if rejected == 0 {
             cluster.kill(0).await;
         } else {

@@ -178,7 +178,8 @@ async fn ending_a_rehearsal_replaces_the_published_log() {
     assert_eq!(rehearsed["rehearsal"], true);
 
     cluster.rakit_json(&["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
-    // Write as many entries as in the rehearsal, so that every new tile has the path of an old tile.
+    // Write as many log entries as the rehearsal did, so that every new log tile has the same path as a tile from the
+    // rehearsal.
     write(&cluster.admin(0).await, &stations[10..13], 0).await;
     tests::wait::until("totals of the real count", async || {
         let note = cluster.public(0, "/log/totals").await.text;

@@ -11,7 +11,8 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
-/// Waits until every node serves a checkpoint, and signed totals whose log size is `entries`. Returns the totals' note.
+/// Waits until every node serves both a checkpoint and signed totals for a log of size `entries`. Returns the signed
+/// note of the totals.
 pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
     let mut note = String::new();
     for node in 0..cluster.nodes().len() {

@@ -1,4 +1,5 @@
-//! `rakit witness` against real clusters. The forks are real too: a node is started twice from one copy of its data.
+//! Tests `rakit witness` against real clusters. The log forks are real too: a node is started twice from the same copy
+//! of its data.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -152,8 +153,9 @@ async fn witness_keeps_cosigning_after_a_node_key_is_replaced() {
     }
 }
 
-/// The site serves a forged page that is newer than its signed totals, then the right page with newer totals. The
-/// witness must remember the forged page, and report it once signed totals cover it.
+/// The site first serves a forged page that is newer than the site's signed totals. Then it serves the correct page and
+/// newer totals. The witness must remember the forged page, and report it once the signed totals have caught up with
+/// it.
 async fn page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
     let older = fs::read(cluster.folder().join("old/current/log/totals")).unwrap();
     let totals = Tampered::bytes(version.join("log/totals"), |bytes| *bytes = older);
@@ -261,7 +263,8 @@ async fn witness_refuses_a_restored_log_and_counts_the_missing_entries() {
     let [backups, target, keys] = ["backups", "restored", "keys"].map(|name| cluster.folder().join(name));
     let witness = Witness::new(&cluster, "saksi.json");
     write(&officer, &stations[..4], 0).await;
-    // Wait for the transparency log, which starts shortly after the founding. An earlier backup would not contain it.
+    // Wait for the transparency log, which starts shortly after the cluster is founded. A backup taken earlier would
+    // not contain the log.
     checkpoint_of(&cluster, 0, 4).await;
     cluster.rakit_json(&["backup", text(&backups)]).await.expect_code(0);
     write(&officer, &stations[4..7], 0).await;

@@ -30,13 +30,13 @@ fn put(text: &mut String, shipped: &str, own: &str) {
 }
 
 impl Prometheus {
-    /// Starts Prometheus for `targets`, with the certificate that its configuration describes.
+    /// Starts Prometheus to scrape `targets`. Issues its client certificate as the shipped `prometheus.yml` describes.
     async fn start(cluster: &Cluster, scheme: &str, targets: [&str; 3]) -> Self {
         let at = cluster.folder().join("prometheus");
         std::fs::create_dir(&at).unwrap();
         let authority = cluster.authority_path().parent().unwrap().to_str().unwrap().to_owned();
         let scraper = at.join("scraper");
-        // The same command as in the configuration file.
+        // Issue the client certificate with the command that a comment in `prometheus.yml` gives.
         let words = ["ca", "operator", "--dir", &authority, "--name", "prometheus", "--role", "viewer"];
         let words = words.into_iter().chain(["--out", scraper.to_str().unwrap()]);
         rakit(words).await.expect_code(0);

@@ -74,7 +74,7 @@ async fn backups_are_listed_and_pruned() {
 async fn remote_operator_is_limited_to_the_role_in_the_certificate() {
     let place = Workplace::init(1).await;
     let url = format!("https://127.0.0.1:{}", place.port + 3);
-    // The node treats this IPv4-mapped loopback address like a network address, so it requires client certificates.
+    // The node does not recognise this IPv4-mapped address as loopback, so it requires client certificates.
     let mapped = format!(
         "--set listeners.ops.address=[::ffff:127.0.0.1]:{} --set listeners.ops.url={url}",
         place.port + 3
@@ -103,8 +103,8 @@ async fn clients_reject_a_wrong_ca_and_foreign_host_names() {
     let wrong = place.rakit(&format!("accounts list {flags} --ca other/ca.pem")).await.expect_code(4);
     assert!(wrong.stderr.contains("current ca.pem as --ca"), "{wrong:?}");
 
-    // A phone keeps its original CA certificate. That certificate's name constraints must reject a foreign host name
-    // that the CA certifies later.
+    // A phone keeps the CA certificate that it first received. If the CA later issues a certificate for an unrelated
+    // host name, the name constraints in the phone's copy must reject it.
     place.shell("cp c/ca/ca.pem phone.pem").await.expect_code(0);
     place.ok("ca issue --dir c/ca --node 2 --host bank.example --out bank").await;
     place.ok("ca issue --dir c/ca --node 3 --host 10.0.0.3 --out inner").await;

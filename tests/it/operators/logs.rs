@@ -1,4 +1,5 @@
-//! Log lines and command output for a lost peer or a cloned machine. Also tests a node whose log pipe is full.
+//! Tests the log lines and command output when a peer is lost or a machine is cloned. Also tests a node whose log pipe
+//! is full.
 
 use std::fs;
 use std::path::PathBuf;
@@ -19,7 +20,8 @@ use tokio::process::Command;
 
 use super::{Workplace, logged};
 
-/// Shared memory, or the temporary folder where shared memory is too small for three nodes, as in a container.
+/// Returns `/dev/shm`. Falls back to the temporary folder if `/dev/shm` is too small for three nodes, as in a
+/// container.
 fn memory_folder() -> PathBuf {
     let shared = PathBuf::from("/dev/shm");
     let fits = statvfs(&shared).is_ok_and(|space| space.f_bavail * space.f_frsize >= 1 << 30);
@@ -28,8 +30,8 @@ fn memory_folder() -> PathBuf {
 
 #[tokio::test]
 async fn peer_down_for_a_minute_logs_at_most_ten_lines() {
-    // Keep the data in memory, so that the lost peer is the only fault. During this minute a shared disk could stall
-    // for 400 ms. The leader would then log warnings, refuse writes and transfer leadership.
+    // Keep the data in memory, so that the lost peer is the only fault. A shared disk could stall for 400 ms during
+    // this one-minute test. The leader would then log warnings, refuse writes and transfer leadership.
     let mut cluster = Cluster::with_settings(&memory_folder(), 3, Vec::new()).await;
     cluster.load(&VILLAGES).await;
     let leader = cluster.leader().await;

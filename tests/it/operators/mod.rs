@@ -22,7 +22,8 @@ use tokio::process::{Child, Command};
 
 const DAY_S: i64 = 24 * 60 * 60;
 
-/// A cluster that `rakit init` made in `c`, and the home directory of its operator.
+/// A temporary folder that serves as an operator's home directory. Its subfolder `c` holds a cluster created by `rakit
+/// init`.
 struct Workplace {
     folder: TempDir,
     port: u16,
@@ -98,7 +99,7 @@ async fn logged(log: &Path, words: &str) -> String {
     .await
 }
 
-/// The environment of a process whose clock is off by the seconds in `FOLDER/clock`.
+/// Returns environment variables that shift a process's clock. The file `FOLDER/clock` holds the offset in seconds.
 async fn wrong_clock(folder: &Path) -> Vec<(String, String)> {
     let source = project("tests/newcomer/clock.c");
     let library = folder.join("clock.so");

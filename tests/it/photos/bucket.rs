@@ -220,7 +220,7 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     .await;
     wait::until("the end of the alarm", async || (attachments(&["status"]).await.code == 0).then_some(()))
         .await;
-    // A takeover is refused for a bucket without the owner file, such as an empty one.
+    // `--take-over` is refused if the bucket has no owner file, for example because the bucket is empty.
     store.delete("2029/owner-v1.json").await.unwrap();
     let refused = attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(5);
     assert!(refused.stderr.contains("has no owner-v1.json"), "{refused:?}");

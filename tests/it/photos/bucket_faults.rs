@@ -1,4 +1,5 @@
-//! The object store hangs, dies, fills up or sends wrong bytes. Forms go on, and no acknowledged photo is lost.
+//! The object store hangs, dies, fills up or sends wrong bytes. Forms are still accepted, and no acknowledged photo is
+//! lost.
 
 use kit::country::stations;
 use kit::form;

@@ -99,7 +99,7 @@ async fn scanner_fails(world: &mut World, officer: &Officer) {
     hung.expect_problem(503, "scanner-unavailable");
     assert!(!hung.header("retry-after").is_empty(), "{hung:?}");
     world.assert_empty("a scanner that hangs");
-    // Kill the scanner while it holds an upload.
+    // Kill the scanner while an upload is waiting for its scan.
     let uploading = officer.upload("image/jpeg", good.clone());
     let killing = async {
         tests::wait::until("an upload to be on its way to the scanner", async || {

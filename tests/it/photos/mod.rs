@@ -34,7 +34,7 @@ struct World {
 }
 
 impl World {
-    /// Three nodes with a register and one scanner.
+    /// Starts three nodes that share one virus scanner, and loads the sample country.
     async fn new() -> Self {
         Self::with(3, Vec::new()).await
     }
@@ -60,7 +60,7 @@ impl World {
         self.cluster.rakit(&[&["attachments"], words].concat()).await
     }
 
-    /// A node's status report on where photos are stored.
+    /// Fetches a node's status report, which says where photos are stored.
     async fn storage(&self, node: usize) -> Option<Value> {
         Some(self.cluster.ops(node, "/api/v1/attachments/storage").await?.json())
     }
@@ -86,7 +86,7 @@ impl World {
         self.cluster.nodes()[node].dir.join("data")
     }
 
-    /// Files of attachments on the disk of a node.
+    /// The attachment files on a node's disk.
     fn stored(&self, node: usize) -> Vec<PathBuf> {
         files_below(&self.data(node).join("blobs"))
             .into_iter()
@@ -133,7 +133,7 @@ fn name(uploaded: &Value) -> &str {
     uploaded["sha256"].as_str().unwrap()
 }
 
-/// The key of an upload in a folder of the test's bucket.
+/// The object key of the upload `name` under `folder` in the test's bucket.
 fn key(folder: &str, name: &str) -> String {
     format!("2029/{folder}/{}/{name}", &name[..2])
 }

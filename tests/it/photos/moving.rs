@@ -45,8 +45,8 @@ async fn photo_migration_to_and_from_the_bucket_survives_a_killed_node() {
         photos.push(named_photo(&officer, number).await);
     }
     for (number, to) in [(24, "bucket"), (27, "nodes")] {
-        // Both photos are uploaded before the move. A form refers to the first during the move, and to the second after
-        // it.
+        // Upload two photos before the move. The first is attached to a form during the move, and the second is
+        // attached after the move.
         let early = [upload_photo(&officer, number).await, upload_photo(&officer, number + 1).await];
         let victim = interrupt_move(&world, to).await;
         let station = |offset: usize| stations()[usize::try_from(number).unwrap() + offset].clone();

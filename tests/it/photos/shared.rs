@@ -1,4 +1,5 @@
-//! A photo is uploaded at one node, attached at another and read at all. Both kinds of storage pass the same test.
+//! A photo is uploaded at one node, attached to a form at another, and read at all nodes. The same test runs with
+//! photos on the nodes' disks and in a bucket.
 
 use kit::country::{CONTEST, stations};
 use kit::form;
@@ -42,7 +43,7 @@ async fn keeps_the_contract(world: &World, files_each: usize) {
 
     let page = format!("/api/v1/stations/{}/{CONTEST}", stations()[0]);
     for node in 0..3 {
-        // A node omits the metadata if its lookup times out.
+        // Poll, because a node omits the photo's metadata if the lookup times out.
         let shown = world.cluster.shows(node, &format!("{page}?min_index={index}"), "image/jpeg").await;
         let shown: serde_json::Value = serde_json::from_str(&shown).unwrap();
         assert_eq!(shown["attachments"][0]["sha256"], uploaded["sha256"]);

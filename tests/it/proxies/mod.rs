@@ -1,7 +1,9 @@
-//! The proxy configurations of `docs/deploy` in front of three real nodes: caching, routing and serving stale pages.
+//! Tests the proxy configurations of `docs/deploy` in front of three real nodes: caching, routing and serving stale
+//! pages.
 //!
-//! Invariant: files are used as shipped. Only addresses and folders are replaced, and each replaced text must exist.
-//! Requests that reached a node are counted by their unique `Request-Id`.
+//! Invariant: the configuration files are used as shipped. Only addresses and folders are replaced, and each text to
+//! replace must occur in the file. To count the requests that reached a node, the tests count distinct `Request-Id`
+//! values.
 
 mod haproxy;
 pub(crate) mod nginx;
@@ -43,8 +45,8 @@ fn page() -> String {
     format!("/{CONTEST}/0")
 }
 
-/// The proxy's source address at the officer listener. The tests also connect to that listener directly, so the proxy
-/// needs an address of its own.
+/// The source address from which the proxy connects to the officer listener. The tests also connect to that listener
+/// directly, so the proxy needs an address of its own.
 const OWN: &str = "127.0.0.9";
 
 /// Starts three nodes that trust the proxy's addresses and serve the national results page.
@@ -52,7 +54,7 @@ pub(crate) async fn nodes() -> Cluster {
     nodes_at(None).await
 }
 
-/// Like `nodes`, at the last feature level without the transparency log.
+/// Like `nodes`, but at the highest feature level that has no transparency log.
 async fn nodes_without_log() -> Cluster {
     nodes_at(Some(6)).await
 }
@@ -80,7 +82,7 @@ fn address(url: &str) -> String {
     url.rsplit('/').find(|part| !part.is_empty()).expect("a URL names a host").to_owned()
 }
 
-/// Public addresses of the nodes, then those for officers.
+/// Returns two lists: the nodes' public addresses and their officer addresses.
 fn addresses(cluster: &Cluster) -> [Vec<String>; 2] {
     let nodes = cluster.nodes();
     [
@@ -98,7 +100,8 @@ pub(crate) fn addresses_in_place(cluster: &Cluster) -> Vec<(&'static str, String
     SHIPPED.into_iter().flatten().zip(addresses(cluster).into_iter().flatten()).collect()
 }
 
-/// A replacement that binds a shipped IPv6 listener to loopback, or comments it out on a machine without IPv6.
+/// Returns a text replacement for an IPv6 listener in a shipped file. It binds the listener to loopback, or comments
+/// the listener out if the machine has no IPv6.
 pub(crate) fn on_ipv6_loopback(shipped: &'static str, line: String) -> (&'static str, String) {
     (shipped, if std::net::TcpListener::bind("[::1]:0").is_ok() { line } else { "#".to_owned() })
 }
@@ -184,8 +187,8 @@ impl Proxy {
         send(http.get(self.url(path))).await.expect("an answer of the proxy")
     }
 
-    /// Age of an answer in seconds, from its `Age` header. Without that header, compares the answer's `Date` with the
-    /// proxy's current time, which is read from a fresh 405 response.
+    /// Age of an answer in seconds, from its `Age` header. Without that header, the age is the proxy's current time
+    /// minus the answer's `Date`. The proxy's time is read from a fresh 405 response.
     async fn age_s(&self, http: &Client, answer: &Answer) -> u64 {
         const DAY_S: u64 = 24 * 60 * 60;
         if let Ok(age_s) = answer.header("age").parse() {
@@ -198,7 +201,7 @@ impl Proxy {
 
 impl Drop for Proxy {
     fn drop(&mut self) {
-        // No SIGKILL: a killed master leaves its workers running.
+        // Do not use SIGKILL: killing the proxy's master process would leave its workers running.
         if let Ok(pid) = i32::try_from(self.child.id()) {
             process::signal(pid, Signal::TERM);
         }

@@ -19,14 +19,15 @@ use uuid::Uuid;
 
 use super::{NODES, Proxy, page};
 
-/// Number of requests for one page. It stays below the burst that the rate limit allows.
+/// Number of requests sent for one page. It is below the rate limit's burst size.
 const REQUESTS: usize = 200;
 /// Concurrent requests.
 const CONCURRENT: usize = 50;
-/// The number of clients that read while a node is killed, and how many answers each must get after the kill.
+/// `READERS` clients read pages while a node is killed. Each must get `ANSWERS_AFTER` answers after the kill.
 const READERS: usize = 2;
 const ANSWERS_AFTER: usize = 40;
-/// An age that a cached page reaches only while all nodes are down. It exceeds the 15 s of `stale-while-revalidate`.
+/// A cached page reaches this age only while all nodes are down, because it exceeds the 15 s of
+/// `stale-while-revalidate`.
 const OUTLIVED_S: u64 = 18;
 /// Browsers' `Accept-Encoding` values that include Brotli.
 const ENCODINGS: [&str; 4] =
@@ -50,7 +51,8 @@ pub(super) async fn page_is_fetched_once(http: &Client, proxy: &Proxy) {
     assert!(asked <= most, "{asked} answers of nodes for {REQUESTS} requests, at most {most} expected");
 }
 
-/// The proxy forwards an SMS receipt code, in the path or in the query, and returns the node's own error page.
+/// The proxy forwards a request that has an SMS receipt code in its path or query, and returns the node's own error
+/// page.
 pub(super) async fn receipt_code_reaches_a_node(http: &Client, proxy: &Proxy) {
     for start in ["/b/", "/b?q="] {
         let answer =
@@ -93,7 +95,7 @@ pub(super) async fn events_are_not_buffered(cluster: &Cluster, proxy: &Proxy) {
     read_until(&mut stream, &mut received, &format!("\"{}\":90", form::OPTIONS[0])).await;
 }
 
-/// Reads until `words` has arrived.
+/// Reads from the stream until the text `words` has arrived.
 async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
     while !received.contains(words) {
         let part = timeout(kit::wait::PATIENCE, stream.chunk()).await;
@@ -148,7 +150,8 @@ pub(super) async fn officers_reach_nodes(cluster: &Cluster, proxy: &Proxy) {
     refused.expect("an answer").expect_problem(401, "unauthenticated");
     let officer = Officer::login(cluster.http(), &base, ADMIN, PASSWORD).await;
     officer.report(&stations()[1], [20, 30, 40], 1).await;
-    // Each request uses a new connection: sessions are valid on every node, and the proxy must skip dead nodes.
+    // Use a new connection for each request. This checks that the session is valid on every node and that the proxy
+    // skips dead nodes.
     let authority = std::fs::read(cluster.authority_path()).expect("the authority's certificate");
     for _ in 0..2 * NODES {
         officer.over(trusting(&authority)).get("/api/v1/me").await.expect_status(200);
@@ -184,7 +187,7 @@ pub(super) async fn readers_survive_a_killed_node(cluster: &Cluster, proxy: &Pro
     tokio::join!(reading, killing);
 }
 
-/// Reads uncached pages in sequence. No request sent after the kill may fail.
+/// Reads uncached pages one after another. Every request sent after the node is killed must succeed.
 async fn read_on(http: &Client, proxy: &Proxy, reader: usize, killed: &AtomicBool, before: &AtomicUsize) {
     let stations = stations();
     let mut pages = stations.iter().skip(reader).step_by(READERS).cycle();

@@ -25,7 +25,7 @@ const STATIONS_EACH: usize = 40;
 const NODE: usize = 2;
 const NUMBER: &str = "3";
 
-/// The node that answered each officer's last form; empty before the first.
+/// For each officer, the node that answered their last form. The entry is empty until their first form is answered.
 type Served = RefCell<[String; OFFICERS]>;
 
 /// Relays peers' connections to a node. Aborting the returned task cuts the node off from its leader.
@@ -88,8 +88,8 @@ async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
     }
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // The node binds late, so the proxy may be given the same port range. The proxy uses the first ports of a range, so
-    // give the node the last one.
+    // The node binds its port late, so the proxy may be assigned the same port range in the meantime. The proxy uses
+    // the first ports of a range, so give the node the last port.
     let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));

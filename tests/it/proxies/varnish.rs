@@ -1,6 +1,6 @@
 //! `docs/deploy/varnish.vcl` caches public pages in memory.
 //!
-//! Only the cache sizes differ from the README: they are smaller.
+//! The test runs Varnish as the README describes, but with smaller caches.
 
 use tests::cluster::Cluster;
 

@@ -39,7 +39,7 @@ fn offered(page: &str) -> Vec<String> {
     parts.filter(|address| address.starts_with("/api/v1/exports/")).map(str::to_owned).collect()
 }
 
-/// The version of the results in each download, by file name.
+/// Maps each download's file name to the version of the results that it contains.
 fn changes(manifest: &Value) -> BTreeMap<String, u64> {
     let files = manifest["files"].as_array().expect("files").iter();
     let files = files.filter_map(|file| {
@@ -92,7 +92,7 @@ async fn published_photos_and_downloads_are_served_while_all_nodes_are_down() {
     }
     assert!(unpacked(http, &nginx.url(&addresses[1])).await == here[1], "the packed neighbour");
 
-    // Without changes, no version is created and no temporary file remains.
+    // If nothing has changed, publishing creates no new version and leaves no temporary file.
     let again = publish(&dir, &cluster, &more).await.expect_code(0).json();
     assert_eq!(again["published"], false, "{again}");
     assert!(!dir.join(".partial").exists());

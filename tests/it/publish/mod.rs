@@ -1,7 +1,8 @@
-//! `rakit publish` writes the site as files. They match the nodes' pages byte for byte and are complete at every
+//! `rakit publish` writes the site as files. The files match the nodes' pages byte for byte and are complete at every
 //! moment.
 //!
-//! Invariant: a version is checked through its manifest and through nginx with the shipped configuration.
+//! Invariant: the tests check a published version in two ways: against its manifest, and by serving it with nginx and
+//! the shipped configuration.
 
 mod files;
 mod log;
@@ -200,7 +201,8 @@ async fn published_files_match_the_nodes_pages() {
 async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     let cluster = nodes().await;
     let dir = cluster.folder().join("site");
-    // Wait until every front page shows the new contest. An older cached page would make the two runs below differ.
+    // Wait until every node's front page shows the new contest. An older cached page would make the two publisher runs
+    // below differ.
     for node in 0..cluster.nodes().len() {
         cluster.shows(node, "/", "Presiden dan Wakil Presiden").await;
     }
@@ -211,7 +213,7 @@ async fn new_version_shares_unchanged_files_and_old_versions_are_pruned() {
     assert_eq!((&again["published"], &again["version"]), (&false.into(), &1.into()), "{again}");
     assert!(!dir.join("current/tps").exists() && !dir.join("current/ppwp/3101011001").exists());
 
-    // Kill the first node. The publisher fails over and never publishes an older index.
+    // Kill the first node. The publisher fails over to another node, and never goes back to an older log index.
     let index = report(&cluster, 0, 90).await;
     cluster.kill(0).await;
     shown(&cluster, 1..3, index).await;

@@ -16,7 +16,7 @@ use tests::wait;
 use super::sheet::{Sheet, Versions};
 use super::{counted, form_of};
 
-/// Regions of the register: nation, provinces, regencies, districts and villages.
+/// Number of regions in the register: the nation, provinces, regencies, districts and villages.
 const REGIONS: usize = 1 + 2 + 3 + 4 + 6;
 
 /// The links of a page that stay on this site.
@@ -63,7 +63,8 @@ async fn crawl(cluster: &Cluster) -> CrawlResult {
 #[tokio::test]
 async fn every_link_resolves_and_all_pages_add_up() {
     let (cluster, _) = counted().await;
-    // Wait until all nodes have the signed log: the crawl follows one node's links to proofs at another node.
+    // Wait until all nodes have the signed transparency log, because the crawl may read a proof link at one node and
+    // fetch the proof from another.
     cluster.signed_by_all(60).await;
     let CrawlResult { seen, pages, data } = crawl(&cluster).await;
     assert_eq!((pages.len(), data.len()), (REGIONS, REGIONS), "{seen:?}");
@@ -90,7 +91,8 @@ async fn every_link_resolves_and_all_pages_add_up() {
 /// Reports the remaining stations one by one.
 async fn write(officer: &Officer, has_read: &Cell<bool>, done: &Cell<bool>) {
     for (place, station) in (100..).zip(stations()) {
-        // Pause halfway until one round of reads has ended, because the nodes give writes a higher priority.
+        // Halfway through, pause until the reader has finished one round. This is needed because nodes give writes
+        // priority over reads.
         if place == 220 {
             wait::until("a round of reads", async || has_read.get().then_some(())).await;
         }

@@ -123,7 +123,7 @@ const WORDS: [(&str, &[&str]); 8] = [
     ("CandidateContest.VoteVariation", &["majority", "n-of-m", "other", "plurality", "proportional"]),
 ];
 
-/// Fields that are not references, although their names look like it.
+/// Fields whose names look like references, but which are not references.
 const NO_REFERENCES: [&str; 2] = ["@id", "VendorApplicationId"];
 const WHOLE_NUMBERS: [&str; 12] = [
     "BallotsCast",

@@ -42,7 +42,7 @@ fn form_of(place: u32) -> Value {
     form::of_votes(votes, place % 6)
 }
 
-/// A form that is put on hold, because the votes for its options add up to 50 more than its number of valid votes.
+/// A form that gets put on hold: the sum of its options' votes exceeds its `valid` total by 50.
 fn held_form() -> Value {
     form::with(&form::of_votes([41, 99, 60], 5), "/votes/100025", 91)
 }
@@ -61,7 +61,7 @@ async fn report(officer: &Officer, forms: &[(String, Value)]) -> u64 {
     index
 }
 
-/// Uploads a photo and returns its name.
+/// Uploads a photo and returns its SHA-256, which identifies it.
 async fn photo(officer: &Officer, sides: (u32, u32)) -> Value {
     officer.upload("image/jpeg", pictures::photo(1, sides)).await.expect_status(201).json()["sha256"].take()
 }
@@ -91,8 +91,8 @@ async fn count(cluster: &Cluster) -> Officer {
     officer
 }
 
-/// Waits until every node has caught up to `index`, both in the national results and in the pre-rendered national and
-/// provincial pages. These refresh independently of each other.
+/// Waits until every node has caught up to `index` in its national results and in its pre-rendered national and
+/// provincial pages. The results and the pages refresh independently of each other.
 async fn shown(cluster: &Cluster, index: u64) {
     let results = cluster.everywhere(&format!("/api/v1/results/{CONTEST}/0"), index).await;
     for (node, result) in results.iter().enumerate() {

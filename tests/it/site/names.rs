@@ -1,7 +1,7 @@
 //! Search finds villages whose names are mistyped.
 //!
-//! Invariant: all 83,763 shipped villages are loaded. A seed draws 10,000 names and gives each one typo: an insertion,
-//! deletion, substitution or swap.
+//! Invariant: all 83,763 shipped villages are loaded. A seeded generator picks 10,000 names and adds one typo to each:
+//! an insertion, deletion, substitution or swap.
 //!
 //! Each name is searched twice. In a search for the name alone, any region with the correct name counts as a hit. In a
 //! search that adds the district and regency, only the village itself counts.
@@ -14,7 +14,7 @@ use tests::wait;
 
 const VILLAGES: usize = 10_000;
 const SEED: u64 = 20_240_214;
-/// A hit must be among this number of top results.
+/// A search is a hit only if the expected region is among the top `FIRST` results.
 const FIRST: usize = 5;
 /// Minimum hit rate, in percent.
 const FOUND_MIN: usize = 95;

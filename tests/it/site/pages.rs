@@ -1,7 +1,8 @@
-//! The public site in real browsers. `tests/browser/cases/site-*.mjs` plays the readers; this module prepares the data.
+//! The public site in real browsers. `tests/browser/cases/site-*.mjs` acts as the visitors; this module prepares the
+//! data.
 //!
-//! Invariant: the nation has every province and regency under its real name. Only some stations have reported. One form
-//! has a photo and a history, one is flagged, and one is held.
+//! Invariant: the test data has every province and regency under its real name. Only some stations have reported. One
+//! form has a photo and earlier revisions, one is flagged, and one is on hold.
 
 use std::path::Path;
 

@@ -7,7 +7,7 @@ use tests::{client, wait};
 
 use super::{form_of, held_form, report};
 
-/// Waits until a page has a text, and returns the page.
+/// Waits until the page at `url` contains `text`, and returns the page.
 async fn page_with(cluster: &Cluster, url: &str, text: &str) -> String {
     wait::until(&format!("{text} at {url}"), async || {
         let answer = client::send(cluster.http().get(url)).await.ok()?;

@@ -1,7 +1,7 @@
-//! A scraper written for KPU's 2024 files reads Rakit's files unchanged.
+//! A scraper written for KPU's 2024 files can read Rakit's files without any change to the scraper.
 //!
-//! Invariant: the scraper knows only KPU's format. It descends by `kode`, fetches the linked photos, and its sums must
-//! equal `/results`.
+//! Invariant: the scraper knows only KPU's format. It walks down the region tree by the `kode` field and fetches the
+//! linked photos. Its sums must equal `/results`.
 
 use kit::clamd::Clamd;
 use kit::country::{CONTEST, VILLAGES, stations};
@@ -27,7 +27,7 @@ impl Scraper<'_> {
         answer.json()
     }
 
-    /// The `kode` of each child, in file order.
+    /// The `kode` of each child region, in file order.
     async fn below(&self, codes: &str) -> Vec<String> {
         let name = if codes.is_empty() { "0" } else { codes };
         let list = self.file(&format!("/wilayah/pemilu/{CONTEST}/{name}.json")).await;
@@ -94,7 +94,7 @@ fn check_region(file: &Value, below: &[String], codes: &str) {
 }
 
 /// Checks a station's file: its numbers are complete if the station has reported, and null otherwise. Returns the votes
-/// if they are counted.
+/// if they are included in the totals.
 fn check_station(file: &Value, line: &Value, station: &str) -> Option<[u64; 3]> {
     assert_eq!(file["images"].as_array().map(Vec::len), Some(3), "{station}: {file}");
     assert!(is_time(&file["ts"]), "{station}: {file}");

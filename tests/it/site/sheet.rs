@@ -1,17 +1,18 @@
 //! Parses the numbers of a region's page from HTML or JSON, independently of the server's code.
 //!
-//! Invariant: the region and each of its rows have their columns in the same order, so that columns can be summed.
+//! Invariant: the region's own numbers and those of each child row are in the same column order, so that columns can be
+//! summed.
 
 use std::collections::BTreeMap;
 
 use kit::form::OPTIONS;
 use serde_json::Value;
 
-/// The numbers of the page's own region, or of one child in its table.
+/// One line of numbers, either for the page's own region or for one child in the page's table.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Line {
     pub(super) code: String,
-    /// Its version, if the page gives one.
+    /// The version of these numbers, if the page gives one.
     pub(super) version: Option<u64>,
     /// Votes by option, then the other totals (JSON only), then progress (regions only).
     pub(super) numbers: Vec<u64>,
@@ -63,7 +64,7 @@ impl Sheet {
         Self { version, own, rows }
     }
 
-    /// Panics unless every column adds up to the region's own number.
+    /// Panics unless, in every column, the child rows add up to the region's own number.
     pub(super) fn adds_up(&self, what: &str) {
         // A station's row has no progress columns, so compare only the columns that the rows have.
         let columns = self.rows.iter().map(|row| row.numbers.len()).min().unwrap_or(0);
@@ -77,7 +78,7 @@ impl Sheet {
     /// The numbers that the HTML page shows.
     pub(super) fn as_on_the_page(&self) -> Vec<u64> {
         let (votes, rest) = self.own.numbers.split_at(OPTIONS.len());
-        // `rest` holds five totals, then the number of stations, then the number that have reported.
+        // `rest` holds five totals, then the number of stations, then the number of stations that have reported.
         [votes, &[rest[6], rest[5]]].concat()
     }
 }
@@ -114,7 +115,7 @@ fn line(data: &Value, code: &Value, version: Option<u64>) -> Line {
     Line { code: code.as_str().expect("a code").to_owned(), version, numbers }
 }
 
-/// The numbers of each region or station at each version seen.
+/// Records the numbers seen for each region or station, by version.
 #[derive(Default)]
 pub(super) struct Versions {
     seen: BTreeMap<(String, u64), Vec<u64>>,

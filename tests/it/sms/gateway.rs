@@ -1,4 +1,4 @@
-//! `rakit sms` with a modem, with providers' posts, and across restarts.
+//! Tests `rakit sms` with a modem, with HTTP posts from SMS providers, and across restarts.
 
 use kit::country::stations;
 use rustix::process::Signal;
@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 
 pub(super) const OFFICER: &str = "+6281234567890";
 
-/// Creates an officer for the station, and returns their SMS text with the votes 41, 99 and 60.
+/// Creates an officer for the station. Returns the SMS text with which that officer reports the votes 41, 99 and 60.
 pub(super) async fn typed(cluster: &Cluster, station: &str) -> String {
     format!("{} 41 99 60 5 205", sms::officer(cluster, &format!("kpps{station}"), station).await.sms_code)
 }

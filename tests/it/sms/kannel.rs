@@ -18,7 +18,7 @@ use super::gateway::{OFFICER, revision, typed};
 
 const SHIPPED: &str = include_str!("../../../docs/deploy/kannel.conf");
 
-/// Kannel's two daemons, and the connection of the fake SMS centre. All stop when the test ends.
+/// Kannel's two daemons, and the connection between Kannel and the fake SMS centre. All stop when the test ends.
 struct Kannel {
     _daemons: [Child; 2],
     centre: BufReader<TcpStream>,

@@ -39,7 +39,8 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|word| !word.is_empty())
 }
 
-/// The first segment of each path that `text` begins with: `a` of `a::b`, and `a` and `c` of `{a::{b}, c}`.
+/// Parses the path or `{...}` group at the start of `text`, and returns each path's first segment. `a::b` gives `a`,
+/// and `{a::{b}, c}` gives `a` and `c`.
 fn first_segments(text: &str) -> Vec<&str> {
     let Some(group) = text.strip_prefix('{') else { return words(text).take(1).collect() };
     let mut segments: Vec<&str> = words(group).take(1).collect();

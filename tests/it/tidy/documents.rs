@@ -15,7 +15,7 @@ fn text_of<'a>(files: &'a [SourceFile], path: &str) -> &'a str {
         .expect("documents are text")
 }
 
-/// Targets of `[text](target)` in a Markdown text, code blocks left out.
+/// The targets of all `[text](target)` links in a Markdown text. Code blocks are skipped.
 fn link_targets(markdown: &str) -> Vec<&str> {
     let mut targets = Vec::new();
     let mut fenced = false;

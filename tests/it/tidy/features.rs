@@ -1,12 +1,12 @@
-//! The `rakit` package and the whole workspace select the same Cargo features, so that `make demo` and `make test`
-//! share every compiled crate.
+//! Building only the `rakit` package enables the same Cargo features as building the whole workspace, so that `make
+//! demo` and `make test` share every compiled crate.
 
 use std::collections::BTreeMap;
 use std::process::Command;
 
 use super::{no_complaints, root};
 
-/// Maps each library that the selected packages use to the feature sets that it is compiled with.
+/// For each library used by the selected packages, lists the feature sets that it is compiled with.
 fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
@@ -17,7 +17,7 @@ fn features(selection: &[&str]) -> BTreeMap<String, Vec<String>> {
         .expect("cargo lists dependencies");
     assert!(output.status.success(), "cargo tree: {}", String::from_utf8_lossy(&output.stderr));
     let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    // An empty line stands between the trees of two packages.
+    // In the output, an empty line separates the dependency trees of two packages.
     for (library, features) in
         String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| line.split_once('\t'))
     {

@@ -37,7 +37,7 @@ impl SourceFile {
     }
 }
 
-/// All files that are committed or would be, sorted by path.
+/// All files that Git tracks or would add, sorted by path.
 fn project_files() -> Vec<SourceFile> {
     let root = root();
     let listing = Command::new("git")

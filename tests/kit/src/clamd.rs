@@ -63,7 +63,7 @@ impl Clamd {
         )
     }
 
-    /// Starts it again after [`Clamd::kill`].
+    /// Starts the scanner again after [`Clamd::kill`].
     pub async fn restart(&mut self) -> io::Result<()> {
         let folder = self.folder.path().display();
         let settings = self.folder.path().join("clamd.conf");
@@ -101,7 +101,7 @@ impl Clamd {
         format!("unix:{}", self.socket().display())
     }
 
-    /// The environment variable that points a node at it.
+    /// The environment variable that makes a node use this scanner.
     pub fn setting(&self) -> (String, String) {
         ("RAKIT_SCANNER_ADDRESS".to_owned(), self.address())
     }
@@ -110,7 +110,8 @@ impl Clamd {
     pub fn has_client(&self) -> bool {
         let socket = self.socket().display().to_string();
         let table = fs::read_to_string("/proc/net/unix").unwrap_or_default();
-        // The listening socket has one line. A connection adds a line with the same path, even before it is accepted.
+        // The table has one line for the listening socket. Each connection adds a line with the same path, even before
+        // it is accepted.
         table.lines().filter(|line| line.ends_with(&socket)).count() > 1
     }
 

@@ -61,8 +61,8 @@ impl CommandOutput {
     }
 }
 
-/// A `rakit` command in English, with captured output. It has no home directory, so it neither reads nor sets the
-/// user's default cluster. If it starts a node, that node does not wait for missing resources.
+/// Builds a `rakit` command with English messages and captured output. The command has no home directory, so it neither
+/// reads nor sets the user's default cluster. If it starts a node, that node does not wait for missing resources.
 pub fn rakit<S: AsRef<OsStr>>(program: &Path, arguments: impl IntoIterator<Item = S>) -> Command {
     let mut command = Command::new(program);
     command.args(arguments).env("LANG", "en_US.UTF-8").env("RAKIT_WAIT_S", "0");

@@ -1,6 +1,7 @@
-//! Runs three members of Debian's etcd, for comparisons.
+//! Runs a three-member cluster of Debian's etcd, for comparison with Rakit.
 //!
-//! Invariant: as in Rakit, all connections use TLS with elliptic-curve keys, and a majority flushes before each answer.
+//! Invariant: as in Rakit, all connections use TLS with elliptic-curve keys, and a majority of members flushes each
+//! write to disk before it is acknowledged.
 
 use std::io;
 use std::path::Path;

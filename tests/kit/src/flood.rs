@@ -1,6 +1,7 @@
-//! Floods one listener of every node with its most expensive requests, without an account.
+//! Floods one listener of every node with the requests that cost that listener the most. The flood uses no account.
 //!
-//! Invariant: the flood runs on one thread at the lowest priority, so that its own work does not count as the nodes'.
+//! Invariant: the flood runs on one thread at the lowest priority, so that its own CPU use is not mistaken for load on
+//! the nodes.
 
 use std::io;
 use std::net::IpAddr;

@@ -13,7 +13,7 @@ fn people(total: u32) -> Value {
     json!({"male": male, "female": total - male, "total": total})
 }
 
-/// A form with these votes whose other numbers all add up, so that it breaks no arithmetic rule.
+/// Builds a form with these votes. All its other numbers are consistent with them, so it breaks no arithmetic rule.
 pub fn of_votes(votes: [u32; 3], invalid: u32) -> Value {
     let valid: u32 = votes.iter().sum();
     let total = valid + invalid;
@@ -29,12 +29,12 @@ pub fn of_votes(votes: [u32; 3], invalid: u32) -> Value {
     })
 }
 
-/// The body of a `PUT /tallies` with nothing confirmed.
+/// The request body for `PUT /tallies`, with an empty `confirm` list.
 pub fn body(form: &Value) -> Value {
     json!({"form": form, "confirm": [], "reason": null, "attachments": [], "observed_at": null})
 }
 
-/// The same form with one number replaced, given by JSON pointer.
+/// Returns a copy of `form` in which the value at the JSON pointer `pointer` is replaced with `number`.
 pub fn with(form: &Value, pointer: &str, number: u32) -> Value {
     let mut changed = form.clone();
     *changed.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer} in a form")) = json!(number);

@@ -40,7 +40,8 @@ pub struct Node {
     pub environment: Vec<(String, String)>,
     /// Its network namespace.
     pub namespace: Option<String>,
-    /// Named sockets held open for it, as with socket activation, so that its ports survive a restart.
+    /// Listening sockets, each with its name. They are held open for the node, as with socket activation, so that its
+    /// ports stay open during a restart.
     pub sockets: Vec<(&'static str, Arc<TcpListener>)>,
 }
 

@@ -40,7 +40,7 @@ pub fn free(nodes: u16) -> io::Result<u16> {
         .ok_or_else(|| io::Error::other("no free ports"))
 }
 
-/// The ports of the node at a position: public, officer, peer, ops.
+/// The four ports of the node at index `place`: public, officer, peer, ops.
 pub fn of(base_port: u16, place: usize) -> [u16; 4] {
     let first = base_port + u16::try_from(place).unwrap_or(u16::MAX) * PER_NODE;
     [0, 1, 2, 3].map(|port| first + port)

@@ -57,7 +57,7 @@ impl Drop for Process {
     }
 }
 
-/// The last `count` lines of a log, all but the first indented. Empty if the log cannot be read.
+/// The last `count` lines of a log. Every line after the first is indented. Empty if the log cannot be read.
 pub fn last_lines(log: &Path, count: usize) -> String {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let lines: Vec<&str> = text.lines().collect();

@@ -22,7 +22,7 @@ pub const SECRET: &str = "rahasia-bucket-uji";
 /// The bucket and key prefix that nodes are configured with.
 pub const URL: &str = "s3://foto/2029";
 
-/// The port flags of SeaweedFS, in the order of the port numbers.
+/// SeaweedFS's port flags, ordered by the port number that each is given.
 const PORTS: [&str; 4] = ["master.port", "volume.port", "filer.port", "s3.port"];
 
 /// A running SeaweedFS. Stops on drop.
@@ -82,7 +82,7 @@ impl Seaweed {
         format!("http://127.0.0.1:{}/buckets/foto/{key}", self.base_port + 2)
     }
 
-    /// The environment variables that point a node at it.
+    /// The environment variables that make a node use this SeaweedFS.
     pub fn settings(&self) -> Vec<(String, String)> {
         let endpoint = self.endpoint();
         let variables = [
@@ -105,7 +105,7 @@ impl Seaweed {
         request.send().await.is_ok_and(|response| response.status().is_success())
     }
 
-    /// Whether it has an object. Panics if it does not answer.
+    /// Whether an object with this key exists. Panics if SeaweedFS does not answer.
     pub async fn has(&self, key: &str) -> bool {
         let status = self.request(Method::HEAD, key).send().await.map(|response| response.status().as_u16());
         assert!(matches!(status, Ok(200 | 404)), "{key}: {status:?}");
@@ -128,7 +128,7 @@ impl Seaweed {
 
     pub fn kill(&mut self) {
         self.process = None;
-        // SeaweedFS has no flag to move these sockets out of `/tmp`, so remove them here.
+        // SeaweedFS creates its gRPC sockets in `/tmp` and has no flag to change that, so remove them here.
         for (flag, port) in PORTS.iter().zip(self.base_port + 4..) {
             let server = flag.trim_end_matches(".port");
             drop(std::fs::remove_file(format!("/tmp/seaweedfs-{server}-grpc-{port}.sock")));

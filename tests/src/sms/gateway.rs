@@ -16,7 +16,7 @@ use crate::{process, wait};
 /// The token of the gateway's listener.
 pub const TOKEN: &str = "token-of-the-provider";
 
-/// A running SMS gateway, killed on drop. The next gateway of the same cluster reuses its directory.
+/// A running SMS gateway, killed on drop. A gateway started later for the same cluster reuses this gateway's directory.
 pub struct Gateway {
     child: Child,
     log: PathBuf,
@@ -40,7 +40,7 @@ impl Gateway {
         command
     }
 
-    /// Starts it, and waits until it is ready. [`super::Modem::flags`] connects it to a modem.
+    /// Starts the gateway and waits until it is ready. To connect it to a modem, pass [`super::Modem::flags`].
     pub async fn start(cluster: &Cluster, flags: &[&str]) -> Self {
         let (output, log) = (cluster.folder().join("gateway.out"), cluster.folder().join("gateway.log"));
         let mut command = Self::command(cluster, USERNAME, PASSWORD, flags);

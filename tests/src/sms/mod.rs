@@ -1,6 +1,7 @@
-//! A cluster with SMS on, its gateway, and `gammu-smsd` with the dummy phone.
+//! Runs a cluster with SMS enabled, its SMS gateway, and `gammu-smsd` with the dummy phone.
 //!
-//! Invariant: the printed code is computed from `docs/reference/sms.md`, without the product's code.
+//! Invariant: the tests compute an officer's printed SMS code as `docs/reference/sms.md` specifies, without calling the
+//! product's implementation.
 
 mod gateway;
 mod modem;
@@ -38,7 +39,7 @@ pub fn environment() -> Vec<(String, String)> {
     vec![("RAKIT_SMS_NUMBERS".to_owned(), NUMBER.to_owned())]
 }
 
-/// A cluster with SMS on, the sample country, and the gateway's account.
+/// Starts a cluster with SMS enabled, loads the sample country, and creates the gateway's account.
 pub async fn cluster(nodes: u16) -> Cluster {
     let cluster = Cluster::with_settings(&std::env::temp_dir(), nodes, environment()).await;
     cluster.load(&VILLAGES).await;

@@ -49,8 +49,8 @@ impl<T: Transport> Client<T> {
         Ok(answer)
     }
 
-    /// Asks to join as a new node, with the invitation's secret as bearer token. Returns `None` until the operator has
-    /// answered.
+    /// Sends a new node's request to join the cluster. The bearer token must be the invitation's secret. Returns `None`
+    /// until the operator has answered.
     pub async fn join(&self, body: &JoinBody, step: JoinStep) -> Result<Option<JoinAnswer>, ClientError> {
         let call = Call::of(OfficerCall::JoinCluster, &[]).with_json(body)?;
         self.call_if_there(&call.with_header(JoinStep::HEADER, step.name())?).await
@@ -182,7 +182,7 @@ impl<T: Transport> Client<T> {
 
 /// The read calls. Both the `public` and the `officer` listener serve them.
 impl<T: Transport> Client<T> {
-    /// Reads a path with its query, such as `/api/v1/contests?consistency=linearizable`.
+    /// Sends a GET request for `path`, which may include a query: `/api/v1/contests?consistency=linearizable`.
     pub async fn read<V: serde::de::DeserializeOwned>(&self, path: impl Into<String>) -> Answer<V> {
         self.call(&Call::new(Method::GET, path)).await
     }

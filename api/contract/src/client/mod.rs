@@ -22,14 +22,15 @@ use crate::error::ProblemBody;
 use crate::routes::Route;
 use retry::Endpoints;
 
-/// How long the client avoids a node after each response that says the node is draining, in milliseconds. The period
-/// is short, because a draining node stops within seconds and restarts soon after.
+/// How long the client avoids a draining node, in milliseconds. Each response that reports the drain restarts this
+/// period. The period is short, because a draining node stops within seconds and restarts soon after.
 const DRAINING_MS: u64 = 5_000;
 
 /// Endpoints, timeouts and backoff of a client.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ClientSettings {
-    /// Base URLs of one kind of listener, such as `https://10.0.0.1:8443`, without a path. At least one.
+    /// Base URLs of the nodes, without a path, such as `https://10.0.0.1:8443`. There must be at least one, and all
+    /// must be for the same kind of listener.
     pub endpoints: Vec<String>,
     /// How long one call may take over all its attempts, in milliseconds.
     pub deadline_ms: u64,
@@ -257,8 +258,8 @@ impl<T: Transport> Client<T> {
         let draining = self.draining_until_ms.iter().map(|until_ms| until_ms.load(Ordering::Relaxed));
         let mut endpoints = Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed), draining);
         let mut attempts = 0_u32;
-        // The errors to report if time runs out. An error response (`answer`) is preferred, as it is more informative
-        // than a timeout.
+        // These variables hold the error to report if the deadline passes. A node's error response (`answer`) is
+        // preferred, as it is more informative than a timeout.
         let (mut last, mut answer, mut permanent) = ("nothing was sent".to_owned(), None, None);
         loop {
             let now_ms = transport.now_ms();
@@ -303,7 +304,8 @@ impl<T: Transport> Client<T> {
         }
     }
 
-    /// If the response says that its node is draining, later calls prefer other nodes instead of awaiting the restart.
+    /// Records that a node is draining, if its response says so. Later calls then prefer other nodes instead of
+    /// awaiting its restart.
     fn note_draining(&self, position: usize, headers: &HeaderMap) {
         if headers.contains_key("rakit-draining")
             && let Some(until_ms) = self.draining_until_ms.get(position)

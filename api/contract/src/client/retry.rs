@@ -21,7 +21,8 @@ struct Endpoint {
 }
 
 impl Endpoints {
-    /// `draining` holds the time until which each node counts as draining.
+    /// Creates the retry state of a call. For each node, `draining` gives the time until which that node counts as
+    /// draining.
     pub(super) fn new(
         settings: &ClientSettings,
         preferred: usize,

@@ -10,7 +10,7 @@ use http::{Request, Response};
 pub struct TransportError {
     /// The cause, in readable form.
     pub text: String,
-    /// Whether a retry is useless until an operator acts, as with an untrusted certificate.
+    /// True if retries will keep failing until an operator fixes the cause, such as an untrusted certificate.
     pub permanent: bool,
 }
 

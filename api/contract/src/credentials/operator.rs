@@ -39,7 +39,7 @@ impl OperatorRole {
         Self::ALL.into_iter().find(|role| role.name() == name)
     }
 
-    /// The role that a request needs if its path and method are not in the table of routes.
+    /// The role required for a request whose path and method are not in the route table.
     pub fn needed_for(method: &Method, path: &str) -> Self {
         match path.strip_prefix("/api/v1/") {
             Some(call) if method == Method::PUT && call.starts_with("backup/") => Self::Backup,

@@ -23,11 +23,11 @@ pub struct AccountEntry {
     pub role: String,
     /// Its scope.
     pub scope: String,
-    /// Whether it may sign in.
+    /// Whether the account may sign in.
     pub active: bool,
     /// Whether its owner has set a password.
     pub password: bool,
-    /// Its one-time code: `none`, `unused` or `used`.
+    /// State of the account's one-time code: `none`, `unused` or `used`.
     #[schema(value_type = sets::CodeState)]
     pub code: String,
     /// Whether it has a second factor.
@@ -40,7 +40,7 @@ pub struct AccountEntry {
 /// Response of `GET /accounts`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Accounts {
-    /// Accounts, sorted by name. A short or empty page is not always the last.
+    /// Accounts, sorted by name. More pages may follow even if this one is short or empty.
     pub accounts: Vec<AccountEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -78,7 +78,7 @@ body! {
         /// Its scope.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub scope: Option<String> => optional().scope(),
-        /// Whether it may sign in.
+        /// Whether the account may sign in.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub active: Option<bool> => optional().flag(),
     }
@@ -138,7 +138,7 @@ body! {
         /// The current password; null if there is none.
         #[serde(default)]
         pub current: Option<String> => optional().text(),
-        /// The new one, at least 12 characters.
+        /// The new password, at least 12 characters.
         pub password: String =>
             text_if(password_allowed, texts::password_length_wrong()),
     }

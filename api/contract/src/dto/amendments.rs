@@ -21,7 +21,7 @@ body! {
     pub struct AmendmentsBody {
         /// Public reason, at most 2,000 bytes.
         pub reason: String => not_blank(REASON_BYTES_MAX, texts::amendment_reason_wrong()),
-        /// At most 1,000. Each is applied or refused separately, in order.
+        /// At most 1,000 amendments, processed in order. Each is applied or refused separately.
         pub amendments: Vec<AmendmentEntry> =>
             optional().list_of(1..=AMENDMENTS_MAX, amendment, texts::amendment_count_wrong()),
     }
@@ -44,7 +44,7 @@ pub enum AmendmentEntry {
     RetireContest {
         /// Its identifier.
         contest: String,
-        /// A new contest that replaces it and starts without forms.
+        /// A new contest that replaces the retired one. It starts without forms.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         successor: Option<contests::Contest>,
     },
@@ -71,7 +71,7 @@ pub enum AmendmentEntry {
     WithdrawStation {
         /// Its code.
         station: String,
-        /// The station that its voters went to.
+        /// The station that takes over the withdrawn station's voters.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         merged_into: Option<String>,
     },
@@ -91,7 +91,7 @@ pub enum AmendmentEntry {
     DissolveRegion {
         /// Its code.
         region: String,
-        /// The region of the same level that replaces it.
+        /// The region that replaces the dissolved one. Both must have the same level.
         successor: String,
     },
     /// Opens a dissolved region again.
@@ -101,7 +101,8 @@ pub enum AmendmentEntry {
     },
     /// Begins a rehearsal. The cluster must have no forms.
     BeginRehearsal,
-    /// Stops the rehearsal and removes one batch of its forms. Repeat the amendment until `changed` is 0.
+    /// Stops the rehearsal and removes one batch of its forms. Send this amendment again until `changed` in the
+    /// response is 0.
     EndRehearsal,
 }
 
@@ -129,7 +130,7 @@ pub struct AmendmentLine {
 /// One value, before and after.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ChangedValue {
-    /// Its name, such as `status` or `options.100025.name`.
+    /// Name of the changed field, such as `status` or `options.100025.name`.
     pub field: String,
     /// The old value.
     #[schema(required)]
@@ -145,7 +146,7 @@ pub struct Closure {
     /// `not_held`, `merged` or `moved` for a station; `dissolved` for a region.
     #[schema(value_type = sets::ClosureCause)]
     pub cause: String,
-    /// The code that replaces it.
+    /// Code of the station or region that replaces the closed one.
     #[schema(required)]
     pub successor: Option<String>,
 }

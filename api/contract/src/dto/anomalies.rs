@@ -9,7 +9,7 @@ use super::sets;
 /// Response of `/anomalies/{contest}/{region}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct AnomaliesPage {
-    /// Stations, sorted by code. A short or empty page is not always the last.
+    /// Stations, sorted by code. More pages may follow even if this one is short or empty.
     pub items: Vec<Anomaly>,
     /// Next-page cursor; null at the end.
     #[schema(required)]

@@ -8,7 +8,7 @@ use super::sets;
 /// Response of `POST /attachments`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Uploaded {
-    /// SHA-256 of the stored file, hexadecimal: its ID in forms.
+    /// SHA-256 of the stored file, hexadecimal. Forms refer to the file by this hash.
     pub sha256: String,
     /// Its media type.
     #[schema(value_type = sets::MediaType)]
@@ -40,7 +40,7 @@ pub struct Rescanned {
     pub bytes: u64,
     /// Infected files. They are not served.
     pub infected: u64,
-    /// SHA-256 of the first 1,000 of them.
+    /// SHA-256 hashes of the first 1,000 infected files.
     pub found: Vec<String>,
     /// The scan engine and virus signatures that were last used.
     #[schema(required)]

@@ -43,11 +43,11 @@ body! {
         pub contest: String => text(),
         /// The station.
         pub station: String => text(),
-        /// Revision the caller saw; 0 for a first report.
+        /// The form revision that the caller last saw; 0 if the form is new.
         pub if_revision: u32 => count(u32::MAX),
         /// The form.
         pub form: Form,
-        /// Rules that the officer confirms the paper form really breaks.
+        /// IDs of broken rules. By listing a rule, the officer confirms that the paper form itself breaks it.
         #[serde(default)]
         pub confirm: Vec<String>,
         /// Reason.
@@ -98,11 +98,11 @@ pub struct BatchResult {
     /// Broken rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
-    /// True if this result is a replay and its form is not the station's current one. Set only if the request has the
-    /// `Rakit-Check-Replays` header.
+    /// True if this result is replayed for a repeated idempotency key, and the station's current form differs from the
+    /// one in this result. Set only if the request has the `Rakit-Check-Replays` header.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub superseded: bool,
-    /// Why it was refused.
+    /// Why the item was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<ProblemBody>,
 }
@@ -119,9 +119,9 @@ pub struct RawItem<'v> {
 
 /// Identifies the form that a batch item creates or corrects.
 pub struct ItemTarget {
-    /// The contest as written.
+    /// The contest ID as sent by the client.
     pub contest: String,
-    /// The station as written.
+    /// The station code as sent by the client.
     pub station: String,
     /// Revision the caller saw.
     pub if_revision: u32,

@@ -1,4 +1,5 @@
-//! Small responses about contests: the ballots of a place, lists without options, one contest with its options.
+//! Wire types for small responses about contests: the ballots used in a place, contest lists that omit the options, and
+//! a single contest with its options.
 
 use serde::{Deserialize, Serialize};
 use tally::contest;
@@ -20,15 +21,15 @@ const PRESIDENT: &str = "ppwp";
 /// Response of `/ballots/{place}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BallotChoices {
-    /// At most 12, in the order in which stations count them.
+    /// At most 12 ballots, in the order in which polling stations count them.
     pub ballots: Vec<BallotChoice>,
 }
 
 /// One ballot of a place.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BallotChoice {
-    /// ID for `/results` and `/contests`. It is an election's ID if that election has several contests in this place,
-    /// else a contest's ID.
+    /// The ID to use with `/results` and `/contests`. Normally a contest ID. If the election has several contests in
+    /// this place, it is the election's ID.
     pub id: String,
     /// Its name.
     pub name: String,
@@ -58,7 +59,7 @@ pub struct CatalogEntry {
     pub name: String,
     /// Kind of election.
     pub kind: String,
-    /// Smallest region that contains it.
+    /// Smallest region that covers the whole contest.
     pub region: String,
     /// The contest's election; null for a standalone contest.
     #[schema(required, value_type = Option<sets::ElectionId>)]
@@ -73,7 +74,7 @@ pub struct CatalogEntry {
 /// Response of `/contests/{contest}`. If the ID is that of an election, the options are the election's parties.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ContestPage {
-    /// As in `/contests`.
+    /// The contest, in the same format as in `/contests`.
     #[serde(flatten)]
     pub contest: Contest,
     /// The contest's election; null for a standalone contest.
@@ -81,13 +82,13 @@ pub struct ContestPage {
     pub election: Option<String>,
     /// Maximum number of photos per form at the cluster's feature level.
     pub photos_max: usize,
-    /// Whether it is retired; false when missing.
+    /// Whether the contest is retired. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub retired: bool,
     /// The contest that replaced it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub successor: Option<String>,
-    /// Disqualified options, if any. For an election, they are listed in its constituencies instead.
+    /// Disqualified options, if any. An election does not list them here; each of its constituencies lists its own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disqualified: Vec<DisqualifiedOption>,
     /// The short name and colour of each option, as the pages show them.
@@ -155,9 +156,8 @@ impl BallotChoices {
     }
 }
 
-/// The sort key for choosing the default contest, built from a contest's region and kind. The lowest key wins: the
-/// widest region comes first, and among equally wide regions the presidential contest. Callers break ties by contest
-/// ID.
+/// Sort key for choosing the default contest; the lowest key wins. Contests are ordered by region, widest first. If the
+/// regions are equally wide, the presidential contest comes first. Callers break ties by contest ID.
 pub fn default_rank(region: RegionCode, kind: &str) -> (Level, bool) {
     (region.level(), kind != PRESIDENT)
 }

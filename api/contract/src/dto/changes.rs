@@ -36,11 +36,11 @@ pub struct Change {
     /// Kind of event.
     #[schema(value_type = sets::EventKind)]
     pub kind: String,
-    /// The form at that revision.
+    /// The form at this event's revision.
     pub form: Form,
     /// Its digest, hexadecimal.
     pub digest: String,
-    /// Whether the form is held (not counted) after this event; false when missing.
+    /// Whether the form is held (not counted) after this event. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub held: bool,
 }

@@ -28,7 +28,8 @@ pub struct Cluster {
     pub run: String,
     /// Reasons why this node is not ready to serve the public or officers.
     pub not_ready: Vec<String>,
-    /// For each line of `not_ready`, its code and values; null for a line without a code.
+    /// One entry per reason in `not_ready`: the reason's code and the values in its message. Null if the reason has no
+    /// code.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_ready_causes: Vec<Option<Cause>>,
     /// Last rollout progress this node received.
@@ -70,7 +71,7 @@ pub struct Equality {
     /// Log index at which the voters' states differ and no majority agrees.
     #[schema(required)]
     pub split: Option<u64>,
-    /// Applied log index at the last scrub that found no damage.
+    /// The log index that this node had applied when a scrub last found no damage.
     #[schema(required)]
     pub scrubbed: Option<u64>,
 }
@@ -101,7 +102,7 @@ pub struct KnownLevels {
 pub struct Member {
     /// Its number.
     pub id: u64,
-    /// Incarnation of its log, 32 hexadecimal digits.
+    /// Incarnation: the random ID of the member's Raft log, 32 hexadecimal digits.
     pub incarnation: String,
     /// `voter`, `learner` or `edge`.
     pub role: NodeRole,
@@ -136,9 +137,9 @@ body! {
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct MemberBody {
-        /// Its number, from `POST /cluster/node-numbers`.
+        /// The member's node number, from `POST /cluster/node-numbers`.
         pub id: u64 => positive(texts::not_a_node()),
-        /// Incarnation of its log, 32 hexadecimal digits.
+        /// Incarnation: the random ID of the member's Raft log, 32 hexadecimal digits.
         pub incarnation: String => incarnation(),
         /// `voter`, `learner` or `edge`.
         pub role: NodeRole => one_of(NodeRole::ALL, NodeRole::name, texts::node_role_unknown()),

@@ -20,7 +20,7 @@ use super::sets;
 use super::text::time;
 use crate::error::Problem;
 
-/// Largest number that a box of any station can hold.
+/// Largest number allowed in a box on a form, across all kinds of station.
 const COUNT_MAX: u32 = StationKind::Pos.count_max();
 
 body! {
@@ -102,7 +102,7 @@ pub struct ComplaintTaken {
     pub term: u64,
     /// Log time.
     pub at: String,
-    /// Node that proposed it.
+    /// The node that proposed this write to Raft.
     pub node: u64,
 }
 
@@ -120,8 +120,8 @@ pub struct StationComplaints {
 pub struct WaitingComplaints {
     /// The queried region.
     pub region: String,
-    /// Sorted by station, contest and number. A short or empty page is not always the last. A form's complaints are
-    /// never split across pages, so a page may slightly exceed `limit`.
+    /// Sorted by station, contest and number. More pages may follow even if this one is short or empty. A form's
+    /// complaints are never split across pages, so a page may slightly exceed `limit`.
     pub complaints: Vec<WaitingComplaint>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -264,7 +264,7 @@ impl From<&ComplaintAnswer> for ComplaintAnswered {
     }
 }
 
-/// Reads the outcome of a complaint or of an answer to one.
+/// Converts the outcome of filing or answering a complaint into a response.
 pub fn taken(outcome: &Outcome) -> Result<ComplaintTaken, Problem> {
     match outcome {
         Outcome::Complained(receipt) => Ok(receipt.into()),

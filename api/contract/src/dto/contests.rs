@@ -22,7 +22,7 @@ body! {
     pub struct Contests {
         /// All contests, by id.
         pub contests: Vec<Contest> => nullable().list(definition),
-        /// Disqualified options of these contests; omitted if there are none. An upload must not have any.
+        /// Disqualified options of these contests; omitted if there are none. An upload that lists any is refused.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub disqualified: Vec<DisqualifiedOption>,
     }
@@ -49,15 +49,15 @@ body! {
         pub kind: String => text(),
         /// Smallest region that contains all of `regions`.
         pub region: String => optional().region(),
-        /// Where it is held.
+        /// The regions in which the contest is held.
         pub regions: Vec<String> => nullable().with(distinct_regions),
         /// Whether officers may leave parts of the form out.
         pub partial_forms: bool => optional().flag().unwrap_or_default(),
-        /// Whether confirming a broken rule requires a photo.
+        /// Whether an officer must attach a photo to confirm that the paper form breaks a rule.
         pub photo_required: bool => optional().flag().unwrap_or_default(),
         /// The ballot.
         pub options: Vec<ContestOption> => nullable().with(distinct_options),
-        /// Whether a correction needs a reason; false when missing.
+        /// Whether a correction needs a reason. Defaults to false.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         pub reason_required: bool => optional().flag().unwrap_or_default(),
         /// Day of the poll, `YYYY-MM-DD`, if known.
@@ -206,8 +206,8 @@ pub fn is_cleaned(definition: &contest::Contest, stored: &contest::Contest) -> b
     cleaned.is_ok_and(|cleaned| cleaned == *definition)
 }
 
-/// Parses a contest that is to be stored. Normalizes its names like cells of an imported table, and gives each party
-/// one spelling.
+/// Parses a contest that is to be stored. Names are normalized in the same way as cells of an imported table. Different
+/// spellings of a party's name are unified.
 pub(super) fn definition(field: &BodyField<'_>) -> Option<contest::Contest> {
     let clean = |object: &BodyField<'_>, key, name: &mut String| {
         *name = object.get(key).or_refuse(table::cell::name(name), texts::name_broken()).unwrap_or_default();

@@ -238,7 +238,7 @@ impl<'a> BodyField<'a> {
         self.parsed(|text| values.into_iter().find(|value| name(*value) == text), detail)
     }
 
-    /// Like [`parsed`](Self::parsed), but `detail` is also the error for a value that is not a string.
+    /// Like [`parsed`](Self::parsed), but also reports `detail` as the error when the value is not a string.
     pub(super) fn code<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: Message) -> Option<T> {
         self.or_refuse(self.value.and_then(Value::as_str).and_then(parse), detail)
     }

@@ -12,7 +12,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct EarlierBody {
-        /// The current contest or election.
+        /// The current contest or election that the earlier results are compared with.
         pub contest: String => text(),
         /// Name of the earlier election.
         pub name: String => with(one_line).unwrap_or_default(),
@@ -39,7 +39,7 @@ body! {
     pub struct EarlierRegion {
         /// The region's current code.
         pub code: String => region(),
-        /// At most 64. An empty list removes the region's result.
+        /// At most 64 parties or candidates. An empty list removes the region's result.
         pub contestants: Vec<EarlierContestant> => optional().with(contestants),
     }
 
@@ -57,7 +57,8 @@ body! {
         pub name: String => with(one_line),
         /// Its votes.
         pub votes: u32 => count(u32::MAX),
-        /// Ballot number of the current option to compare with. Default: the option of the same name.
+        /// Ballot number of the current party or candidate that this contestant is compared with. By default, it is
+        /// matched by name.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub number_now: Option<u32> => optional().count(u32::MAX),
     }
@@ -70,7 +71,7 @@ body! {
 /// Response of `/earlier-results/{contest}/{region}`.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct EarlierPage {
-    /// The stored results of the region and of the regions right below it, by code.
+    /// The stored results of the region and its direct children, sorted by code.
     pub results: Vec<StoredEarlier>,
 }
 
@@ -81,7 +82,7 @@ pub struct StoredEarlier {
     pub code: String,
     /// Name of the earlier election.
     pub name: String,
-    /// In the order in which they are shown.
+    /// Parties or candidates, in display order.
     pub contestants: Vec<EarlierContestant>,
 }
 

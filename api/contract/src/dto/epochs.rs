@@ -11,7 +11,7 @@ use super::text::time;
 /// Response of `GET /cluster/epochs`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Epochs {
-    /// One for each epoch but the first, oldest first.
+    /// One entry per epoch, oldest first. The cluster's first epoch has no entry.
     pub epochs: Vec<Epoch>,
 }
 
@@ -25,13 +25,13 @@ pub struct Epoch {
     pub cause: String,
     /// When the epoch began, by the clock of the recovering machine.
     pub at: String,
-    /// The source cluster.
+    /// ID of the cluster whose data this epoch started from.
     pub from_cluster: String,
     /// The epoch that ended.
     pub from_epoch: u64,
-    /// The source node.
+    /// The node whose data this epoch started from.
     pub from_node: u64,
-    /// Index of the last entry kept.
+    /// Index of the last log entry carried over into this epoch.
     pub from_index: u64,
     /// Its term.
     pub from_term: u64,
@@ -39,7 +39,7 @@ pub struct Epoch {
     pub from_committed: u64,
     /// State hash at `from_index`, 32 hexadecimal digits.
     pub from_hash: String,
-    /// The Raft voters that the recovery gave up as lost.
+    /// The Raft voters that were declared lost during the recovery.
     pub given_up: Vec<u64>,
 }
 

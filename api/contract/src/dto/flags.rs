@@ -18,7 +18,7 @@ pub struct Flag {
     /// `confirm`, `hold` or `note`.
     #[schema(value_type = sets::Severity)]
     pub severity: String,
-    /// What is wrong, in Indonesian, with the numbers in it.
+    /// What is wrong, in Indonesian. The message quotes the form's numbers.
     pub message: String,
     /// JSON pointers into the form.
     pub fields: Vec<String>,
@@ -27,11 +27,11 @@ pub struct Flag {
 /// A suggested fix for broken rules. Never applied automatically.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Proposal {
-    /// New values by JSON pointer into the form.
+    /// The proposed values, keyed by JSON pointer into the form.
     pub fields: BTreeMap<String, u32>,
-    /// Why, in Indonesian.
+    /// The reason for the proposal, in Indonesian.
     pub reason: String,
-    /// Rules it would satisfy.
+    /// The broken rules that this proposal would fix.
     pub repairs: Vec<String>,
 }
 

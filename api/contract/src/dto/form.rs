@@ -43,11 +43,11 @@ body! {
     pub struct Turnout {
         /// On the voter list (DPT).
         pub dpt: People => with(People::read),
-        /// From other stations.
+        /// Voters who transferred from other stations (DPTb).
         pub dptb: People => with(People::read),
         /// Not on the voter list; voted with an ID card.
         pub dpk: People => with(People::read),
-        /// All of them.
+        /// Total of `dpt`, `dptb` and `dpk`.
         pub total: People => with(People::read),
     }
 

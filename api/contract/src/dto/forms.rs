@@ -1,4 +1,5 @@
-//! Wire types for lists of forms. A list has the stations of a region, with the state and flags of each station's form.
+//! Wire types for lists of forms. A list has one entry per station of a region. Each entry gives the state and flags of
+//! that station's form.
 //!
 //! Invariant: an entry refers to a form but carries none of its numbers. Clients fetch the form separately.
 
@@ -14,7 +15,7 @@ pub struct Forms {
     pub contest: String,
     /// The queried region.
     pub region: String,
-    /// Stations, sorted by code. A short or empty page is not always the last.
+    /// Stations, sorted by code. More pages may follow even if this one is short or empty.
     pub forms: Vec<FormEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -39,16 +40,16 @@ pub struct FormEntry {
     pub rules: Vec<String>,
     /// Whether a large correction waits for a second person's approval (R27).
     pub approval_pending: bool,
-    /// The highest region level that certified the form, if any.
+    /// The highest region level at which the form was certified, if any.
     #[schema(required, value_type = Option<sets::CertificationLevel>)]
     pub certified_level: Option<String>,
     /// Log time of the form's last change; null if there is no form.
     #[schema(required)]
     pub updated_at: Option<String>,
-    /// Whether the caller wrote or reviewed this revision, and so cannot review it; false when missing.
+    /// Whether the caller wrote or already reviewed this revision, and so may not review it. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub seen: bool,
-    /// Whether the caller wrote this revision, and so cannot approve it; false when missing.
+    /// Whether the caller wrote this revision, and so may not approve it. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub own: bool,
 }

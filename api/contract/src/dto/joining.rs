@@ -36,7 +36,7 @@ pub struct Invitation {
     /// The new node's request, once sent.
     #[schema(required)]
     pub request: Option<JoinBody>,
-    /// Whether it was answered.
+    /// Whether the operator has answered the new node's request.
     pub answered: bool,
 }
 
@@ -49,9 +49,9 @@ body! {
         pub peer_request: String => with(bounded),
         /// Certificate request for connections from officers and operators (PKCS #10, PEM).
         pub server_request: String => with(bounded),
-        /// Its host names and addresses.
+        /// The new node's host names and addresses.
         pub hosts: Vec<String> => optional().with(host_names),
-        /// Incarnation of its log, 32 hexadecimal digits.
+        /// Incarnation: the random ID of the new node's Raft log, 32 hexadecimal digits.
         pub incarnation: String => incarnation(),
         /// Address for peers.
         pub peer_address: String => with(bounded),
@@ -75,9 +75,9 @@ body! {
     pub struct JoinAnswer {
         /// Its number.
         pub id: u64 => positive(texts::not_positive()),
-        /// Whether it is read-only.
+        /// Whether the new node is an edge (a read-only node).
         pub edge: bool => optional().flag().unwrap_or_default(),
-        /// Epoch of the cluster's history.
+        /// The cluster's current epoch.
         pub epoch: u64 => positive(texts::not_positive()),
         /// Certificate for the connections between nodes (PEM).
         pub peer_certificate: String => with(bounded),
@@ -127,7 +127,7 @@ fn empty_or_bounded(field: &BodyField<'_>) -> Option<String> {
     if field.str()?.is_empty() { Some(String::new()) } else { bounded(field) }
 }
 
-/// Skips items that are not strings or are too long.
+/// Parses a list of host names. Skips items that are not strings or are too long.
 fn host_names(list: &BodyField<'_>) -> Vec<String> {
     let hosts = list
         .list(|host| host.value()?.as_str().filter(|host| host.len() <= TEXT_BYTES_MAX).map(str::to_owned));

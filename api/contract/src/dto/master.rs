@@ -125,8 +125,8 @@ body! {
         pub role: String => role(),
         /// A region code, `0` for everywhere, or a station code.
         pub scope: String => scope(),
-        /// Whether `code_digest` replaces an existing account's credential. If false or missing, the response lists the
-        /// account in `kept`.
+        /// Whether `code_digest` replaces the credential of an existing account. If false or missing, such an account
+        /// keeps its credential and is listed under `kept` in the response.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub reset: Option<bool> => optional().flag().unwrap_or_default(),
         /// Whether it may sign in. If omitted, an existing account keeps its setting and a new one is enabled.

@@ -40,7 +40,8 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         13 => ballot_sums(form),
         14 => turnout_above_register(form),
         15 => votes_above_ballots(form),
-        // Do not quote the number of voters in the master data: it may have changed since the form was checked.
+        // The message omits the master data's number of voters, because that number may have changed since the form was
+        // checked.
         16 => format!(
             "DPT di formulir {} tidak sama dengan DPT di daftar pemilih.",
             number(form.registered.map(|registered| registered.total))

@@ -34,7 +34,7 @@ pub struct Moved {
     pub state: String,
 }
 
-/// Reads the outcome of a report or a correction: 201 for a first form, else 200.
+/// Converts the outcome of submitting or correcting a form into a response: 201 for a new form, else 200.
 pub fn accepted(outcome: &Outcome, subject: Subject<'_>) -> Result<(StatusCode, Accepted), Problem> {
     match outcome {
         Outcome::Tallied { receipt, state, flags, first, .. } => {
@@ -52,7 +52,7 @@ pub fn accepted(outcome: &Outcome, subject: Subject<'_>) -> Result<(StatusCode, 
     }
 }
 
-/// Reads the outcome of a hold, a release, a certification or an approval.
+/// Converts the outcome of holding, releasing, certifying or approving a form into a response.
 pub fn moved(outcome: &Outcome) -> Result<Moved, Problem> {
     match outcome {
         Outcome::Tallied { receipt, state, .. } => {
@@ -87,7 +87,8 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
             problem.extra.proposals = Some(proposals(subject));
             let missing = match (reason_missing, photo_missing) {
                 (true, true) => Some(texts::confirmation_needs_both()),
-                // No rule is broken, so it is the correction that lacks a reason, not a confirmation.
+                // No rule is broken, so there is nothing to confirm. The missing reason is the one that a correction
+                // requires.
                 (true, false) if flags.is_empty() => Some(texts::correction_needs_reason()),
                 (true, false) => Some(texts::confirmation_needs_reason()),
                 (false, true) => Some(texts::confirmation_needs_photo()),
@@ -119,7 +120,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     problem
 }
 
-/// The field error for a value that must be a mistake in copying the paper form.
+/// Builds the field error for an invalid form, such as one with a count that can only be a copying mistake.
 fn form_error(problem: FormProblem, subject: Subject<'_>) -> FieldError {
     let (pointer, detail) = match problem {
         FormProblem::CountTooLarge { field, count_max } => (

@@ -136,7 +136,7 @@ impl PlainForm<'_> {
     }
 }
 
-/// An optional key. Canonical JSON distinguishes a missing key from a null.
+/// An optional member of a JSON object. Missing and null are separate cases, because their canonical JSON differs.
 #[derive(Default)]
 enum Member<T> {
     #[default]
@@ -210,7 +210,7 @@ pub struct PlainBody<'a> {
     count_kind: Member<&'a str>,
 }
 
-/// The members that only an item of a batch has, as written.
+/// The JSON fields that a batch item has but a `PUT` body lacks, as sent by the client.
 #[derive(Clone, Copy, Debug)]
 pub struct PlainTarget<'a> {
     /// The item's idempotency key.

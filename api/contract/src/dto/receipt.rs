@@ -30,7 +30,7 @@ pub struct Receipt {
     /// and the proof.
     #[schema(required)]
     pub checkpoint: Option<String>,
-    /// Node that proposed it.
+    /// The node that proposed this write to Raft.
     pub node: u64,
 }
 

@@ -27,7 +27,7 @@ pub struct RegionPage {
     pub level: String,
     /// Ancestors, from the nation down.
     pub path: Vec<PathStep>,
-    /// Stations in it, across all contests.
+    /// Number of stations in the region, regardless of contest.
     pub stations: u64,
     /// Direct children, by code.
     pub children: Vec<RegionChild>,

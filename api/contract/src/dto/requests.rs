@@ -19,16 +19,16 @@ pub struct RequestFound {
     /// Code of the refusal, if it was refused.
     #[schema(required, value_type = Option<ProblemCode>)]
     pub code: Option<String>,
-    /// The contest, if it changed a form.
+    /// The form's contest, if the request changed a form.
     #[schema(required)]
     pub contest: Option<String>,
-    /// The station, if it changed a form.
+    /// The form's station, if the request changed a form.
     #[schema(required)]
     pub station: Option<String>,
-    /// Number of the event in the form's history, from 1, if it changed a form.
+    /// If the request changed a form: the position of that event in the form's history, starting at 1.
     #[schema(required)]
     pub event: Option<u32>,
-    /// Log index of that event.
+    /// Log index of the form event that the request caused.
     #[schema(required)]
     pub index: Option<u64>,
 }

@@ -31,7 +31,7 @@ pub struct Totals {
     /// Voters who voted. If some forms are incomplete, `turnout` and `registered` may be sums over different sets of
     /// forms.
     pub turnout: u64,
-    /// The votes used to compute vote shares and seats. Present only where an option is disqualified.
+    /// The vote counts from which percentages and seats are computed. Present only if an option is disqualified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, u64>>)]
     pub counted_votes: Option<Votes>,
@@ -55,7 +55,7 @@ pub struct Progress {
     /// Voters in the register, if known.
     #[schema(required)]
     pub registered: Option<u64>,
-    /// When this last changed.
+    /// When the region's results last changed.
     #[schema(required)]
     pub updated_at: Option<String>,
 }
@@ -77,14 +77,14 @@ pub struct ResultRegion {
 /// The version of the results shown.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct AsOf {
-    /// Last log index that changed this region and contest; 0 before the first form.
+    /// Index of the last log entry that changed this contest's results in this region; 0 before the first form.
     pub index: u64,
     /// Log time of that index.
     #[schema(required)]
     pub at: Option<String>,
     /// Number of changes so far.
     pub version: u64,
-    /// Whether these are the numbers of a rehearsal; false when missing.
+    /// Whether these numbers come from a rehearsal. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub rehearsal: bool,
     /// A notice that the numbers are synthetic. Present only in a demo.
@@ -153,7 +153,7 @@ pub struct ResultStationLine {
     /// Its totals; null if the form is absent or held.
     #[schema(required)]
     pub totals: Option<Totals>,
-    /// The kind of its last irregular count, such as `revote`.
+    /// The kind of the station's last irregular count, such as `revote`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::IrregularCountKind>)]
     pub count_kind: Option<String>,
@@ -210,14 +210,14 @@ impl Totals {
         Self::of(&aggregate::Totals::of(form), contest)
     }
 
-    /// The votes used to compute vote shares and seats.
+    /// The vote counts from which percentages and seats are computed.
     pub fn counted(&self) -> &Votes {
         self.counted_votes.as_ref().unwrap_or(&self.votes)
     }
 }
 
 impl Progress {
-    /// The progress of a region, from its participating stations and the sums of its forms.
+    /// Builds a region's progress. `coverage` describes the stations that take part, and `aggregate` sums their forms.
     pub fn of(coverage: &Coverage, aggregate: Option<&Aggregate>) -> Self {
         let empty = Aggregate::default();
         let counts = aggregate.unwrap_or(&empty);

@@ -36,7 +36,7 @@ pub enum DiskState {
     Plenty,
     /// No new attachments.
     NoUploads,
-    /// Client writes fail once a majority is in this state.
+    /// Once a majority of the voters is in this state, client writes fail.
     Scarce,
     /// As a follower, the member accepts no client data at all.
     Critical,

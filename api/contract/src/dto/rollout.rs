@@ -16,14 +16,14 @@ body! {
         pub goal: String => with(short_text),
         /// Nodes that are done.
         pub done: Vec<u64> => optional().with(nodes),
-        /// The current node.
+        /// The node that is being updated.
         #[schema(required)]
         pub current: Option<u64> => optional().node(),
-        /// Its current step.
+        /// The rollout step that the `current` node is at.
         pub step: String => with(short_text),
         /// Nodes still waiting.
         pub waiting: Vec<u64> => optional().with(nodes),
-        /// Why it is halted.
+        /// Why the rollout is halted.
         #[schema(required)]
         pub halted: Option<String> => optional().with(short_text),
         /// Time of this report.

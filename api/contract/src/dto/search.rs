@@ -31,7 +31,7 @@ pub struct OptionResult {
     /// A candidate's party.
     #[schema(required)]
     pub party: Option<String>,
-    /// The contest; for a party, the election.
+    /// ID of the candidate's contest, or of the party's election.
     pub contest: String,
     /// The contest's name.
     pub contest_name: String,

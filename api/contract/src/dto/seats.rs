@@ -1,4 +1,5 @@
-//! Wire types for seat estimates, and for the seat plan (threshold and seats per constituency) that enables them.
+//! Wire types for seat estimates and seat plans. An estimate requires a plan, which gives the vote threshold and each
+//! constituency's number of seats.
 //!
 //! Invariant: an estimate is computed from the sums in one view of the state, and lists every quotient that wins a
 //! seat.
@@ -69,7 +70,7 @@ pub struct MissingSeats {
     pub contest: String,
     /// Its name.
     pub name: String,
-    /// Number of seats if the constituency is closed; null if it is new and its seats are not loaded.
+    /// For a closed constituency, its number of seats. Null for a new constituency whose seats have not been loaded.
     #[schema(required)]
     pub seats: Option<u32>,
 }
@@ -101,8 +102,8 @@ pub struct SeatAllocation {
     pub name: String,
     /// Seats to fill.
     pub seats: u32,
-    /// The quotients that win a seat, largest first. There are fewer than `seats` if no votes are counted yet, or if
-    /// there is a tie.
+    /// The quotients that win a seat, largest first. The list is shorter than `seats` if there is a tie or no votes are
+    /// counted yet.
     pub winners: Vec<SeatQuotient>,
     /// The largest quotients without a seat.
     pub runners_up: Vec<SeatQuotient>,

@@ -65,7 +65,7 @@ pub struct Account {
 pub struct OwnStations {
     /// The contest.
     pub contest: String,
-    /// The contest's stations in the account's scope, by code.
+    /// The stations in the account's scope that take part in the contest, sorted by code.
     pub stations: Vec<OwnStation>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -75,7 +75,7 @@ pub struct OwnStations {
 /// A station in an account's scope.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct OwnStation {
-    /// This station's contest. Present only if the query was for an election.
+    /// This station's contest. Present only if the request named a whole election instead of one contest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contest: Option<String>,
     /// Code.

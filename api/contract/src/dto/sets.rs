@@ -33,7 +33,7 @@ pub(super) const CERTIFICATION_LEVELS: [Level; 4] =
 
 /// The state of an unanswered complaint.
 pub(super) const COMPLAINT_OPEN: &str = "open";
-/// Why a region is out of the count.
+/// The closure cause of a region that is excluded from the count.
 pub(super) const DISSOLVED: &str = "dissolved";
 /// The kinds of places.
 pub(super) const REGION: &str = "region";
@@ -57,7 +57,7 @@ closed_sets! {
     CountKind = count_kinds(|_| true);
     /// The kind of a count that is not regular.
     EventCountKind = count_kinds(|kind| *kind != station::CountKind::Regular);
-    /// The kind of a count that came with a new paper form.
+    /// The kind of an irregular count, such as a recount or a revote. Such a count produces a new paper form.
     IrregularCountKind = count_kinds(|kind| kind.is_irregular());
     /// The effect of a broken rule.
     Severity = rules::Severity::ALL.map(rules::Severity::name);
@@ -72,7 +72,7 @@ closed_sets! {
     ClosureCause = amendment::Withdrawal::NAMES.into_iter().chain([DISSOLVED]);
     /// An election that has many contests.
     ElectionId = KINDS.iter().map(|kind| kind.id);
-    /// An election that fills councils.
+    /// An election for council seats.
     CouncilElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id);
     /// The kind of a place in search results.
     PlaceKind = [REGION, STATION];
@@ -129,8 +129,8 @@ mod tests {
 
     use super::{CertificateName, LogFormat, OptionKind, RequestOutcome, RescanState, ScanResult};
 
-    /// Asserts that a set equals the one-word string literals in `files`. Only text between each `begin` and the next
-    /// `end` is searched.
+    /// Asserts that the values of `Set` are exactly the one-word string literals found in `files`. Only text between
+    /// each `begin` and the next `end` is searched.
     fn check<Set: utoipa::PartialSchema>(files: &[&str], begin: &str, end: &str) {
         let root = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../..");
         let is_word = |text: &&str| text.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');

@@ -8,11 +8,11 @@ use super::description::body;
 use super::receipt::Receipt;
 use super::text::parse_time;
 
-/// Maximum number of phone numbers that SMS gateways can have in total.
+/// Maximum number of phone numbers, for all SMS gateways together.
 pub const SMS_NUMBERS_MAX: usize = 8;
 /// Maximum number of rejected messages in one gateway report.
 pub const REJECTIONS_MAX: usize = 500;
-/// Longest text in a rejection, in bytes: 160 characters of any kind.
+/// Maximum length of a rejected message's text, in bytes. It fits 160 characters of any kind.
 pub const REJECTION_TEXT_BYTES_MAX: usize = 640;
 
 /// Response of `GET /me/sms`.
@@ -20,7 +20,7 @@ pub const REJECTION_TEXT_BYTES_MAX: usize = 640;
 pub struct OwnSms {
     /// The gateways' phone numbers; empty while SMS is off.
     pub numbers: Vec<String>,
-    /// The key for writing an SMS. Set only for an officer, while SMS is on.
+    /// The key with which the entry app authenticates an SMS. Set only for an officer, and only while SMS is on.
     #[schema(required)]
     pub key: Option<SmsKey>,
 }
@@ -28,11 +28,11 @@ pub struct OwnSms {
 /// What the entry app needs to write an SMS.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct SmsKey {
-    /// The account's number.
+    /// The numeric ID of the account.
     pub account: u64,
     /// Last day `secret` is valid, in days since 1970.
     pub expires_day: u32,
-    /// The key of the MAC, hexadecimal.
+    /// The secret key for computing an SMS's MAC, in hexadecimal.
     pub secret: String,
 }
 
@@ -41,7 +41,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct SmsBody {
-        /// One typed message, or all parts of a form from the entry app.
+        /// The SMS texts: either one manually typed message, or all parts of a form that the entry app sent.
         pub parts: Vec<String> => list(|part| part.str().map(str::to_owned)),
         /// Send time, as the mobile network reports it.
         #[serde(default)]
@@ -70,7 +70,7 @@ pub enum SmsOutcome {
 pub struct SmsResult {
     /// What became of the message.
     pub outcome: SmsOutcome,
-    /// Whether its MAC or code was right.
+    /// Whether the message carried a valid MAC or SMS code.
     pub authenticated: bool,
     /// The reply; fits one SMS.
     pub answer: String,
@@ -98,7 +98,7 @@ pub struct SmsRejection {
     pub text: String,
     /// A code from [`SmsResult::cause`], or one that the gateway defines.
     pub cause: String,
-    /// The explanation for the sender. Recorded even if no answer was sent.
+    /// The text that explains the rejection to the sender. It is recorded even if it was not sent.
     pub answer: String,
     /// The station, if it is known.
     #[schema(required)]
@@ -116,15 +116,15 @@ pub struct GatewayReport {
     pub rejected: u64,
     /// Messages that are not forms.
     pub unknown: u64,
-    /// Messages that a limit discarded.
+    /// Number of messages discarded because a limit was reached, plus answers that were discarded unsent.
     pub dropped: u64,
     /// Answers that were handed to the modem or provider.
     pub answered: u64,
-    /// Messages delayed by the cluster or a sender's rate limit.
+    /// Number of messages that are waiting for the cluster, or are delayed by their sender's rate limit.
     pub waiting: u64,
     /// Age of the oldest delayed message, in seconds.
     pub waiting_s: u64,
-    /// Messages that wait for their other parts.
+    /// Number of received messages that are parts of a form whose other parts have not arrived.
     pub incomplete: u64,
     /// Answers that the modem or provider has not sent yet.
     pub answers_waiting: u64,

@@ -77,11 +77,12 @@ pub struct TallyPage {
     /// A notice that the numbers are synthetic. Present only in a demo.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub demo: Option<String>,
-    /// The kind of the form's last irregular count, such as `revote`. A correction does not reset it.
+    /// The kind of the last irregular count at this station, such as `revote`. Correcting the form does not reset this
+    /// field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::IrregularCountKind>)]
     pub count_kind: Option<String>,
-    /// The form's votes that still count after a disqualification. Present only where an option is disqualified.
+    /// The form's votes without those for disqualified options. Present only if an option is disqualified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, u64>>)]
     pub counted_votes: Option<Votes>,
@@ -107,7 +108,7 @@ pub struct HistoryEntry {
     /// The form at that revision.
     #[schema(required)]
     pub form: Option<Form>,
-    /// Its digest, hexadecimal.
+    /// The SHA-256 digest of the form, in hexadecimal.
     pub digest: String,
     /// Log index.
     pub index: u64,

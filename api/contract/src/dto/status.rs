@@ -21,13 +21,13 @@ pub struct Status {
     pub nodes: Vec<Node>,
     /// Log index this node has applied.
     pub index: u64,
-    /// Log index of the last change of master data, from feature level 4 on.
+    /// Log index at which the master data last changed. Available from feature level 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub master_data_index: Option<u64>,
     /// Log index at which the rehearsal began. Present until the rehearsal's last form is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<u64>,
-    /// When the last rehearsal ended, from feature level 9 on. A form with an earlier `observed_at` is refused.
+    /// When the last rehearsal ended. A form with an earlier `observed_at` is refused. Available from feature level 9.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal_ended_at: Option<String>,
     /// A notice that the numbers are synthetic. Present only in a demo.
@@ -36,7 +36,7 @@ pub struct Status {
     /// The URL at which the public reads results. Present only on the officers' listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
-    /// The officers' URL that all nodes share, if one is set. Present only on the officers' listener.
+    /// The common URL at which officers can reach any node, if one is set. Present only on the officers' listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_url: Option<String>,
 }

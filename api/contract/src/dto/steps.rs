@@ -1,4 +1,4 @@
-//! Wire types for the steps after a report: holds, releases, certifications, approvals, second readings.
+//! Wire types for the actions on a submitted form: holds, releases, certifications, approvals and second readings.
 
 use serde::{Deserialize, Serialize};
 use tally::command::{ATTACHMENTS_MAX, REASON_BYTES_MAX};
@@ -79,7 +79,7 @@ pub struct Reviewed {
     pub differences: Vec<String>,
 }
 
-/// The parsed body of a step.
+/// The parsed request body of a hold, release, certification or approval.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StepRequest {
     pub reason: String,

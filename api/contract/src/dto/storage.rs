@@ -1,4 +1,4 @@
-//! Wire types for where attachments are stored, and for the progress of a move.
+//! Wire types for where attachments are stored, and for the progress of moving them between the nodes and a bucket.
 
 use serde::{Deserialize, Serialize};
 use tally::storage::Storage;
@@ -68,7 +68,7 @@ pub struct StorageStatus {
     /// Why this node cannot use the bucket.
     #[schema(required)]
     pub failure: Option<String>,
-    /// What the scrub of the bucket has found; null before its first start.
+    /// Results of the bucket scrub; null until the scrub first starts.
     #[schema(required)]
     pub scrub: Option<BucketScrub>,
 }

@@ -18,7 +18,8 @@ body! {
     pub struct TallyBody {
         /// The form.
         pub form: Form => with(|field| form::read(field, contest)),
-        /// The rules that the officer confirms the paper form itself breaks. `R31` means that photos come later.
+        /// The rules that the paper form itself breaks, as confirmed by the officer. `R31` means that the photos will
+        /// be sent later.
         #[serde(default)]
         pub confirm: Vec<String> =>
             optional().list(|item| item.code(RuleId::parse, texts::not_a_rule("R07"))),
@@ -44,7 +45,7 @@ body! {
             confirm: confirm.into_iter().fold(RuleSet::default(), RuleSet::with),
             reason,
             attachments,
-            // `holders` lists the nodes that store the photos. It is filled in later, on the way to the leader.
+            // `holders` lists the nodes that store the photos. It is filled in later, before the command is proposed.
             holders: Vec::new(),
             observed_at,
             count_kind: count_kind.unwrap_or_default(),

@@ -10,24 +10,24 @@ use super::results::{AsOf, ResultRegion};
 /// Response of `/trend/{contest}/{region}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Trend {
-    /// The contest, or the election.
+    /// The ID of the contest or election.
     pub contest: String,
     /// The region.
     pub region: ResultRegion,
-    /// A version of the results. The last entry of `points` is at least as new as this version.
+    /// The version of the results that this trend covers. The last entry of `points` may be newer, but never older.
     pub as_of: AsOf,
     /// Stations where the contest is held.
     pub stations: u64,
-    /// At most 64 points, oldest first. Consecutive points are about the same number of forms apart.
+    /// At most 64 points, oldest first. About the same number of forms lies between any two consecutive points.
     pub points: Vec<TrendPoint>,
 }
 
-/// The sums at one moment.
+/// The totals at one moment of the count.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct TrendPoint {
     /// Log time.
     pub at: String,
-    /// Stations whose forms were in the sums.
+    /// Number of stations whose forms were included in the totals at this moment.
     pub counted: u64,
     /// The votes that count, by option.
     pub votes: BTreeMap<String, u64>,

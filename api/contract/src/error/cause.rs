@@ -26,7 +26,7 @@ impl Cause {
         })
     }
 
-    /// `None` if this release does not know the code.
+    /// Converts the cause to a message. `None` if this release does not know the cause's code.
     pub fn message(&self) -> Option<Message> {
         Message::from_code(&self.code, |name| self.values.get(name).cloned())
     }

@@ -1,6 +1,7 @@
 //! Stable error codes with their HTTP status, text and retry advice.
 //!
-//! Invariant: every property of a code is an exhaustive match, so a new code does not compile until it has them all.
+//! Invariant: each property of a code is defined by an exhaustive `match`, so a new code does not compile until all its
+//! properties are defined.
 
 use http::StatusCode;
 

@@ -1,6 +1,7 @@
 //! Problem details (RFC 9457): the single response format for all refusals and failures.
 //!
-//! Invariant: each code has one status and is either retryable or not. Both are exhaustive matches.
+//! Invariant: each error code has one HTTP status and is either retryable or not. An exhaustive `match` defines each of
+//! these two properties.
 
 mod cause;
 mod code;
@@ -55,7 +56,7 @@ pub struct Problem {
     pub allow: Option<String>,
     /// URL of another node that may have the resource, sent as `Link`.
     pub instead: Option<String>,
-    /// Whether this replays a stored outcome.
+    /// Whether this error is the stored outcome of an earlier request with the same idempotency key.
     pub replay: bool,
 }
 
@@ -131,7 +132,7 @@ impl Problem {
         problem
     }
 
-    /// Replaces the code's general advice.
+    /// Sets `message` as the problem's detail, which is shown instead of the error code's default text.
     pub fn explain(&mut self, message: Message) {
         (self.detail, self.extra.cause) = (Some(message.indonesian()), Cause::of(message));
     }
@@ -193,7 +194,8 @@ impl Problem {
         response
     }
 
-    /// Converts a refusal to a problem, without the messages for flags. Callers that have the form add those.
+    /// Converts a refusal to a problem. The messages about broken rules (flags) are left out; a caller that has the
+    /// form adds them.
     pub fn of_refusal(refusal: &Refusal) -> Self {
         let code = Code::parse(refusal.code()).unwrap_or(Code::Internal);
         let mut problem = Self::new(code);

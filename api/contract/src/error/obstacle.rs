@@ -11,7 +11,7 @@ pub fn withdrawal_message(withdrawal: Withdrawal) -> texts::Message {
     }
 }
 
-/// Explains an obstacle and how to resolve it.
+/// Explains why the master data blocks a command, and how to resolve that.
 pub(super) fn obstacle_message(obstacle: Obstacle) -> texts::Message {
     match obstacle {
         Obstacle::Withdrawn(withdrawal) => withdrawal_message(withdrawal),

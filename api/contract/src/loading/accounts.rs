@@ -9,8 +9,8 @@ use crate::dto::master::AccountEntry;
 use crate::limits::PASSWORD_BYTES_MAX;
 use crate::words;
 
-/// The columns of a table of accounts. The Indonesian names match the back office's list of accounts. That list's `Kata
-/// sandi` column is not read, because it only shows whether a password is set.
+/// The columns of an imported table of accounts. Their Indonesian names match the account list in the back office. The
+/// `Kata sandi` (password) column of that list is ignored, because it only shows whether a password is set.
 pub fn shape() -> Shape {
     let columns = vec![
         Column::required(&["username", "akun", "nama_akun"]),

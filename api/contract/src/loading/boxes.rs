@@ -8,9 +8,9 @@ use crate::ballot::ballot;
 /// The column names for one box of the form.
 #[derive(Clone, Debug)]
 pub struct BoxColumn {
-    /// For programs: the path in a form's JSON, with dots.
+    /// The column name for programs: the box's dot-separated path in a form's JSON.
     pub name: String,
-    /// For people, in Indonesian.
+    /// The column heading for people, in Indonesian.
     pub heading: String,
     /// The column's name in the data of the 2024 election.
     pub feed_name: String,

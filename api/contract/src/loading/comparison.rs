@@ -17,7 +17,8 @@ use crate::dto::regions::{RegionChild, RegionPage, StationLine};
 use crate::dto::text::numbered_name;
 
 const READS_AT_ONCE: usize = 16;
-/// Entries per request. Stays below the body limit even with the longest names.
+/// Maximum number of entries per request. With this many, the body stays below its size limit even with the longest
+/// names.
 const ENTRIES_MAX: usize = 5_000;
 /// Maximum number of changes listed. Further changes are only counted.
 const CHANGES_MAX: usize = 1_000;
@@ -55,13 +56,14 @@ pub struct Comparison {
     pub counts: Defined,
     /// The first changes, at most `CHANGES_MAX`.
     pub changes: Vec<Change>,
-    /// Rows whose parent region is in neither the file nor the cluster, by line number. They are not loaded.
+    /// Rows that are not loaded because their parent region is in neither the file nor the cluster. Keyed by line
+    /// number.
     pub orphans: BTreeMap<u64, Cause>,
 }
 
 impl Comparison {
-    /// Compares `register` with the cluster's master data. `fetch` reads `/regions/{code}`; it is called only for
-    /// stored regions with a child in the file.
+    /// Compares `register` with the cluster's master data. `fetch` reads `/regions/{code}`. It is called only for a
+    /// region that the cluster already stores and that has a descendant in the file.
     pub async fn of<E, F: Future<Output = Result<Option<RegionPage>, E>>>(
         register: Register,
         fetch: impl Fn(RegionCode) -> F,
@@ -185,7 +187,8 @@ impl Comparison {
 
 fn entry(code: StationCode, row: &StationRow) -> StationEntry {
     let kind = row.kind.unwrap_or_else(|| StationKind::usual_for(code));
-    // Lists and exports show a default name for an unnamed station. Do not store that as a custom name.
+    // Lists and exports show a default name for an unnamed station. If the file contains that default, do not store it
+    // as a custom name.
     let name = row.name.as_deref().filter(|name| **name != numbered_name(kind, code)).map(str::to_owned);
     StationEntry { code: code.to_string(), kind: kind.name().to_owned(), name, registered: row.registered }
 }

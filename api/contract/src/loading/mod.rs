@@ -11,8 +11,8 @@ use table::{Column, Fault, Input, Shape, Table, cause};
 
 pub use comparison::{Change, Comparison};
 
-/// If a header is wrong, the error may suggest another kind of table. The file must have at least this many columns of
-/// that kind, or all the required ones.
+/// If a file has the wrong header, the error may suggest that the file is another kind of table. It suggests a kind
+/// only if the file has at least this many of that kind's columns, or all its required columns.
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
 pub fn constituencies_shape() -> Shape {

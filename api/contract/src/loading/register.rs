@@ -13,7 +13,7 @@ const STATION_NUMBER_MAX: u32 = 999;
 const REGISTERED_MAX: u32 = 10_000_000;
 /// Limit on stations per file, which bounds memory. It is twelve times the country's number of stations.
 const STATIONS_MAX: usize = 10_000_000;
-/// Columns with the names of the regions above a station.
+/// The columns that name a station's province, regency, district and village.
 const LEVEL_COLUMNS: [(Level, [&str; 2]); 4] = [
     (Level::Province, ["province", "provinsi"]),
     (Level::Regency, ["regency", "kabupaten_kota"]),
@@ -32,7 +32,7 @@ pub fn regions_shape() -> Shape {
     Shape { columns, skips_sums: true }
 }
 
-/// The columns of a table of stations. Exports of results have them too.
+/// The columns of a table of stations. Exported results contain these columns too.
 pub fn stations_shape() -> Shape {
     let mut columns = vec![
         Column::required(&["code", "station", "kode_tps", "kode"]),
@@ -84,7 +84,7 @@ impl Register {
         (self.regions.len(), self.stations.len())
     }
 
-    /// Adds a row of [`regions_shape`].
+    /// Adds a region from a table row that has the columns of [`regions_shape`].
     pub fn add_region(&mut self, row: &Row) -> Result<(), Fault> {
         row.check()?;
         let code = RegionCode::parse(&row.code("kode")?).ok_or_else(|| {
@@ -113,7 +113,7 @@ impl Register {
         Ok(())
     }
 
-    /// Adds a row of [`stations_shape`].
+    /// Adds a station from a table row that has the columns of [`stations_shape`].
     pub fn add_station(&mut self, row: &Row) -> Result<(), Fault> {
         row.check()?;
         let code = station_code(row)??;
@@ -149,12 +149,13 @@ impl Register {
         Ok(())
     }
 
-    /// Adds a region without a table row. If the region is already stored, it is renamed only if `renames` is true.
+    /// Adds a region that does not come from a table row. If the cluster already stores the region, it is renamed only
+    /// if `renames` is true.
     pub fn name_region(&mut self, code: RegionCode, name: String, renames: bool) {
         self.regions.insert(code, RegionRow { line: 0, name, renames });
     }
 
-    /// Adds a station without a table row.
+    /// Adds a station that does not come from a table row.
     pub fn name_station(&mut self, code: StationCode, kind: Option<StationKind>) {
         self.stations.insert(code, StationRow { kind, ..StationRow::default() });
     }
@@ -173,8 +174,8 @@ fn check_size(stations: usize, row: &Row) -> Result<(), Fault> {
     ))
 }
 
-/// Refuses a table of regions with too many stations, before the stations are loaded into memory. One short row can
-/// define 999 stations.
+/// Refuses a table of regions that defines too many stations. The check runs before the stations are loaded into
+/// memory, because one short row can define 999 of them.
 pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault> {
     let (mut villages, mut stations) = (BTreeSet::new(), 0_usize);
     for row in rows {
@@ -195,7 +196,8 @@ fn optional_name(row: &Row, column: &str) -> Result<Option<String>, Fault> {
     if absent { Ok(None) } else { row.name(column, NAME_BYTES_MAX).map(Some) }
 }
 
-/// The stations `1..=tps_maks` and `tps_ext_awal..=tps_ext_akhir` of a village.
+/// The codes of a village's stations. The row gives their numbers as two ranges: `1..=tps_maks` and
+/// `tps_ext_awal..=tps_ext_akhir`.
 fn stations_of(row: &Row, village: RegionCode) -> Result<Vec<StationCode>, Fault> {
     let mut numbers: Vec<u32> = (1..=row.count("tps_maks", STATION_NUMBER_MAX)?.unwrap_or(0)).collect();
     let number = |column: &str| Ok(row.count(column, STATION_NUMBER_MAX)?.filter(|number| *number > 0));

@@ -31,7 +31,8 @@ pub(super) const SMS: &str = r#"{"parts": ["0000 0425 2729 4880 202 38 7 6 253"]
 pub(super) const GATEWAY_REPORT: &str = r#"{"received": 12, "accepted": 11, "rejected": 0, "unknown": 1, "dropped": 0,
     "answered": 11, "waiting": 0, "waiting_s": 0, "incomplete": 0, "answers_waiting": 0, "answers_waiting_s": 0,
     "rejections": []}"#;
-/// Only illustrates the format: signing a real note takes the keys of a cluster and a witness.
+/// A placeholder that only shows the format of a cosigned note. A real note would need the signing keys of a cluster
+/// and a witness.
 pub(super) const COSIGNED_NOTE: &str =
     "rakit/ID\nSIZE\nROOT\nindex N\ntime N\nkeys HASH\ntotals HASH\n\n\u{2014} WITNESS SIGNATURE\n";
 

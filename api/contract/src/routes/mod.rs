@@ -21,7 +21,7 @@ pub use public::PublicCall;
 pub(crate) use route::register;
 pub use route::{Access, Body, Content, Listener, Listeners, Register, Reply, Route, Verb};
 
-/// An operation of the API, grouped by the least privileged listener that serves it.
+/// An operation of the API. The variant names the least privileged listener that serves the operation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Operation {
     Public(PublicCall),
@@ -46,7 +46,8 @@ impl Operation {
     }
 }
 
-/// The access that a listener requires for each method of a path. `path` is written as in the table, with placeholders.
+/// Lists each HTTP method that `listener` serves at `path`, with the credential that it requires. `path` is written as
+/// in the table of routes, with placeholders.
 pub fn access_at(listener: Listener, path: &str) -> impl Iterator<Item = (Verb, Access)> {
     let rows = Operation::all().map(Operation::route).filter(move |route| route.path == path);
     rows.filter_map(move |route| Some((route.verb, route.access(listener)?)))

@@ -1,7 +1,7 @@
 //! The parameters of the operations in the table of routes.
 //!
-//! Invariant: a schema allows exactly what the parser accepts. Values that depend on data, such as contest ids, are
-//! described by their syntax.
+//! Invariant: a parameter's schema allows exactly the values that its parser accepts. If the valid values depend on
+//! stored data, as contest ids do, the schema describes only their syntax.
 
 use tally::account::Role;
 use tally::complaint::COMPLAINTS_MAX;
@@ -45,7 +45,7 @@ pub struct Parameter {
     pub description: &'static str,
 }
 
-/// A group of parameters that an operation takes as a whole.
+/// A group of parameters. An operation accepts either all parameters of a group or none.
 pub type Parameters = &'static [Parameter];
 
 type Text = &'static str;
@@ -107,7 +107,7 @@ const IDEMPOTENCY_KEY: Parameter =
 const IF_MATCH: Parameter =
     header("If-Match", Values::Pattern("^\"[1-9][0-9]{0,8}\"$"), "\"1\"", "Revisi formulir saat ini.");
 
-/// Defines each group as a constant.
+/// Defines one constant for each named group of parameters.
 macro_rules! groups {
     ($($name:ident: [$($parameter:expr),* $(,)?];)*) => {
         $(pub(super) const $name: Parameters = &[$($parameter),*];)*

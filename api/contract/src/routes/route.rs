@@ -62,7 +62,8 @@ impl Verb {
     }
 }
 
-/// Adds the schemas of a type and of the types it contains, and returns the type's name.
+/// A function that adds a type's schema to the list, along with the schemas of its nested types. It returns the type's
+/// name.
 pub type Register = fn(&mut Vec<(String, RefOr<Schema>)>) -> String;
 
 pub(crate) fn register<T: ToSchema>(schemas: &mut Vec<(String, RefOr<Schema>)>) -> String {
@@ -147,7 +148,8 @@ pub struct Route {
     /// In the router's syntax: `{name}` takes one segment, `{*name}` all the rest.
     pub path: &'static str,
     pub listeners: Listeners,
-    /// Query parameters, headers, and path parameters that override their default definition.
+    /// The route's query parameters and headers. A path parameter is listed only if it overrides its default
+    /// definition.
     pub declared: &'static [Parameters],
     pub body: Option<Body>,
     pub replies: &'static [Reply],

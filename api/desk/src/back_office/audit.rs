@@ -1,6 +1,7 @@
 //! Back office pages that show the audit log, and that look up one write by its log index or idempotency key.
 //!
-//! A page shows the newest lines first. An export covers a range of log indexes. Both carry a note if truncated.
+//! A page shows the newest lines first. An export covers a range of log indexes. A truncated page or export carries a
+//! note that says so.
 
 use api_contract::dto::audit::{AuditLine, AuditPage};
 use api_contract::dto::changes::Changes;
@@ -20,16 +21,17 @@ use super::{audit_labels, exports};
 
 /// Number of audit lines shown per page.
 const SHOWN: usize = 100;
-/// Maximum index ranges (windows) that are read for one page.
+/// Maximum number of log index ranges (windows) that are read to fill one page.
 const WINDOWS_MAX: usize = 16;
-/// Number of log entries that one export covers.
+/// Number of log entries that an export covers if the user gives no start index.
 const WINDOW: u64 = 5_000;
-/// Maximum audit lines read per window.
+/// Maximum number of audit lines that are read from one range of log indexes.
 const LINES_MAX: usize = 10_000;
 /// Audit lines per API call.
 const PAGE: usize = 1_000;
 
-/// The matching lines in the index range `(after, upto]`, and whether the result was truncated.
+/// Returns the audit lines in the index range `(after, upto]` that match the user's filter, and whether the result was
+/// truncated.
 async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLine>, bool), Failure> {
     let (account, event) = (visitor.query_value("akun"), visitor.query_value("kejadian"));
     let fits = |line: &AuditLine| {
@@ -52,9 +54,9 @@ async fn lines(visitor: &Visitor, after: u64, upto: u64) -> Result<(Vec<AuditLin
     Ok((records, false))
 }
 
-/// Reads the matching lines in the index range `(floor, upto]`, newest first. The API reads only forwards, so this
-/// function steps backwards through index ranges (windows) of growing size. It stops after `WINDOWS_MAX` windows, or
-/// once the number of lines exceeds `wanted`.
+/// Reads the audit lines in the index range `(floor, upto]` that match the user's filter, newest first. The API reads
+/// only forwards, so this function steps backwards through index ranges (windows) of growing size. It stops after
+/// `WINDOWS_MAX` windows, or once the number of lines exceeds `wanted`.
 ///
 /// Returns the lines, the exclusive lower bound of the range that was read, and whether a window was truncated.
 async fn newest_lines(

@@ -1,6 +1,6 @@
 //! Indonesian labels for the events, actors and details of the audit log. An unknown name is shown untranslated.
 
-/// Events, by their names in the API.
+/// The API name of each audit event, with its Indonesian label.
 pub(super) const EVENTS: [(&str, &str); 31] = [
     ("signed_in", "Masuk"),
     ("signed_out", "Keluar"),

@@ -102,7 +102,8 @@ pub(super) struct Form {
     pub(super) groups: Vec<Group>,
     /// Selectable rows.
     pub(super) table: Option<Table>,
-    /// The sums that the page's script checks while the user types, as JSON; empty for none.
+    /// JSON that lists the sums which the page's script checks while the user types. Empty if there are no sums to
+    /// check.
     pub(super) sums: String,
     pub(super) button: String,
 }

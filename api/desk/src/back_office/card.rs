@@ -1,4 +1,4 @@
-//! The printable card with an account's new activation code, and an officer's SMS code.
+//! The printable card that shows an account's new activation code. An officer's card also shows the SMS code.
 
 use api_contract::client::Call;
 use api_contract::dto::accounts::{AccountEntry, CodeIssued};
@@ -41,7 +41,8 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
 async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
     let (name, is_officer) = (&account.username, account.role == "officer");
     let address = format!("https://{}/{}/", visitor.host, if is_officer { "entri" } else { "meja" });
-    // Put the code in the link only for the entry app. The back office has no script that reads a URL fragment.
+    // Put the activation code in the link only if the link opens the entry app. The code is in the URL fragment, and
+    // the back office has no script to read that.
     let link = if is_officer { format!("{address}#akun={name}&kode={code}") } else { address.clone() };
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [

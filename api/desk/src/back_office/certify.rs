@@ -1,7 +1,7 @@
-//! Bulk certification: the user selects a region's forms whose two readings agree.
+//! Bulk certification: among a region's forms whose two readings agree, the user selects the ones to certify.
 //!
-//! Each form is certified by its own call, with its own idempotency key, at the revision shown. A form that has changed
-//! since is refused and listed; the others are certified.
+//! Each form is certified by a separate API call with its own idempotency key, at the revision that the page showed. A
+//! form that has changed since then is refused and listed; the others are certified.
 
 use api_contract::dto::forms::{FormEntry, Forms};
 use api_site::web::level_words;
@@ -57,7 +57,7 @@ pub(super) async fn page(visitor: Visitor) -> Result<Response, Failure> {
     Ok(frame.page(sections))
 }
 
-/// Offers only the forms that the account can certify.
+/// Builds the checkbox list for bulk certification. It includes only the forms that the account can certify.
 fn selection_form(visitor: &Visitor, contests: &Menu, place: &Place, forms: &[FormEntry]) -> Block {
     let (contest, region) = (&contests.chosen, &place.code);
     let is_ready = |form: &&FormEntry| {

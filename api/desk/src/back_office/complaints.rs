@@ -1,6 +1,7 @@
 //! Back office pages for complaints: a region's open complaints, and the page for replying to one.
 //!
-//! A complaint's text is labelled as the complainant's own words. A reply uses the idempotency key of its page.
+//! A complaint's text is labelled as the complainant's own words. A reply is sent with the idempotency key that is
+//! embedded in the reply page.
 
 use api_contract::client::Call;
 use api_contract::dto::complaints::{
@@ -72,7 +73,7 @@ fn row(waiting: WaitingComplaint, contests: &[Contest]) -> Row {
     Row::linked(address, cells)
 }
 
-/// The box that the complaint refers to, and the value that the complainant read.
+/// Names the form's box that the complaint refers to, followed by the value that the complainant read in it.
 fn place(complaint: &ComplaintEntry, contest: &Contest) -> String {
     let Some(field) = &complaint.field else { return String::new() };
     let name = paper::names(contest, std::slice::from_ref(field)).concat();

@@ -14,7 +14,7 @@ use super::visitor::Visitor;
 const MENU_MAX: usize = 30;
 
 pub(super) struct Menu {
-    /// Identifiers and names.
+    /// The ID and name of each contest in the menu.
     entries: Vec<(String, String)>,
     complete: bool,
     /// The contest that the page shows; empty if there is none.
@@ -25,7 +25,7 @@ async fn find<T: DeserializeOwned>(visitor: &Visitor, path: String) -> Result<Op
     Ok(optional(visitor.client.read::<T>(path).await)?.map(|answer| answer.value))
 }
 
-/// Fetches a contest with its options or, if `id` is an election, the election with its parties.
+/// Fetches the contest `id` with its options. If `id` names an election, fetches that election with its parties.
 pub(super) async fn one(visitor: &Visitor, id: &str) -> Result<Option<Contest>, Failure> {
     if id.is_empty() {
         return Ok(None);
@@ -39,7 +39,8 @@ pub(super) async fn ballots(visitor: &Visitor, region: &str) -> Result<Vec<Ballo
     Ok(answer.map(|answer| answer.ballots).unwrap_or_default())
 }
 
-/// The ID of the station's constituency if `id` is an election; otherwise `id` itself.
+/// If `id` names an election, returns the ID of the station's constituency in that election. Otherwise returns `id`
+/// unchanged.
 pub(super) async fn at(visitor: &Visitor, id: &str, station: &str) -> Result<String, Failure> {
     let ballots = ballots(visitor, region_of(station)).await?;
     let ballot = ballots.into_iter().find(|ballot| ballot.election.as_deref() == Some(id));

@@ -16,7 +16,8 @@ use super::failure::Failure;
 use super::urls;
 use super::visitor::Visitor;
 
-/// Maximum rows, and maximum API calls, per file. Calls need their own limit, because a call may return no rows.
+/// Limits on the rows and the API calls for one exported file. Calls need their own limit, because a call may return no
+/// rows.
 const ROWS_MAX: usize = 10_000;
 const CALLS_MAX: usize = 200;
 
@@ -25,7 +26,7 @@ pub(super) fn take_slot(visitor: &Visitor) -> Result<OwnedSemaphorePermit, Failu
     Arc::clone(&visitor.export_slots).try_acquire_owned().map_err(|_| Failure::overloaded())
 }
 
-/// A requested export and its slot.
+/// A requested export. It holds one of the slots that limit concurrent exports.
 pub(super) struct File {
     shape: Shape,
     is_rehearsal: bool,
@@ -58,7 +59,7 @@ pub(super) struct ExportRows<R> {
     pub(super) rows: Vec<R>,
     /// Whether the list was truncated.
     pub(super) cut: bool,
-    /// Log index that the last page was read at.
+    /// The log index at which the list's last page was read.
     pub(super) index: u64,
 }
 
@@ -86,7 +87,7 @@ pub(super) async fn read_all<P: DeserializeOwned, R>(
 }
 
 impl File {
-    /// Writes a table as this file, with a line that states its source.
+    /// Writes `table` in the requested file format, with a line that states the source of the data.
     pub(super) async fn write(
         self,
         table: &Table,
@@ -97,7 +98,8 @@ impl File {
         let source = format!("Sumber: Rakit, indeks log {index}. Hasil sementara, bukan hasil resmi.");
         let mut sheet = table.sheet(name, source, cut);
         if self.is_rehearsal {
-            // A CSV file has no title, so also add a column that marks each row as rehearsal data.
+            // Mark the export as rehearsal data in its title, and also in an extra column, because a CSV file has no
+            // title.
             sheet.title.insert_str(0, "LATIHAN: ");
             sheet.columns.extend(columns(&["Jenis penghitungan"]));
             sheet.rows.iter_mut().for_each(|row| row.push("Latihan".into()));

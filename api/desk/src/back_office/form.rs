@@ -1,6 +1,6 @@
 //! The back office page of one form: its counts, flags, photos and history, and the actions that the account may take.
 //!
-//! An action applies to the revision shown and uses that page's idempotency key.
+//! An action applies to the revision that the page shows, and uses the idempotency key embedded in the page.
 
 use api_contract::client::{Call, ClientError};
 use api_contract::dto::contests::Contest;

@@ -32,7 +32,7 @@ pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Res
     Ok(FormDetails { contest, station, tally: answer.value, frame })
 }
 
-/// Whether a form's current revision has had no second reading, and can still get one.
+/// Whether the form's current revision still awaits its second reading.
 pub(super) fn is_unread(tally: &TallyPage) -> bool {
     let read = tally.history.iter().any(|event| event.kind == "review" && event.revision == tally.revision);
     !read && matches!(tally.state.as_str(), "reported" | "held")

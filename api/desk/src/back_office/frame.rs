@@ -1,7 +1,7 @@
 //! The layout shared by all back office pages.
 //!
-//! Pages must not be cached or embedded in a frame. Their only script helps with typing and printing. Forms submit only
-//! to this host.
+//! Pages must not be cached or embedded in a frame. They load at most one script, which helps with typing and printing.
+//! Forms submit only to this host.
 
 use api_contract::error::{Code, Problem};
 use api_contract::words::role_label;
@@ -150,7 +150,8 @@ impl Frame {
     }
 }
 
-/// The navigation for an account. It only hides links that would be refused; the API enforces permissions.
+/// The navigation links for an account. Links that the API would refuse are hidden, but only the API enforces
+/// permissions.
 fn links(visitor: &Visitor) -> Vec<Link> {
     const ADMINS: &[&str] = &["super_admin", "admin"];
     let all: [(&str, &str, &[&str]); 11] = [

@@ -141,8 +141,8 @@ impl PendingWork {
     ) -> Result<(), Failure> {
         let (queues, has_steps): (&[Queue], bool) = match visitor.account.role.as_str() {
             "reviewer" => (&[UNREAD, DISPUTED, HELD], true),
-            // For a province or the nation, omit the queue of reviewed forms: `Progress` does not count them, and a
-            // scan is too slow.
+            // If the account's scope is a province or the nation, omit the queue of reviewed forms. `Progress` has no
+            // counter for them, and a scan would be too slow.
             "certifier" | "super_admin" if visitor.account.scope.len() < Level::Regency.digits() => {
                 (&[UNAPPROVED, HELD], true)
             }
@@ -161,7 +161,8 @@ impl PendingWork {
                 (false, _, 0) => continue,
                 (false, _, all) => all.to_string(),
                 (true, Some(all), _) => grouped(all),
-                // The length is unknown: the first page has no match, but it covers only a part of the region.
+                // The queue's length is unknown: the API's first page has no forms for this queue, but further pages
+                // may have some.
                 (true, None, 0) => "belum terhitung".to_owned(),
                 (true, None, first) => format!("{first}+"),
             };

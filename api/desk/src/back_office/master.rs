@@ -26,7 +26,7 @@ use super::uploads::{self, Upload};
 use super::visitor::Visitor;
 use super::{accounts, exports, sms_codes};
 
-/// An uploaded account with its codes.
+/// An uploaded account with its activation code and, if it has one, its SMS code.
 struct NewCodes {
     username: String,
     scope: String,
@@ -87,7 +87,8 @@ pub(super) async fn upload(State(desk): State<BackOffice>, request: Request) -> 
     }
 }
 
-/// Loads a file through the API. Returns the outcome and any accounts with their codes.
+/// Loads a master data file through the API. Returns the outcome and, for a file of accounts, each account's activation
+/// and SMS codes.
 async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Defined, Vec<NewCodes>), Failure> {
     let client = &posted.visitor.client;
     // Check the role early. The API would refuse other roles too, but only after the costly decompression of the file.
@@ -105,8 +106,8 @@ async fn load(posted: &FormPost, key: uuid::Uuid, file: Bytes) -> Result<(Define
             let secret = client.token().ok_or_else(Failure::signed_out)?;
             let mut accounts = Vec::with_capacity(list.rows.len());
             for account in list.rows.iter().map(|row| AccountEntry { password: None, ..row.entry() }) {
-                // Derive the code from the request. After a double submit or a lost response, a random code would
-                // differ from the one that is already stored.
+                // Derive the activation code from the request, so that a retry gets the same code. After a double
+                // submit or a lost response, a random code would differ from the stored one.
                 let code = code::derived(&secret, key.as_bytes(), &account.username);
                 let digest = code::digest(&account.username, &code).ok_or_else(no_code)?;
                 let (username, scope) = (account.username.clone(), account.scope.clone());
@@ -148,8 +149,8 @@ async fn store(Visitor { client, .. }: &Visitor, register: Register) -> Result<D
     Ok(defined)
 }
 
-/// Shows the upload form again with the same idempotency key. The file may have been loaded already, and only the same
-/// key derives the same activation codes.
+/// Shows the upload form again with the same idempotency key. The file may have been loaded already, and a retry gets
+/// the same activation codes only if it uses the same key.
 fn retry_page(visitor: &Visitor, failure: &Failure, key: uuid::Uuid) -> Response {
     let text = format!("{} Pilih lagi berkas yang sama.", failure.text());
     let mut frame = Frame::signed_in("Unggah berkas", visitor);

@@ -1,5 +1,5 @@
-//! The page for entering the form of an irregular count, such as a revote or a recount. The page can also reset a form
-//! that was marked as irregular by mistake.
+//! The page for entering the results of an irregular count, such as a revote or a recount. It can also make a form
+//! regular again if the form was marked as irregular by mistake.
 //!
 //! Invariant: the boxes start empty, because an irregular count has a new paper form. After an error the page keeps
 //! what was typed.
@@ -30,8 +30,8 @@ const KINDS: [CountKind; 5] = [
     CountKind::Recount,
     CountKind::DelayedCount,
 ];
-/// Name of the checkbox with which the user confirms broken rules. Its value is the digest of the typed form, followed
-/// by the rule IDs.
+/// Name of the checkbox with which the user confirms that the form breaks rules. The checkbox's value is the digest of
+/// the typed form, followed by the rule IDs.
 const CONFIRMATION: &str = "yakin";
 
 /// The page's state, apart from what was typed.
@@ -113,7 +113,7 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     frame::page_with_script(frame, &heading, vec![Section::new("", blocks)])
 }
 
-/// The broken rules that the user must confirm, according to the API's refusal.
+/// Extracts from the API's refusal the broken rules that the user must confirm.
 fn to_confirm(error: &ClientError) -> Vec<&str> {
     let ClientError::Refused(problem) = error else { return Vec::new() };
     let flags = problem.extra.flags.iter().flatten();

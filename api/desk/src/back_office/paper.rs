@@ -1,6 +1,7 @@
-//! Converts a form to tables and input fields, and converts the input to the API's JSON.
+//! Renders a form as tables or input fields, and converts the typed input to the API's JSON.
 //!
-//! Display and input use the same boxes: those of `web::paper` and the contest's options.
+//! The tables and the input fields use the same boxes: those that `web::paper` defines, plus one for each of the
+//! contest's options.
 
 use api_contract::ballot::ballot;
 use api_contract::dto::contests::Contest;
@@ -139,7 +140,7 @@ pub(super) fn differences(contest: &Contest, readings: [&Form; 2]) -> Table {
     }
 }
 
-/// Pointer and name of every box.
+/// The JSON pointer and label of every box on the form.
 fn boxes(contest: &Contest) -> Vec<(String, String)> {
     let people = PEOPLE.iter().flat_map(|(_, pointer, name)| {
         PARTS.map(|(part, label)| (format!("{pointer}/{part}"), format!("{name} ({label})")))
@@ -156,7 +157,8 @@ pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
     pointers.iter().map(name).collect()
 }
 
-/// Gives each box the first message in `faults` whose JSON pointer names that box or its section.
+/// Sets each box's error message. A box gets the first entry of `faults` whose JSON pointer refers to the box or to its
+/// section.
 pub(super) fn mark(groups: &mut [Group], faults: &[(String, String)]) {
     for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
         let own = |pointer: &str| {

@@ -1,5 +1,5 @@
-//! Place names and place search: the region that a page shows, the input fields for choosing that region, and the names
-//! of account scopes.
+//! Place names and place search. The module picks the region that a page shows, builds the input fields for choosing a
+//! region, and looks up the names of account scopes.
 
 use api_contract::client::Client;
 use api_contract::dto::regions::{RegionChild, RegionPage};
@@ -58,7 +58,8 @@ pub(super) async fn search(visitor: &Visitor, text: &str) -> Result<Vec<Choice>,
 pub(super) struct Place {
     pub(super) code: String,
     pub(super) name: String,
-    /// The selectable places: this region with its ancestors and children, and the other search matches.
+    /// The places that the user can select: this region, its ancestors, its children, and any other places that the
+    /// search found.
     choices: Vec<Choice>,
     is_not_found: bool,
 }

@@ -55,7 +55,7 @@ struct Attempt {
     key: uuid::Uuid,
     revision: u32,
     notice: Option<String>,
-    /// Pointers of boxes or sections, each with its error message.
+    /// The validation errors. Each is the JSON pointer of a box or section, with its message.
     faults: Vec<(String, String)>,
     confirmation: Option<Field>,
 }
@@ -97,7 +97,8 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     frame::page_with_script(frame, &heading, sections)
 }
 
-/// The checkbox that confirms a reading. Its value is the form's digest, so a changed form needs a new confirmation.
+/// The checkbox with which the reviewer confirms numbers whose sums are wrong. Its value is the digest of the typed
+/// form, so changed numbers need a new confirmation.
 fn confirmation(form: &serde_json::Value) -> Field {
     let label = "Sudah saya cocokkan: di formulir memang tertulis angka ini, walaupun jumlahnya tidak cocok";
     Field::new(CONFIRMATION, label, Kind::Check).optional().with_value(hex(&Sha256::digest(form.to_string())))
@@ -172,7 +173,8 @@ pub(super) async fn next(Path((contest, station)): Path<(String, String)>, visit
     Redirect::to(&next_address(&visitor, &escaped(&contest), &station, "").await)
 }
 
-/// The URL of the next unread form in the account's region. If none is found, the URL of the list of reported forms.
+/// Returns the URL of the next unread form in the account's region. If there is none, returns the URL of the list of
+/// reported forms.
 async fn next_address(visitor: &Visitor, contest: &str, station: &str, message: &str) -> String {
     let region = region_of(&visitor.account.scope);
     let mut after = Some(station.to_owned());

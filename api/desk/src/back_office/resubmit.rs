@@ -15,8 +15,8 @@ const OWN: [&str; 4] = ["csrf", "kunci", "langkah", "revisi"];
 /// Secret fields, which are never written into a page.
 const SECRET: [&str; 4] = ["lama", "baru", "totp", "rahasia"];
 
-/// The page that holds the input for resubmission. `visitor` is `None` until the user has signed in again. Returns
-/// `None` if nothing was typed, or if the form has a secret field.
+/// Builds the page that holds the user's input for resubmission. `visitor` is `None` until the user has signed in
+/// again. The result is `None` if nothing was typed, or if the form has a secret field.
 pub(super) fn confirmation_page(
     action: &str,
     fields: &[(String, String)],

@@ -51,7 +51,7 @@ impl FromRequestParts<BackOffice> for Visitor {
     }
 }
 
-/// A submitted form and its user.
+/// A submitted HTML form, and the user who submitted it.
 pub(super) struct FormPost {
     pub(super) visitor: Visitor,
     fields: Vec<(String, String)>,
@@ -114,7 +114,8 @@ impl FormPost {
         self.typed(name).trim()
     }
 
-    /// A field as it was typed. Spaces around a password belong to it, as in the API and the entry app.
+    /// Returns a field's value without trimming it. Spaces around a password are part of the password, as in the API
+    /// and the entry app.
     pub(super) fn typed(&self, name: &str) -> &str {
         self.fields.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value)
     }

@@ -93,8 +93,8 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
         }
         Err(error) => {
             let failure = Failure::from_api(error);
-            // Keep the idempotency key, even after a typo. An earlier attempt may have used up the one-time code and
-            // lost its response. Only the same key can use that code again.
+            // Keep the idempotency key, even after a typo. An earlier attempt may have used up the one-time code, and
+            // its response may have been lost. Only a request with the same key can use that code again.
             let page = render_sign_in(&desk, Some(Notice::error(failure.text())), &headers, key);
             Ok((failure.status, page).into_response())
         }

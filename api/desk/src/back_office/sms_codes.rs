@@ -13,7 +13,7 @@ pub(super) async fn numbers(visitor: &Visitor) -> Result<Vec<String>, Failure> {
     Ok(visitor.client.read::<OwnSms>("/api/v1/me/sms").await?.value.numbers)
 }
 
-/// The SMS code that belongs to an activation code. Only an officer has one.
+/// Derives the account's SMS code from its activation code. `None` unless the account is an officer's.
 pub(super) fn of(account: &AccountEntry, activation_code: &str) -> Option<String> {
     let digest = code::digest(&account.username, activation_code).filter(|_| account.role == "officer")?;
     sms::secret::printed_code(AccountId(account.number), &digest)

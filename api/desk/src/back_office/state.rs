@@ -10,7 +10,7 @@ use tokio::sync::Semaphore;
 pub(super) struct BackOffice {
     /// The API's routes, with their normal authentication.
     pub(super) routes: Router,
-    /// Limits concurrent exports and uploads of master data.
+    /// Limits how many exports and master data uploads run at once.
     pub(super) export_slots: Arc<Semaphore>,
     pub(super) is_demo: Arc<dyn Fn() -> bool + Send + Sync>,
 }

@@ -21,7 +21,7 @@ pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'stati
     allowed.map(|level| (level.name(), level_words(level.name()))).collect()
 }
 
-/// Whether the officer confirmed a broken rule, but the photo that supports the confirmation has not arrived yet.
+/// Whether the officer confirmed that the form breaks a rule, but the photo that proves this has not arrived yet.
 fn needs_awaited_photo(tally: &TallyPage) -> bool {
     tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string())
         && tally.flags.iter().any(|flag| flag.severity == Severity::Confirm.name())
@@ -29,8 +29,8 @@ fn needs_awaited_photo(tally: &TallyPage) -> bool {
 
 /// Whether a listed form lacks a required photo, without which it cannot be certified.
 pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEntry) -> Result<bool, Failure> {
-    // A form can lack a required photo only if it has both R31 (photos follow) and another broken rule. Fetch that
-    // form's details, because the answer depends on the other rule's severity, which the list does not show.
+    // A form can lack a required photo only if it has both R31 (photos follow) and another broken rule. Whether it does
+    // depends on that other rule's severity. The list omits severities, so fetch the details of such a form.
     if form.rules.len() < 2 || !form.rules.contains(&PHOTOS_FOLLOW.to_string()) {
         return Ok(false);
     }

@@ -41,8 +41,8 @@ pub(super) fn of(contest: &Contest) -> Vec<Sum> {
     rows.into_iter().chain(columns).chain(others).collect()
 }
 
-/// Returns the total's box and an error message for each wrong sum. A sum is checked only once all its boxes are
-/// filled.
+/// For each wrong sum, returns the JSON pointer of the total's box and an error message. A sum is checked only if all
+/// its boxes are filled.
 pub(super) fn faults(sums: &[Sum], typed: impl Fn(&str) -> String) -> Vec<(String, String)> {
     let count = |pointer: &str| typed(pointer).parse::<u32>().ok().map(u64::from);
     let fault = |Sum { total, parts, words }: &Sum| {

@@ -26,7 +26,7 @@ pub(super) enum Upload {
     Accounts(AccountList),
 }
 
-/// The page for a file that is refused.
+/// Builds the error that lists the faults of a rejected file.
 pub(super) fn failure(faults: impl IntoIterator<Item = Fault>) -> Failure {
     let sentences = faults.into_iter().take(FAULTS_MAX).map(|fault| {
         let message = fault.message().indonesian;
@@ -84,9 +84,10 @@ fn rows(
     if faults.is_empty() { Ok(()) } else { Err(failure(faults)) }
 }
 
-/// Accepts a list of contests, a single contest, or a `/contests` response.
+/// Parses an uploaded JSON file of contests. It may hold a list of contests, a single contest, or a `/contests`
+/// response.
 fn contests(input: &Input) -> Result<serde_json::Value, Failure> {
-    // Stop at the API's body limit, because parsed JSON takes many times the memory of its text.
+    // Read no more than the API's body limit, because parsed JSON takes many times as much memory as its text.
     let text = input.text().take(to_u64(BULK_BYTES_MAX));
     let value: serde_json::Value = serde_json::from_reader(text).map_err(|error| {
         let cause = cause!("bukan JSON yang sah, atau lebih dari 4 MB", "not valid JSON, or more than 4 MB");

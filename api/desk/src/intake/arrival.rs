@@ -38,7 +38,7 @@ impl UploadDeadline {
         }
     }
 
-    /// Fails if the deadline has passed or the last window brought too few bytes.
+    /// Fails if the deadline has passed, or if too few bytes arrived in the rate window that has just ended.
     fn check(&mut self, now: Instant) -> Result<(), Problem> {
         if now >= self.ends {
             return Err(too_slow());

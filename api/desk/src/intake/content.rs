@@ -25,8 +25,8 @@ impl Fault {
 }
 
 /// Runs the checks that precede the virus scan. Refuses oversized images, and PDFs with active content. The scanner
-/// would flag such PDFs too, but with unhelpful messages. Returns the memory needed to re-encode the image, in bytes; 0
-/// for other files.
+/// would flag such PDFs too, but with unhelpful messages. For an image, returns the bytes of memory needed to re-encode
+/// it. For other files, returns 0.
 pub(super) fn measure(found: Option<MediaType>, bytes: &[u8]) -> Result<u64, Fault> {
     match found {
         Some(kind @ (MediaType::Jpeg | MediaType::Png | MediaType::Webp)) => {

@@ -38,7 +38,8 @@ impl Decoders {
         Self { threads: Arc::new(Semaphore::new(threads)), memory: Arc::new(memory) }
     }
 
-    /// Waits for a thread and for memory; fails with 503 on timeout. A file that needs more than the budget runs alone.
+    /// Waits for a decoder thread and for `bytes` of memory; fails with 503 on timeout. A file that needs more than the
+    /// whole memory budget is decoded while no other decoder runs.
     pub(super) async fn reserve(&self, bytes: u64) -> Result<DecoderPermit, Problem> {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(MEMORY_BYTES_MAX);
         let both = async {

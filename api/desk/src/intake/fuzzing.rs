@@ -18,7 +18,8 @@ pub fn photos(data: &[u8]) {
     assert_eq!(sniff(&bytes), Some(kept), "the content matches its media type");
     assert!(kept != MediaType::Webp, "only what this node writes is stored");
     let again = clean(kept, bytes.clone());
-    // PNG is lossless. JPEG changes with each encoding, so it only has to stay readable.
+    // PNG is lossless, so re-encoding it must give the same bytes. A JPEG changes with each encoding, so it only has to
+    // stay readable.
     match again {
         Ok((_, again)) => assert!(kept == MediaType::Jpeg || again == bytes, "pixels stay as they are"),
         Err(_) => unreachable!("a re-encoded image is unreadable"),
@@ -42,7 +43,7 @@ pub fn documents(data: &[u8]) {
                 .find(|(place, window)| *window == name && data.get(*place..).is_some_and(ends));
             assert!(plain.is_none_or(|(place, _)| data.get(place.wrapping_add(name.len())).is_some_and(
                 |next| {
-                    // A match is allowed if it is only the start of a longer name.
+                    // The forbidden name may occur as the start of a longer name.
                     !next.is_ascii_whitespace() && !b"/<>[]()%{}".contains(next)
                 }
             )));

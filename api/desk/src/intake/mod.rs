@@ -1,7 +1,7 @@
-//! The upload pipeline for photos and scans: receive, check, virus scan, sanitise, store.
+//! The upload pipeline for photos and scanned forms. Its stages are: receive, check, scan for viruses, sanitise, store.
 //!
-//! It fails closed: a file is stored only after the virus scanner has read all of it and found it clean. Images are
-//! stored only re-encoded from their pixels. No temporary data remains, however an upload ends.
+//! It fails closed: a file is stored only after the virus scanner has read all of it and found it clean. An image is
+//! always re-encoded from its pixels before it is stored. Temporary data is removed no matter how an upload ends.
 
 mod arrival;
 mod content;
@@ -36,7 +36,8 @@ use tokio::sync::Semaphore;
 
 /// Chunk size for reading an upload's temporary file.
 const PART_BYTES: usize = 256 * 1024;
-/// Memory reserved for checking a non-JPEG file. It is fixed, because the header does not show the decompressed size.
+/// Memory reserved for checking a non-JPEG file. The amount is fixed, because the file's header does not give the
+/// decompressed size.
 const UNPACKED_BYTES: u64 = 256 * 1024 * 1024;
 
 /// State shared by all uploads on a node.
@@ -61,12 +62,14 @@ impl Intake {
 
 /// The request headers that describe an upload.
 pub struct UploadHeaders {
-    /// `None` for `application/octet-stream`, which generated clients send. The type is then detected from the bytes.
+    /// The declared media type. `None` for `application/octet-stream`, which generated API clients send. The type is
+    /// then detected from the bytes.
     media_type: Option<MediaType>,
 }
 
 impl UploadHeaders {
-    /// Checks the media type (415), then the length (413).
+    /// Parses the headers. Fails with 415 if the media type is unsupported, or else with 413 if the declared length is
+    /// too large.
     pub fn read(headers: &HeaderMap) -> Result<Self, Problem> {
         let kind = headers.get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
         let kind = kind.split(';').next().unwrap_or_default().trim();
@@ -101,12 +104,13 @@ pub async fn receive(
     let turn = tokio::time::timeout(Duration::from_millis(UPLOAD_TURN_MS_MAX), intake.processing.acquire());
     let _turn = turn.await.ok().and_then(Result::ok).ok_or_else(|| Problem::new(Code::Overloaded))?;
     let found = sniff(&file.read(0, SNIFFED_BYTES).await?);
-    // Check limits first: the virus scanner also decodes images and documents, and must not get oversized ones.
+    // Check the size limits before the virus scan, because the scanner also decodes images and documents and must not
+    // receive oversized ones.
     let unpacked = if found == Some(MediaType::Jpeg) { 0 } else { UNPACKED_BYTES };
     let measured =
         check_whole_file(intake, file.as_ref(), size, unpacked, move |bytes| measure(found, &bytes));
     let memory = measured.await?.map_err(|fault| fault.problem())?.max(unpacked);
-    // Scan before checking the type, so that malware is logged whatever type it claims.
+    // Scan for viruses before checking the media type, so that malware is logged even if the declared type is wrong.
     let scan = virus_scan::scan(ports, file.as_ref()).await?;
     let matches = |found: &MediaType| announced.media_type.is_none_or(|announced| announced == *found);
     let media_type = found.filter(matches).ok_or_else(wrong_type)?;

@@ -20,7 +20,8 @@ const DECODED_BYTES_MAX: u64 = 4 * PIXELS_MAX;
 const SIDE_PIXELS_MAX: u32 = 20_000;
 /// High enough to keep handwriting on a form sharp.
 const JPEG_QUALITY: f32 = 85.0;
-/// Peak memory for each pixel: a progressive JPEG's coefficients, the pixels, and their rotated copy.
+/// Peak memory use per pixel. It covers a progressive JPEG's coefficients, the decoded image, and a rotated copy of the
+/// image.
 const MEMORY_BYTES_PER_PIXEL: u64 = 12;
 /// Maximum output size: the upload limit plus a margin for re-encoding.
 const WRITTEN_BYTES_MAX: usize = 16 * 1024 * 1024;
@@ -30,7 +31,7 @@ const WRITTEN_BYTES_MAX: usize = 16 * 1024 * 1024;
 pub(super) enum PhotoFault {
     Unreadable,
     Pixels,
-    /// After re-encoding it exceeds the attachment size limit.
+    /// The re-encoded image exceeds the attachment size limit.
     Large,
 }
 

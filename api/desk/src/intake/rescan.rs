@@ -1,7 +1,7 @@
 //! Scans stored attachments again with the current virus signatures.
 //!
-//! One pass runs at a time. It aborts when the scanner gives no result, because a pass with gaps would look clean.
-//! Infected attachments stay on disk but are not served.
+//! Only one rescan runs at a time. It aborts if the scanner gives no result, because skipped attachments would appear
+//! to be clean. Infected attachments stay on disk but are not served.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ const PAGE: usize = 256;
 /// Maximum number of infected attachments listed in the report.
 const FOUND_MAX: usize = 1_000;
 
-/// The current or most recent pass.
+/// The status of the running or most recent rescan.
 #[derive(Default)]
 pub struct Rescan {
     status: Mutex<Rescanned>,
@@ -34,7 +34,7 @@ impl Rescan {
         status
     }
 
-    /// Starts a pass unless one is running, and returns its progress.
+    /// Starts a rescan unless one is already running. Returns the rescan's progress.
     pub fn begin(self: &Arc<Self>, ports: &Ports) -> Rescanned {
         let mut status = self.status.lock();
         if status.state != "running" {
@@ -75,8 +75,8 @@ impl Rescan {
     async fn scan_one(&self, ports: &Ports, id: AttachmentId) -> Result<(), String> {
         let reader = match ports.attachments.open(id).await {
             Ok(reader) => reader,
-            // Skip an attachment that is unknown (it was unused and was deleted after the listing) or damaged (it is
-            // not served anyway).
+            // Skip unknown and damaged attachments. An unknown one was deleted as unused after it was listed. A damaged
+            // one is not served anyway.
             Err(AttachmentError::Unknown | AttachmentError::Damaged) => return Ok(()),
             Err(error) => return Err(error.to_string()),
         };
@@ -106,7 +106,7 @@ impl Rescan {
     }
 }
 
-/// Records the outcome of a pass on drop.
+/// A guard that records the outcome of a rescan when it is dropped.
 struct PassGuard<'a> {
     rescan: &'a Rescan,
     ports: &'a Ports,

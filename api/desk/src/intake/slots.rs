@@ -1,6 +1,7 @@
-//! Limits concurrent uploads, in total and per account, and the bytes of their temporary files.
+//! Limits the number of concurrent uploads, in total and per account. Also limits the total size of their temporary
+//! files.
 //!
-//! A slot and its bytes are released on drop, however the upload ends.
+//! Dropping an `UploadSlot` releases the slot and its bytes, no matter how the upload ends.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

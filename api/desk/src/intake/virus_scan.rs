@@ -1,4 +1,4 @@
-//! Runs the virus scanner on an upload, and builds the stored record of a scan.
+//! Runs the virus scanner on an upload, and converts the result to the record that is stored.
 
 use api_contract::error::{Code, Problem};
 use api_reads::ports::{AttachmentScan, Content, Finding, Ports};

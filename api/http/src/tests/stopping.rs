@@ -1,4 +1,4 @@
-//! Tests of shutdown: pending requests and the first request of a new connection are answered.
+//! Tests that during shutdown the server still answers pending requests and a new connection's first request.
 
 use std::sync::Arc;
 

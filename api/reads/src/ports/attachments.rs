@@ -49,7 +49,7 @@ pub enum AttachmentError {
     /// Too few nodes stored the attachment, or none answered in time. A retry may succeed.
     #[error("{0}")]
     Unavailable(String),
-    /// The bucket sent wrong bytes, and there is no other copy.
+    /// The bucket returned corrupt data, and there is no other copy of the attachment.
     #[error("the attachment is damaged")]
     Damaged,
     /// A request to the bucket failed. A retry may succeed.
@@ -79,7 +79,7 @@ pub trait ScratchFile: Content {
     fn write(&mut self, bytes: Bytes) -> BoxFuture<'_, Result<(), AttachmentError>>;
 }
 
-/// Temporary storage for uploads that await their scan and for exports that are being downloaded.
+/// Temporary storage for two kinds of file: uploads that await their virus scan, and exports that are being downloaded.
 pub trait Scratch: Send + Sync + 'static {
     /// Creates a temporary file.
     fn begin(&self) -> BoxFuture<'_, Result<Box<dyn ScratchFile>, AttachmentError>>;
@@ -116,10 +116,10 @@ pub trait Attachments: Send + Sync + 'static {
         media_type: MediaType,
         scan: AttachmentScan,
     ) -> BoxFuture<'_, Result<AttachmentInfo, AttachmentError>>;
-    /// The attachment's CDN URL. `None` without a CDN, or if the bucket has no copy that may be served.
+    /// The attachment's CDN URL. `None` if no CDN is configured, or if the bucket has no copy that may be served.
     fn cdn_url(&self, id: AttachmentId) -> BoxFuture<'_, Option<String>>;
-    /// Opens an attachment, fetching it from another node if it is missing here. To check that an accepted form refers
-    /// to the attachment, the caller must use [`super::StateView`].
+    /// Opens an attachment, fetching it from another node if it is missing here. Does not check whether an accepted
+    /// form refers to the attachment; the caller must check that with [`super::StateView`].
     fn open(&self, id: AttachmentId) -> BoxFuture<'_, Result<Box<dyn AttachmentReader>, AttachmentError>>;
     /// Returns the metadata of the given attachments, in order. Metadata that this node lacks is fetched from another
     /// node. An entry is `None` if it was not available in time.
@@ -136,7 +136,8 @@ pub trait Attachments: Send + Sync + 'static {
     /// Finds lost attachments, one page per call. For each attachment that an accepted form refers to, asks all nodes
     /// whether they have a copy.
     fn lost(&self, after: Option<AttachmentId>) -> BoxFuture<'_, Result<LostAttachments, AttachmentError>>;
-    /// Stores a new scan result on this node. Also updates the verdict in the bucket if it differs.
+    /// Stores a new virus scan result on this node. If the bucket holds a different verdict (clean or infected),
+    /// updates the bucket too.
     fn rescanned(&self, info: AttachmentInfo) -> BoxFuture<'_, Result<(), AttachmentError>>;
     /// Where attachments are stored, and this node's progress in moving them to or from the bucket.
     fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>>;

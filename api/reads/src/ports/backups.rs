@@ -12,7 +12,8 @@ pub struct OfferedBackup {
     pub id: String,
     /// Its manifest, as the store encoded it.
     pub manifest: Bytes,
-    /// Milliseconds since the leader was asked to confirm the backup's state; `None` if no leader confirmed it.
+    /// Age of the backup's state in milliseconds, counted from when this node asked the leader to confirm that the
+    /// state is current. `None` if no leader confirmed it.
     pub confirmed_age_ms: Option<u64>,
 }
 
@@ -34,6 +35,7 @@ pub trait Backups: Send + Sync + 'static {
         offset: u64,
         length: usize,
     ) -> BoxFuture<'_, Result<Option<(Bytes, u64)>, OperationError>>;
-    /// For each epoch after the first, its number and a record of how it began.
+    /// Returns the number and the `EpochRecord` of every epoch except the first. The record describes how the epoch
+    /// began.
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, OperationError>;
 }

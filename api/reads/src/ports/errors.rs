@@ -20,7 +20,7 @@ pub enum ReadError {
     Store(String),
 }
 
-/// Why submitting a write returned no result from the state machine.
+/// Why a submitted write got no result from the state machine.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum SubmitError {
     /// Not stored: no leader was found in time.

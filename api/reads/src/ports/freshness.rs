@@ -11,8 +11,9 @@ pub struct Freshness {
     pub node: NodeId,
     /// The log index that the node has applied.
     pub index: u64,
-    /// Upper bound on staleness in milliseconds: the time since a leader last confirmed its quorum. A confirmation
-    /// counts only once this node has applied all writes that preceded it. `-1` if no confirmation counts yet.
+    /// Upper bound on staleness in milliseconds: the time since a leader last confirmed that it has a quorum. A
+    /// confirmation is used only after this node has applied all writes that preceded it. `-1` if there is no such
+    /// confirmation yet.
     pub leader_age_ms: i64,
     /// This node's uptime when the values were read.
     pub at: Duration,
@@ -37,7 +38,8 @@ pub struct ConfirmationTime(Option<Instant>);
 impl ConfirmationTime {
     /// Converts an age in milliseconds to an instant; `-1` means never.
     pub fn by(leader_age_ms: impl FnOnce() -> i64) -> Self {
-        // Read the clock before the age, so that a pause between the two overestimates the age.
+        // Read the clock before calling `leader_age_ms`. A pause between the two calls can then only make the data seem
+        // older than it is.
         let now = Instant::now();
         let age = u64::try_from(leader_age_ms()).map(Duration::from_millis);
         Self(age.ok().and_then(|age| now.checked_sub(age)))

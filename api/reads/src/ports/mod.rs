@@ -40,7 +40,7 @@ pub use view::StateView;
 pub enum Consistency {
     /// Whatever this node has applied.
     Local,
-    /// This node must have heard, within the last `max_age_ms`, from a leader that has a quorum.
+    /// The read requires recent contact with a leader that has a quorum: at most `max_age_ms` ago.
     Bounded {
         /// Maximum allowed age, in milliseconds.
         max_age_ms: u64,
@@ -53,7 +53,7 @@ pub enum Consistency {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ReadOptions {
     pub consistency: Consistency,
-    /// Wait until this node has applied that index.
+    /// The read waits until this node has applied this log index.
     pub min_index: Option<u64>,
 }
 
@@ -75,7 +75,7 @@ pub trait DerivedFiles: Send + Sync + 'static {
     fn write(&self, name: &str, bytes: &[u8]) -> std::io::Result<()>;
 }
 
-/// Reading the state.
+/// The port for reading the state.
 pub trait Queries: Send + Sync + 'static {
     /// Returns a view as fresh as requested, or fails within the deadlines of `docs/using/api.md`.
     fn view(&self, options: ReadOptions) -> BoxFuture<'_, Result<Arc<dyn StateView>, ReadError>>;
@@ -95,10 +95,10 @@ pub trait Queries: Send + Sync + 'static {
     fn now(&self) -> LogTime;
 }
 
-/// Changing the state.
+/// The port for changing the state.
 pub trait Commands: Send + Sync + 'static {
-    /// Proposes the items in order for a principal, forwarding them to the leader if needed. Returns one result per
-    /// item within five seconds.
+    /// Proposes the items in order on behalf of `principal`, forwarding them to the leader if needed. Returns one
+    /// result per item within five seconds.
     fn submit(
         &self,
         principal: Principal,
@@ -110,7 +110,7 @@ pub trait Commands: Send + Sync + 'static {
 pub trait Operations: Send + Sync + 'static {
     /// The cluster as seen from here.
     fn status(&self) -> Cluster;
-    /// Whether this node serves officers. An edge is read-only and does not.
+    /// Whether this node serves officers. False on an edge node, which is read-only.
     fn serves_officers(&self) -> bool;
     /// Whether Raft's main loop responds. Waits at most a second, and needs no leader.
     fn live(&self) -> BoxFuture<'_, HealthCheck>;
@@ -130,7 +130,8 @@ pub trait Operations: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Transfers leadership to the given voter. With `None`, the cluster chooses the voter.
     fn transfer(&self, to: Option<NodeId>) -> BoxFuture<'_, Result<NodeId, OperationError>>;
-    /// Drains this node: it may not be the leader, and its readiness check fails. Returns the leader's ID.
+    /// Drains this node: it gives up any leadership, cannot become the leader, and fails its readiness check. Returns
+    /// the leader's ID.
     fn drain(&self) -> BoxFuture<'_, Result<NodeId, OperationError>>;
     /// Undoes [`Operations::drain`].
     fn resume(&self);
@@ -148,9 +149,9 @@ pub trait Operations: Send + Sync + 'static {
     fn snapshot(&self) -> BoxFuture<'_, Result<u64, OperationError>>;
     /// The current state hash or, if `index` is given, the hash retained for that log index.
     fn state_hash(&self, index: Option<u64>) -> Result<StateHash, OperationError>;
-    /// The current state hash and all retained ones.
+    /// The current state hash, and all hashes retained for earlier log indexes.
     fn hash_points(&self) -> HashPoints;
-    /// This node's figures for the console, in addition to [`Operations::status`].
+    /// Statistics about this node that the console shows in addition to [`Operations::status`].
     fn summary(&self) -> NodeSummary;
     /// Appends the node's metrics to `figures`, after the listeners' metrics.
     fn metrics(&self, figures: &mut crate::exposition::Exposition);

@@ -1,5 +1,5 @@
-//! A node's cache of turnout and invalid-vote percentages. In a region where some forms omit parts, these percentages
-//! cannot be computed from the stored sums.
+//! A node's cache of turnout and invalid-vote percentages. If some of a region's forms are incomplete, these
+//! percentages cannot be computed from the region's stored sums.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use tally::shares::Shares;
 /// changes.
 const CACHED_MAX: usize = 600_000;
 
-/// The log index and version of a region's sums. The stamp changes whenever a form in the region does.
+/// The log index and version of a region's sums. This pair changes whenever a form in the region changes.
 type Stamp = (u64, u64);
 
 #[derive(Default)]
@@ -22,7 +22,7 @@ struct Cached {
     count: usize,
 }
 
-/// The cached turnout and invalid-vote percentages of regions with partial forms.
+/// The cached turnout and invalid-vote percentages of regions that have incomplete forms.
 #[derive(Default)]
 pub struct ShareCache(Mutex<Cached>);
 

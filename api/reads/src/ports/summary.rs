@@ -30,14 +30,14 @@ pub struct NodeSummary {
     pub ops_urls: Vec<(NodeId, String)>,
     /// Commands proposed here whose outcome is not known yet.
     pub proposals_in_flight: usize,
-    /// Number of commands refused since this node started, because its queue was stalled.
+    /// Number of commands that this node has refused since startup because its proposal queue was stalled.
     pub proposals_refused: u64,
     /// Mean log flush time in microseconds; `None` before the first flush.
     pub flush_mean_us: Option<u64>,
     /// Free bytes on the data disk.
     pub free_bytes: u64,
-    /// This node's clock minus the median of the voters' clocks, in milliseconds. Its magnitude is reduced by the
-    /// measurement error.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. The value is moved towards zero to
+    /// allow for measurement error.
     pub clock_deviation_ms: Option<i64>,
     /// Number of attachments that accepted forms refer to but this node still lacks.
     pub attachments_missing: u64,

@@ -11,14 +11,14 @@ use super::share_cache::ShareCache;
 
 /// A consistent view of the state at one index. Calls are short reads of memory or local disk.
 pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
-    /// The latest instant at which the view was known to contain all acknowledged writes. This instant is read before
-    /// the view's snapshot is taken, so it never overstates freshness.
+    /// The latest instant at which the view was known to contain all acknowledged writes. The node reads this timestamp
+    /// before it takes the view's snapshot, so the view never appears fresher than it is.
     fn confirmed(&self) -> ConfirmationTime;
     /// This node's public URL without a trailing slash, for links in content that is read outside the site.
     fn public_url(&self) -> &str;
     /// The cache that all views of this node share.
     fn share_cache(&self) -> &ShareCache;
-    /// The newest signed totals that this node has recomputed and can prove.
+    /// The newest signed checkpoint of totals that this node has verified by recomputing it and can serve proofs for.
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
         None
     }

@@ -38,8 +38,9 @@ pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     }
 }
 
-/// If `contest` is an election without parties, such as the DPD, returns its only constituency in the region, with
-/// Sirekap's candidate keys as option IDs. If `contest` has options of its own, it is returned unchanged.
+/// Supplies the candidates for an election without parties, such as the DPD. Returns the election's only constituency
+/// in the region, with each option ID replaced by Sirekap's candidate key. A `contest` that has options of its own is
+/// returned unchanged.
 pub(super) fn with_candidates<'c>(
     view: &dyn StateView,
     contest: &'c Contest,

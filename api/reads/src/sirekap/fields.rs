@@ -30,8 +30,8 @@ pub(super) fn percent(reported: u64, stations: u64) -> Value {
     Value::from(f64::from(u16::try_from(hundredths).unwrap_or(10_000)) / 100.0)
 }
 
-/// Adds the progress fields to one entry of a file's `table`. `kind` is the kind of count if the entry is a station,
-/// and `None` if it is a region.
+/// Adds the progress fields to one entry of a file's `table`. For a station, `kind` is the kind of count, such as a
+/// recount. For a region, `kind` is `None`.
 pub(super) fn row(mut row: Map<String, Value>, reported: u64, stations: u64, kind: Option<&str>) -> Value {
     row.insert("psu".to_owned(), Value::from(count_kind_label(kind)));
     row.insert("persen".to_owned(), percent(reported, stations));

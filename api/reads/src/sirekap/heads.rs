@@ -17,7 +17,7 @@ use super::{lists, station};
 use crate::ports::{ReadError, StateView};
 use crate::results;
 
-/// The options of each contest, by the code of its region.
+/// The ballot options of each contest, keyed by the code of the contest's region.
 pub(super) fn options(election: &Election) -> Value {
     let contests = election.constituencies_in(RegionCode::NATION).iter().map(|part| &part.contest);
     Value::Object(contests.map(|contest| (contest.region().to_string(), lists::options(contest))).collect())

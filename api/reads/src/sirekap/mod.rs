@@ -1,8 +1,8 @@
-//! Files in the format and at the paths of Sirekap, KPU's 2024 site, so that Sirekap clients work unchanged.
+//! Files with the same format and paths as those of Sirekap, KPU's 2024 site, so that Sirekap clients work unchanged.
 //!
-//! Invariant: the numbers equal those of `/results` and `/stations` in the same view. A held form is excluded from the
-//! sums, but its station file still shows it, because that file mirrors the paper. Every file has a timestamp and every
-//! photo URL is absolute: clients from 2024 rely on both.
+//! Invariant: for the same state view, the numbers equal those of `/results` and `/stations`. A held form is excluded
+//! from the sums, but its station file still shows it, because that file mirrors the paper form. Every file has a
+//! timestamp and every photo URL is absolute: clients from 2024 rely on both.
 
 mod constituencies;
 mod fields;
@@ -29,8 +29,8 @@ pub enum SirekapFile {
     NationalConstituencies(ContestId),
     /// `/pemilu/caleg/partai/{dapil}.json` and `/pemilu/caleg/dpd/{dapil}.json`.
     Candidates {
-        /// The constituency's code, prefixed with `dapil-`. The prefix stands in for the election's ID, which the path
-        /// does not contain.
+        /// The constituency's code as `dapil-{code}`. A real contest ID starts with the election's ID, but the URL path
+        /// does not name the election, so `dapil` is a placeholder.
         code: ContestId,
         /// Whether its candidates are on party lists.
         by_party: bool,
@@ -39,11 +39,11 @@ pub enum SirekapFile {
     Results(ContestId, RegionCode),
     /// `/pemilu/hhcd/{election}/{council}.json`: sums of a council and of its constituencies.
     Council(ContestId, RegionCode),
-    /// `/pemilu/hhcd/{election}/{council}/{dapil}.json`: votes by candidate, in a contest of this council.
+    /// `/pemilu/hhcd/{election}/{council}/{dapil}.json`: votes by candidate in one of the council's constituencies.
     Constituency(ContestId, RegionCode),
     /// `/pemilu/hhcw/{contest}/{2}/{4}/{6}/{10}/{13}.json`: the form of a station.
     Station(ContestId, StationCode),
-    /// `/pilkada/paslon/{election}.json`: the candidates for all regional heads of one kind.
+    /// `/pilkada/paslon/{election}.json`: the candidates in all contests for one kind of office, such as governor.
     HeadOptions(ContestId),
     /// `/pilkada/hhcw/{election}/...`: sums of a region, in the format of the regional elections.
     HeadResults(ContestId, RegionCode),
@@ -52,7 +52,7 @@ pub enum SirekapFile {
 }
 
 impl SirekapFile {
-    /// Parses a path; `None` if it is not a Sirekap file. A path names every ancestor region as a folder.
+    /// Parses a URL path; `None` if it is not a Sirekap file. A region's path has one folder for each ancestor region.
     pub fn parse(path: &str) -> Option<Self> {
         let path = path.strip_suffix(".json")?;
         if let Some(rest) = path.strip_prefix("/wilayah/pemilu/") {
@@ -123,8 +123,8 @@ impl SirekapFile {
     /// The file's content; `None` if it does not exist.
     pub fn read(self, view: &dyn StateView) -> Result<Option<Value>, ReadError> {
         let mut content = self.content(view)?;
-        // Add the demo notice only to files with votes, which are the files with `ts`. In other files, clients read
-        // every key as an option or a region.
+        // Add the demo notice only to files with votes, which are recognised by their `ts` key. In any other file,
+        // clients would mistake the extra key for a ballot option or a region.
         if let Some(file) =
             content.as_mut().and_then(Value::as_object_mut).filter(|file| file.contains_key("ts"))
         {

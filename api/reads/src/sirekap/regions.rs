@@ -24,7 +24,8 @@ pub(super) fn sums(
         election.map_or_else(|| votes(totals), |election| party_votes(election, region, totals))
     };
     let mut chart = votes(&page.totals);
-    // Omit `persen` for an election: scrapers would mistake that key for a party ID and look it up in `partai.json`.
+    // Omit `persen` when the file sums a whole election by party: scrapers would mistake that key for a party ID and
+    // look it up in `partai.json`.
     if election.is_none() {
         chart.insert("persen".to_owned(), percent(page.progress.reported, page.progress.stations));
     }

@@ -114,8 +114,8 @@ impl Page {
         Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY)
     }
 
-    /// Creates a page for a file that is compressed only once per process. The gzip variant is built immediately.
-    /// Brotli at its highest quality is too slow for a request to wait for, so [`Self::compress`] adds that variant
+    /// Creates a page for a file that is compressed only once per process. The gzip variant is built immediately. The
+    /// Brotli variant uses the highest quality, which would delay a request too long, so [`Self::compress`] builds it
     /// later.
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
         let page = Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY_MAX);
@@ -142,8 +142,8 @@ impl Page {
         self.brotli.get_or_init(pack).as_ref()
     }
 
-    /// The Brotli variant, built on demand. A page that uses the highest quality is too slow to compress on demand, so
-    /// it returns `None` until `compress` has run.
+    /// The Brotli variant, built on demand. Brotli's highest quality is too slow for that, so for a page with that
+    /// quality this method returns `None` until `compress` has run.
     fn brotli_without_waiting(&self) -> Option<&Variant> {
         if self.brotli_quality == BROTLI_QUALITY_MAX { self.brotli.get()?.as_ref() } else { self.brotli() }
     }
@@ -159,7 +159,7 @@ impl Page {
         self.brotli();
     }
 
-    /// Whether any encoding has been made.
+    /// Whether any compressed variant has been built.
     pub fn is_compressed(&self) -> bool {
         self.gzip.get().is_some() || self.brotli.get().is_some()
     }

@@ -102,7 +102,7 @@ impl Publisher {
         followed.await.map_err(|error| ReadError::Store(error.to_string()))?
     }
 
-    /// The current conditions, such as the poll interval, that pages show with the results.
+    /// The current values that pages show in addition to the results, such as the poll interval.
     pub fn conditions(&self) -> Conditions {
         let next_poll_ms = self.next_poll_ms();
         Conditions { next_poll_ms, ..Conditions::of(self.queries.freshness()) }

@@ -22,7 +22,7 @@ const RENDERERS_MAX: usize = 2;
 const WAITING_MAX: usize = 512;
 /// Maximum waiting requests per client address. Rendering takes milliseconds, so this suffices for a busy NAT.
 const WAITING_PER_ADDRESS_MAX: u32 = 64;
-/// Maximum number of paths in the negative cache. Each round clears that cache.
+/// Maximum number of paths in the cache of nonexistent pages. Each publisher round clears that cache.
 const MISSING_MAX: usize = 1_024;
 
 #[derive(Clone)]
@@ -49,7 +49,8 @@ struct Pending {
     round: u64,
     pages: Pages,
     bytes: usize,
-    /// Negative cache: a popular dead link costs one lookup per round.
+    /// Paths known to have no page. With this negative cache, a popular dead link costs only one lookup per publisher
+    /// round.
     missing: HashSet<Box<str>>,
 }
 
@@ -123,7 +124,8 @@ impl Demand {
         self.waiting.take_all()
     }
 
-    /// Caches a page, or the fact that it does not exist. Does nothing if `round` is not the current round.
+    /// Caches a page, or the fact that it does not exist. Does nothing if another publisher round has started since
+    /// `round`.
     pub(super) fn keep(&self, path: &str, rendered: Option<&Arc<CachedPage>>, round: u64) {
         let mut pending = self.pending.lock();
         let Some(cached) = rendered else {
@@ -140,9 +142,10 @@ impl Demand {
     }
 }
 
-/// One request's handle on a shared rendering. Dropping the handle removes the shared cell from the map in two cases.
-/// If the cell has a result, removal keeps later requests from getting a stale page. If this is the last waiter,
-/// removal keeps cancelled requests from leaking the cell.
+/// One request's handle on a rendering that several requests share. Dropping the handle removes the shared result cell
+/// from `Demand::flights` in two cases:
+/// - The cell has a result. Later requests would otherwise get a stale page.
+/// - This request is the last waiter. Cancelled requests would otherwise leak the cell.
 struct Flight<'a> {
     demand: &'a Demand,
     path: &'a str,

@@ -26,11 +26,11 @@ pub struct Event {
     /// The log index of the last change to a form in the region. If stations or names changed later, this is the log
     /// index at which that change was detected.
     pub id: u64,
-    /// Log index of the newest view that had this state.
+    /// The newest log index at which the region was seen to have this state.
     pub seen_at: u64,
     /// The encoded event, including the final blank line.
     pub bytes: Bytes,
-    /// Offset in `bytes` after the `id` line.
+    /// The offset in `bytes` at which the text after the `id` line starts.
     state_from: usize,
 }
 

@@ -16,12 +16,12 @@ const LEADER_AGE: HeaderName = HeaderName::from_static("rakit-leader-age-ms");
 const DRAINING: HeaderName = HeaderName::from_static("rakit-draining");
 pub(super) const REQUEST: HeaderName = HeaderName::from_static("request-id");
 
-/// Trailing hex digits of a request ID that hold the counter.
+/// Number of hex digits at the end of a request ID that hold the counter.
 const COUNTING_DIGITS: usize = 12;
 
 /// Generates request IDs in UUID format: a random per-process prefix followed by a counter.
 pub(super) struct RequestIds {
-    /// The template whose last digits are replaced by the counter.
+    /// This process's UUID. Each request ID is a copy of it with the last digits replaced by the counter.
     process: [u8; Hyphenated::LENGTH],
     next: AtomicU64,
 }

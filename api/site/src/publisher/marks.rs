@@ -16,7 +16,7 @@ use crate::web::Subject;
 #[derive(Default)]
 pub(super) struct RoundState {
     pub(super) before: Marks,
-    /// Marks not processed yet, including those of failed rounds.
+    /// Dirty marks that are not processed yet, including those left by failed publisher rounds.
     pub(super) pending: Marks,
     pub(super) poll_interval: PollInterval,
     pub(super) load_checked_at: Option<Instant>,
@@ -24,7 +24,7 @@ pub(super) struct RoundState {
     pub(super) top: Top,
 }
 
-/// The top pages, by path. They are rendered even if no client requests them.
+/// The top pages (nation and provinces), by path. They are rendered even if no client requests them.
 pub(super) type Top = BTreeMap<Box<str>, Source>;
 
 /// Dirty marks: the regions whose pages may have changed.
@@ -51,7 +51,7 @@ impl Marks {
 
     pub(super) fn cover(&self, subject: Subject) -> bool {
         match subject {
-            // Only the `all` mark invalidates these pages.
+            // These pages are invalidated only when all pages are marked dirty (`self.all`).
             Subject::Nothing | Subject::MasterData => false,
             Subject::Region(contest, region) => self.regions.contains(&(region, contest)),
             Subject::Form(_, station) => {

@@ -1,7 +1,7 @@
 //! Chooses the poll interval suggested to clients: the higher the load, the longer the interval.
 //!
-//! Pages contain the interval, so it has only a few steps and changes rarely. It rises immediately and falls only after
-//! a period of lower load.
+//! The interval is rendered into the pages, so it has only a few possible values and changes rarely. It rises
+//! immediately and falls only after a period of lower load.
 
 use std::time::Duration;
 
@@ -10,10 +10,10 @@ use tally::units;
 
 /// Pairs of a load threshold (responses per second per core) and its poll interval.
 const STEPS: [(u64, u32); 3] = [(0, NEXT_POLL_MS), (8_000, NEXT_POLL_MS * 2), (30_000, NEXT_POLL_MS * 4)];
-/// Consecutive rounds of lower load before the interval falls one step.
+/// Number of consecutive publisher rounds with lower load before the poll interval drops to the next shorter value.
 const QUIET_ROUNDS: u32 = 60;
 
-/// The current load step.
+/// Tracks the load, and which entry of `STEPS` sets the current poll interval.
 #[derive(Debug, Default)]
 pub(super) struct PollInterval {
     answered: u64,
@@ -22,7 +22,8 @@ pub(super) struct PollInterval {
 }
 
 impl PollInterval {
-    /// Updates the step from the total response count, which only grows, and the time since the last call.
+    /// Adjusts the poll interval to the response rate. `answered` is the running total of responses, which only grows.
+    /// `since` is the time since the last call.
     pub(super) fn adjust(&mut self, answered: u64, since: Duration, cores: u64) {
         let fresh = answered - self.answered;
         self.answered = answered;

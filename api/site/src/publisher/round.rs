@@ -1,8 +1,8 @@
-//! One publisher round: turns dirty marks into the next cache snapshot.
+//! One publisher round: renders the pages that are marked dirty and builds the next cache snapshot.
 //!
-//! A round first pins a view and then takes the marks, so the marks cover every change in the view. However, a change
-//! is marked just before it becomes visible, so the view may not contain a marked change yet. The next round therefore
-//! checks each mark again.
+//! A round first opens a state view and then collects the dirty marks, so the marks cover every change in the view.
+//! However, a change is marked just before it becomes visible, so the view may not contain a marked change yet. The
+//! next round therefore checks each mark again.
 //!
 //! Pages whose results changed are rendered before pages that only have an outdated poll interval. If time runs out,
 //! the remaining pages keep reporting their old log index and wait for the next round.
@@ -27,14 +27,14 @@ use crate::web::{Conditions, Subject, Target};
 
 /// Shortest time between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-/// Time budget of a round; remaining pages wait for the next one. A change that arrives just after a round has started
-/// must wait for that round, a pause and the next round. It becomes visible after half a second in all.
+/// Time budget of one publisher round. Pages not rendered in time wait for the next round. A change that just misses
+/// the start of a round must wait for that round, a pause and the next round: half a second in all.
 const ROUND_MAX: Duration = Duration::from_millis(100);
 /// The pause after a slow round, as a multiple of the round's duration. It limits rendering to a quarter of one core.
 const REST_FACTOR: u32 = 3;
 /// Number of rounds for which a page is kept current after it was last requested: about a minute.
 const WARM_ROUNDS: u64 = 240;
-/// Maximum contests whose top pages are rendered even if no client requests them.
+/// Maximum number of contests whose top-level pages are rendered in advance, without a client request.
 const EAGER_CONTESTS_MAX: usize = 8;
 
 impl Publisher {
@@ -55,11 +55,13 @@ impl Publisher {
                 Ok(Err(error)) => Some(error.to_string()),
                 Err(error) => Some(error.to_string()),
             };
-            // Do not warn while the state is withheld: the readiness check already reports that.
+            // Do not warn while the node refuses to serve its state: the readiness check already reports that
+            // condition.
             if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }
-            // Do not lengthen the pause after the long first round, or the pages of a newly ready node would go stale.
+            // The pause normally grows with the round's duration. Ignore the duration of the long first round, or the
+            // pages of a newly ready node would go stale.
             let worked = if whole { Duration::ZERO } else { began.elapsed() };
             let rest = (worked * REST_FACTOR).max(ROUND_INTERVAL);
             tokio::select! {
@@ -101,7 +103,7 @@ impl RoundState {
     fn adjust_to_load(&mut self, publisher: &Publisher) {
         let now = Instant::now();
         let since = self.load_checked_at.replace(now).map_or(Duration::MAX, |at| now.duration_since(at));
-        // Cached, because the call reads several cgroup files.
+        // Cache the core count, because `available_parallelism` reads several cgroup files.
         let cores = *self
             .cores
             .get_or_insert_with(|| std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
@@ -110,7 +112,8 @@ impl RoundState {
     }
 }
 
-/// Runs a round, rendering while `more` returns true. On failure its marks carry over to the next round.
+/// Runs a publisher round, rendering while `more` returns true. If the round fails, its dirty marks carry over to the
+/// next round.
 fn run_round(
     publisher: &Publisher,
     state: &mut RoundState,
@@ -120,8 +123,8 @@ fn run_round(
     let demanded = publisher.demand.begin_round();
     let view = publisher.queries.local()?;
     let dirty = publisher.queries.take_dirty();
-    // A change is marked before it becomes visible, so the watchers of master data are notified twice: in the round
-    // that takes the mark, and in the next round.
+    // A change is marked dirty before it becomes visible. Therefore notify the watchers of master data twice: in the
+    // round that collects the dirty mark, and in the next round.
     if dirty == DirtyPages::All || state.before.all {
         publisher.master_data.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -156,8 +159,8 @@ fn run_round(
     Ok(())
 }
 
-/// Lists the top pages: the home page, the overall results of each ballot, and the province pages of stand-alone
-/// national contests.
+/// Lists the pages that are always rendered: the home page and the overall results of each ballot. A national contest
+/// that is not split into constituencies also gets its province pages.
 fn top(view: &dyn StateView) -> Result<Top, ReadError> {
     let mut top = Top::from([("/".into(), Source::Html(Target::Home))]);
     for ballot in ballots(view.catalog(), RegionCode::NATION).iter().take(EAGER_CONTESTS_MAX) {
@@ -178,9 +181,9 @@ fn top(view: &dyn StateView) -> Result<Top, ReadError> {
 /// Why a page needs rendering, most urgent first.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 enum Urgency {
-    /// The stored data that it shows changed.
+    /// The stored data behind the page has changed.
     Changed,
-    /// It is a top page and is not cached.
+    /// The page is one of those that are always rendered, but it is not cached.
     Missing,
     /// Only its poll interval or staleness notice is outdated.
     ConditionsChanged,
@@ -193,7 +196,7 @@ struct RenderJob {
     urgency: Urgency,
     /// Whether it is one of the most popular pages.
     first: bool,
-    /// Round in which it was last read.
+    /// The publisher round in which a client last requested the page.
     read: u64,
     /// Log index of the cached version.
     index: u64,
@@ -245,9 +248,9 @@ impl Round<'_> {
             if time {
                 self.render(&mut pages, due)?;
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
-                // Record the last view for which the page was valid. If the previous round checked the page, that is
-                // the previous round's view. If the page was rendered on demand after that round, it is the view that
-                // the page was rendered from.
+                // No time is left to render this page, so record the last state view for which it was valid. If the
+                // previous round checked the page, use that round's view. If the page was rendered on demand after that
+                // round, use the view that it was rendered from.
                 let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
                 cached.fall_behind(if checked { current.moment } else { cached.moment });
             }
@@ -261,7 +264,7 @@ impl Round<'_> {
         read + WARM_ROUNDS >= self.number
     }
 
-    /// The top pages that are not cached.
+    /// Render jobs for the top pages (nation and provinces) that are not cached.
     fn missing(&self, current: &Snapshot, demanded: &Pages) -> Vec<RenderJob> {
         let absent = |path: &str| !current.pages.contains_key(path) && !demanded.contains_key(path);
         let missing = self.top.iter().filter(|(path, _)| absent(path));
@@ -283,8 +286,8 @@ impl Round<'_> {
     }
 
     fn changed(&self, cached: &CachedPage) -> Result<bool, ReadError> {
-        // When all pages are marked dirty, names may have changed. A page's version does not change with a name, so
-        // compare log indexes instead.
+        // When all pages are marked dirty, names in the master data may have changed. Renaming does not change a page's
+        // version, so compare log indexes instead.
         if self.marks.all || self.before.all {
             return Ok(cached.moment.index != self.view.index());
         }

@@ -37,11 +37,11 @@ pub(super) struct CachedPage {
     pub(super) source: Source,
     pub(super) subject: Subject,
     pub(super) version: u64,
-    /// The conditions that the page shows.
+    /// The values that the page shows in addition to the results, such as the poll interval.
     pub(super) conditions: Conditions,
-    /// The view it was rendered from.
+    /// The state view that the page was rendered from.
     pub(super) moment: Moment,
-    /// Round in which it was last read.
+    /// The publisher round in which a client last requested the page.
     read: AtomicU64,
     /// The last view for which the page was valid. Set only if the page's data changed and no round has had time to
     /// render the page again.
@@ -72,8 +72,8 @@ impl CachedPage {
         self.read.load(Ordering::Relaxed)
     }
 
-    /// Marks the page as stale. Its last valid view becomes the newer of `snapshot_view` and the view that it was
-    /// rendered from.
+    /// Marks the page as stale and records the last state view for which it was valid. That is `snapshot_view` or the
+    /// view that the page was rendered from, whichever is newer.
     pub(super) fn fall_behind(&self, snapshot_view: Moment) {
         self.behind.get_or_init(|| {
             if snapshot_view.index > self.moment.index { snapshot_view } else { self.moment }
@@ -84,7 +84,7 @@ impl CachedPage {
         self.behind.get().is_some()
     }
 
-    /// The newest view for which the page is valid, given the view of its snapshot.
+    /// The newest state view for which the page is valid. This is `snapshot_view` unless the page is marked stale.
     pub(super) fn valid_at(&self, snapshot_view: Moment) -> Moment {
         self.behind.get().copied().unwrap_or(snapshot_view)
     }
@@ -99,8 +99,8 @@ pub(super) struct Snapshot {
     pub(super) bytes: usize,
     pub(super) round: u64,
     pub(super) node: HeaderValue,
-    /// `moment` identifies the view for which all pages are valid, except those marked stale. `index` is that view's
-    /// log index as a header value.
+    /// `moment` identifies this snapshot's state view. Every page is valid for that view unless it is marked stale.
+    /// `index` is the view's log index as a header value.
     pub(super) moment: Moment,
     pub(super) index: HeaderValue,
 }

@@ -45,8 +45,8 @@ impl Source {
         Some(Self::Json(ContestId::parse(contest)?, RegionCode::parse(region)?))
     }
 
-    /// Whether the query string bypasses the cache. It does if it asks for fresher data, or for a page of a list other
-    /// than the first.
+    /// Whether the query string bypasses the cache. That is the case if it asks for fresher data, or for the second or
+    /// a later page of a list.
     pub(super) fn bypasses_cache(self, query: Option<&str>) -> bool {
         let options: &[&str] = match self {
             Self::Json(..) => &["consistency", "min_index", "max_age_ms"],
@@ -86,8 +86,8 @@ impl Source {
         }
     }
 
-    /// Keeps only the conditions that this page shows, so that a change to another condition does not invalidate the
-    /// page.
+    /// Keeps only the fields of `conditions` that this page shows, so that a change to another field does not
+    /// invalidate the page.
     pub(super) const fn relevant_conditions(self, conditions: Conditions) -> Conditions {
         let quiet = Conditions::quiet(0);
         match self {
@@ -178,7 +178,8 @@ fn json(
     Ok(Some(SourceOutput { subject, version: results.as_of.version, page }))
 }
 
-/// A counter of changes to the stored data of `subject`. If the counter is unchanged, the page is unchanged too.
+/// Counts the changes to the stored data of `subject`. A page is unchanged as long as this counter and the master data
+/// are unchanged.
 pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, ReadError> {
     match subject {
         Subject::Nothing | Subject::MasterData => Ok(0),
@@ -186,7 +187,8 @@ pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, Rea
             Ok(elections::aggregate(view, &contest, region)?.map_or(0, |aggregate| aggregate.version))
         }
         Subject::Form(contest, station) => {
-            // The page also shows the station's other ballots. All counters only grow, so any change alters their sum.
+            // The page also shows the station's other ballots, so add their event counts. Each count only grows, so any
+            // change alters the sum.
             let mut version = view.complaint_counts(&contest, station)?.version();
             for other in view.catalog().contests_in(station.village()) {
                 let events = view.tally(&other.id, station)?.map_or(0, |tally| tally.events);

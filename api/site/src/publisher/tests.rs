@@ -290,7 +290,7 @@ async fn invalidation_is_not_lost_if_the_change_becomes_visible_later() {
     let fixture = rendered();
     let code = station("1101011001002");
     fixture.publisher.round().unwrap();
-    // This round consumes the dirty mark, but cannot see the change yet.
+    // The next round consumes the dirty mark, although the marked change is not visible yet.
     fixture.country.mark_early(code);
     fixture.publisher.round().unwrap();
     fixture.country.report_unmarked(code, form([90, 30, 20]));

@@ -21,7 +21,7 @@ const DATE_MS: u64 = 1_000;
 #[derive(Default)]
 struct Date {
     text: String,
-    /// When `text` was formatted. It stays valid for the duration `lasts` after that.
+    /// When `text` was formatted. `text` expires at `since + lasts`.
     since: Option<Duration>,
     lasts: Duration,
 }

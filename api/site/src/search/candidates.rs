@@ -34,7 +34,8 @@ impl Candidates {
             api_contract::dto::catalog::default_rank(contest.region(), &contest.kind)
         });
         let ballots = contests.into_iter().map(|contest| {
-            // Index a party only under its election, so that a search does not return it once per constituency.
+            // Index a party only under the election as a whole. Otherwise a search would return the party once per
+            // constituency.
             let constituency = catalog.election_of(&contest.id).is_some();
             let mut names = String::new();
             for option in &contest.options {

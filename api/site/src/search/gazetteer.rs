@@ -14,7 +14,7 @@ pub(super) struct IndexedRegion {
     pub(super) parent: Option<u32>,
     /// Length of its name without spaces.
     pub(super) letters: u16,
-    /// Hash of the name, to detect equal names. A collision only affects the order of results.
+    /// Hash of the name, used to detect regions with the same name. A collision only affects the order of results.
     pub(super) name: u32,
 }
 

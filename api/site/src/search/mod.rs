@@ -40,9 +40,9 @@ use tokio::time::Instant;
 const REST_FACTOR: u32 = 10;
 const REST_MIN: Duration = Duration::from_millis(100);
 const REST_MAX: Duration = Duration::from_secs(5);
-/// The pause between attempts while the node withholds its state.
+/// The pause between attempts to build the index while the node refuses to serve its state.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
-/// Maximum villages checked for a station number.
+/// When a query has a station number, search at most this number of villages for that station.
 const VILLAGES_MAX: usize = 200;
 
 /// The number of search terms in a query. For the fuzz targets.

@@ -88,8 +88,8 @@ impl Query {
         Self { words: read, station, code: None, open }
     }
 
-    /// Parses `text` again, taking its final number as part of a name ("Ramunia 2") instead of as a station number.
-    /// `None` if the query has no station number, says "TPS", or has too many words.
+    /// Parses `text` again and treats its final number as part of a name ("Ramunia 2"), not as a station number. `None`
+    /// if the query has no station number, contains "TPS", or has too many words.
     pub(super) fn with_number_in_name(&self, text: &str) -> Option<Self> {
         let words = words(text);
         let bare = self.station.is_some() && !words.iter().any(|word| word.starts_with("tps"));

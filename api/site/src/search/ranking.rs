@@ -23,11 +23,11 @@ const WHOLE: u32 = 100;
 const PART: u32 = 70;
 const PREFIX: u32 = 55;
 const TYPO_PENALTY: u32 = 22;
-/// Score of an unmatched word that names a kind of region, such as "desa".
+/// Score of a query word such as "desa", which denotes a kind of region, when it matches no name.
 const KIND: u32 = 20;
 /// Weight of a match in an ancestor's name, in percent.
 const ANCESTOR_PERCENT: u32 = 80;
-/// Maximum scores recorded per query, which bounds its cost.
+/// Maximum number of scores recorded per query. This bounds the cost of a query.
 const RECORDS_MAX: usize = 60_000;
 /// Maximum query words joined into one name.
 const JOINED_MAX: usize = 4;
@@ -58,8 +58,8 @@ pub(super) fn regions(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec
     turns.into_iter().map(|(.., code)| code).collect()
 }
 
-/// For a query that ends in a number, such as "ramunia 2", returns the regions whose whole name equals the last words
-/// of the query, best first.
+/// Handles a query that ends in a number, such as "ramunia 2". Returns the regions whose full name equals the last
+/// words of the query, best match first.
 pub(super) fn numbered(gazetteer: &Gazetteer, query: &Query, limit: usize) -> Vec<RegionCode> {
     let ends =
         (2..=JOINED_MAX).filter_map(|length| query.words.get(query.words.len().checked_sub(length)?..));

@@ -52,7 +52,8 @@ fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
         election.summary().options.iter().for_each(|party| add(2, &party.id));
     }
     for contest in contests(view) {
-        // Hash the contest's top region too: it decides which series exist, and it can change when a region moves.
+        // Also hash the region that the contest covers. That region decides which series exist, and it can change when
+        // a region is moved.
         add(5, &contest.region().to_string());
         for mark in &contest.status.disqualified {
             add(3, contest.id.as_str());
@@ -66,13 +67,14 @@ fn party_election<'v>(view: &'v dyn StateView, contest: &ContestId) -> Option<&'
     view.catalog().election_of(contest).filter(|election| !election.summary().options.is_empty())
 }
 
-/// Series are kept per subject. If `contest` belongs to an election that sums votes by party, its subject is that
-/// election. Otherwise the subject is `contest` itself.
+/// Returns the contest under which the time series for `contest` are kept (its subject). If `contest` belongs to an
+/// election that sums votes by party, the subject is that election. Otherwise it is `contest` itself.
 pub(crate) fn subject<'v>(view: &'v dyn StateView, contest: &'v Contest) -> &'v Contest {
     party_election(view, &contest.id).map_or(contest, Election::summary)
 }
 
-/// Whether a subject has a series for a region. Series exist from the subject's own region down to regencies.
+/// Whether the contest `subject` has a time series for `region`. Series exist for the contest's whole area and for its
+/// subregions down to regencies.
 pub(crate) fn has_series(subject: &Contest, region: RegionCode) -> bool {
     let whole = subject.region();
     (1..=OPTIONS_MAX).contains(&subject.options.len())
@@ -129,8 +131,8 @@ pub(super) struct History {
 }
 
 impl History {
-    /// Reads one batch of the feed atomically. Reads nothing while the state is still catching up with the saved
-    /// series.
+    /// Reads one batch of the change feed atomically. Reads nothing while the node's state is still catching up with
+    /// the series loaded from disk.
     pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
         let is_ahead = self.is_unconfirmed && self.index > view.index();
         // After a crash, the state may lag behind the saved series. Do not discard the series before a leader has
@@ -184,12 +186,12 @@ impl History {
         }
     }
 
-    /// Whether a retired contest's top region changed after its series were built. For active contests, `basis` detects
-    /// such a change.
+    /// Whether a retired contest covers a different region than it did when its series were built. For active contests,
+    /// the hash from `basis` detects such a change.
     fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut last = None;
-        // Keys are sorted, so a subject's first key holds its top region. Once `SERIES_MAX` is reached, the series for
-        // that region may be missing, so skip the check.
+        // Keys are sorted, so the first key of each contest holds the region that the contest covers. Once `SERIES_MAX`
+        // is reached, that key may be missing, so skip the check.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
                 && view

@@ -28,7 +28,8 @@ pub(crate) use self::history::{has_series, subject};
 pub(crate) use self::series::Point;
 use self::series::Series;
 
-/// How long a request waits for the feed to be read. Reading continues after the timeout.
+/// Maximum time that a request waits for the series to catch up with the change feed. After the timeout, catching up
+/// continues in the background.
 const WAIT: Duration = Duration::from_secs(3);
 /// The pause between background reads of the feed. It is short enough that new events are still in memory.
 const READ_INTERVAL: Duration = Duration::from_secs(4);
@@ -37,7 +38,7 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 /// The file of the saved series, in the data directory.
 const FILE: &str = "trends";
 
-/// The series of one node.
+/// All time series of the vote count that this node keeps.
 pub struct Trends {
     history: Mutex<History>,
     index: watch::Sender<u64>,
@@ -58,7 +59,8 @@ impl Trends {
         queries: Arc<dyn Queries>,
         files: Arc<dyn DerivedFiles>,
     ) -> impl Future<Output = ()> {
-        // Hold the permit while the saved series load. A request would otherwise read the feed from its start.
+        // Hold the `reader` permit until the saved series are loaded. Otherwise a request would read the whole change
+        // feed from the beginning.
         let loading = Arc::clone(&self.reader).try_acquire_owned();
         async move {
             let (trends, disk) = (Arc::clone(&self), Arc::clone(&files));
@@ -79,8 +81,8 @@ impl Trends {
             }
             let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
             let is_due = saved_at.is_none_or(|at| at.elapsed() >= SAVE_INTERVAL);
-            // This task holds the `reader` permit, so no batch read holds the `history` lock and this call does not
-            // block.
+            // `take_unsaved` locks `history`, but does not block here: this task holds the `reader` permit, so no other
+            // task is reading the feed.
             let bytes = (is_read && is_due).then(|| self.take_unsaved()).flatten();
             drop(reading);
             if let Some(bytes) = bytes {
@@ -143,7 +145,8 @@ impl Trends {
         true
     }
 
-    /// Reads one batch. Returns `false` while the state is older than the saved series.
+    /// Reads one batch of the change feed. Returns `false` if the series, as loaded from disk, are ahead of the log
+    /// index of `view`.
     fn advance(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut history = self.history.lock();
         let advanced = history.advance(view);
@@ -169,7 +172,8 @@ impl Trends {
         Ok(Some(Trend { contest: page.contest, region: page.region, as_of: page.as_of, stations, points }))
     }
 
-    /// The points of a region, oldest first. May block while one batch of the feed is read.
+    /// The points of a region's time series, oldest first. May block while another task reads a batch of the change
+    /// feed.
     pub(crate) fn points(&self, subject: ContestId, region: RegionCode) -> Vec<Point> {
         self.history.lock().series.get(&(subject, region)).map(Series::points).unwrap_or_default()
     }

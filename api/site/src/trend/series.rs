@@ -40,8 +40,8 @@ impl Point {
     }
 }
 
-/// A time series with one point per `2^halvings` changes. Points are spaced by changes to forms, not by time, and their
-/// number is bounded however long the count takes.
+/// A time series that adds a point after every `2^halvings` changes to forms, not at fixed times. The number of points
+/// stays bounded, however long the vote count takes.
 #[derive(Debug, Default, Eq, PartialEq)]
 pub(super) struct Series {
     /// The points in encoded form, which takes a third of the memory.

@@ -47,7 +47,8 @@ fn started(country: &Arc<Country>, file: Option<Vec<u8>>) -> (Arc<Trends>, Arc<D
     (trends, disk)
 }
 
-/// The first option's votes in the nation's series; `None` while the node does not serve it.
+/// Returns the first option's votes at each point of the national series. `None` if the series has not caught up with
+/// the change feed.
 async fn line(trends: &Arc<Trends>, country: &Arc<Country>) -> Option<Vec<u64>> {
     let queries: Arc<dyn Queries> = country.clone();
     let is_read = trends.reach(&queries, country.freshness().index).await;
@@ -74,8 +75,8 @@ async fn series_file_is_reused_only_if_consistent_with_stored_totals() {
     damaged[70] ^= 1;
     let from_feed = [100, 210, 330];
     let cases = [
-        // This file has the right sums, but its forms arrived in another order. A first point of 110 proves that the
-        // file was used.
+        // This file has the right sums, but was built from the same forms in a different order. If the series starts at
+        // 110 instead of 100, the file was used.
         (file_of(&country(&[110, 100])), [110, 210, 330]),
         (damaged, from_feed),
         (file_of(&country(&[110, 101])), from_feed),

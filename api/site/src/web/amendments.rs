@@ -1,4 +1,4 @@
-//! Shows amendments to master data on pages: notices at the top, the history below.
+//! Displays amendments to master data: as notices at the top of a page, and as a history list further down.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,8 @@ use tally::station::Station;
 use super::datetime::when;
 use super::number::omitted;
 
-/// Maximum history entries on a page, and values per entry. The JSON has all of them.
+/// A page shows at most this many amendments, and at most this many changed values for each. The JSON API has all of
+/// them.
 const SHOWN_MAX: usize = 10;
 
 const VOID: &str = "Suaranya tidak dihitung untuk persentase, ambang batas, dan kursi.";
@@ -59,8 +60,8 @@ pub(super) fn notices(
     Ok(notices)
 }
 
-/// A notice for each disqualified option, with the reason and the effect on its votes. On the page of a whole election,
-/// disqualified parties get a notice but candidates do not.
+/// Returns a notice for each disqualified option, giving the reason and what happens to the option's votes. The page of
+/// a whole election gets notices only for disqualified parties, not for candidates.
 pub(crate) fn disqualifications(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut texts = Vec::new();
     for (option, reason, to_party) in disqualified_options(contest) {

@@ -1,6 +1,6 @@
-//! The page that lists a region's flagged and held forms.
+//! The page that lists a region's forms that are flagged or held (kept out of the sums).
 //!
-//! It reveals nothing that each form's own page does not.
+//! It shows only information that is also on each form's own page.
 
 use api_contract::dto::anomalies::Anomaly;
 use api_contract::dto::text::grouped;
@@ -28,7 +28,7 @@ pub(super) struct AnomaliesPage {
     results: String,
     flagged: String,
     held: String,
-    /// Whether this is a continuation page.
+    /// Whether this is the second or a later page of the list.
     later: bool,
     first: String,
     lines: Vec<Line>,

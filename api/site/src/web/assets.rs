@@ -75,11 +75,11 @@ pub(super) static DESK_STYLE: LazyLock<Asset> =
 pub(super) static SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/rakit.js", include_bytes!("../../assets/rakit.js")));
 
-/// The style sheet for photos and charts, which the home page does not load.
+/// The style sheet for photos and charts. The home page does not load it.
 pub(super) static DETAIL_STYLE: LazyLock<Asset> =
     LazyLock::new(|| Asset::style("/aset/rinci.css", include_bytes!("../../assets/rinci.css")));
 
-/// The script that checks the sums of a second reading.
+/// The back office's script. It checks the sums when a reviewer enters a second reading of a form.
 pub(super) static DESK_SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/meja.js", include_bytes!("../../assets/meja.js")));
 

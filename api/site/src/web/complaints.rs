@@ -25,7 +25,7 @@ pub(super) struct ComplaintLine {
     pub(super) kind: &'static str,
     pub(super) revision: u32,
     pub(super) time: String,
-    /// The box that the complaint refers to, and the value that the complainant read.
+    /// The box of the form that the complaint refers to, and the value that the complainant says it holds.
     pub(super) place: Option<String>,
     pub(super) text: String,
     pub(super) answer: Option<AnswerLine>,
@@ -51,7 +51,7 @@ pub(super) struct BoxLine {
     pub(super) words: String,
 }
 
-/// The most recent complaints, newest first, and the number omitted.
+/// Returns the most recent complaints, newest first, and how many older ones were left out.
 pub(super) fn lines(
     complaints: &[(u32, Complaint)],
     contest: &Contest,

@@ -1,4 +1,5 @@
-//! The API overview page: one line for each endpoint. On request, its script shows the whole OpenAPI document.
+//! The API overview page: one line for each endpoint. A script shows the whole OpenAPI document when the visitor asks
+//! for it.
 //!
 //! The page is generated from the same table as the OpenAPI document, and loads nothing from other hosts.
 

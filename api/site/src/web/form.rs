@@ -46,7 +46,7 @@ pub(super) struct FormPage {
     state_class: &'static str,
     state_meaning: &'static str,
     partial: bool,
-    /// If the votes were counted irregularly, as in a recount: the label for the last such count.
+    /// The label of the last irregular vote count, such as a recount. `None` if there was none.
     count_kind: Option<&'static str>,
     flags: Vec<FlagLine>,
     form: Option<Paper>,

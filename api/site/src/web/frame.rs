@@ -9,7 +9,8 @@ use super::assets;
 use api_contract::demo;
 use api_reads::ports::Freshness;
 
-/// Whether to show the staleness warning. `-1` means no contact with a leader yet.
+/// Whether to show the staleness warning. A `leader_age_ms` of -1 means that the node has had no contact with a leader
+/// yet.
 const fn stale(leader_age_ms: i64) -> bool {
     leader_age_ms < 0 || leader_age_ms > LEADER_AGE_MS_MAX
 }
@@ -25,12 +26,13 @@ pub struct Conditions {
 }
 
 impl Conditions {
-    /// The conditions of a node at low load whose last leader contact was `leader_age_ms` ago.
+    /// Builds the `Conditions` for a node under low load. `leader_age_ms` is the time since its last contact with the
+    /// leader.
     pub const fn quiet(leader_age_ms: i64) -> Self {
         Self { stale: stale(leader_age_ms), next_poll_ms: NEXT_POLL_MS, demo: false }
     }
 
-    /// The conditions of a node at low load.
+    /// Builds the `Conditions` from a node's `Freshness`, assuming low load.
     pub const fn of(freshness: Freshness) -> Self {
         Self { demo: freshness.demo, ..Self::quiet(freshness.leader_age_ms) }
     }
@@ -40,7 +42,7 @@ impl Conditions {
 #[derive(Clone, Debug)]
 pub(super) struct Preview {
     pub(super) description: String,
-    /// An absolute URL.
+    /// The absolute URL of the preview picture.
     pub(super) picture: Option<String>,
 }
 

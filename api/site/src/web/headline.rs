@@ -24,7 +24,7 @@ pub(super) struct Headline {
 /// The share that a contestant must pass, drawn as a line across the bars.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Goal {
-    /// More than half of the votes for a president.
+    /// A presidential election: more than half of the votes.
     Majority,
     /// The share that a party needs for seats, in hundredths of a percent.
     Threshold(u32),
@@ -88,8 +88,8 @@ pub(super) fn axis(lists: &[List<'_>], page: &ResultsPage, goal: Option<Goal>, f
     Axis { scale, line: line.map(|line| line.on_scale(scale).length()), notes }
 }
 
-/// Notes on the rule for a first-round win (UUD 1945, article 6A(3)), and on whether the leading candidate pair meets
-/// it. If only two pairs run, a majority is enough (Constitutional Court, 50/PUU-XII/2014).
+/// Returns notes that explain the rule for a first-round win (UUD 1945, article 6A(3)) and say whether the leading
+/// candidate pair meets it. If only two pairs run, a majority is enough (Constitutional Court, 50/PUU-XII/2014).
 fn first_round(lists: &[List<'_>], page: &ResultsPage) -> Vec<String> {
     if lists.len() < 3 {
         return vec!["Untuk menang perlu lebih dari 50% suara (garis tegak).".to_owned()];

@@ -2,10 +2,11 @@
 //!
 //! Each dot is given as a radius and an angle, and the SVG does the rotation. So this code needs only integers.
 
-/// The outer radius, and the radial depth of all rows together, in SVG units.
+/// `RADIUS` is the outer radius of the half circle. `DEPTH` is the width of the band that holds the rows of seats. Both
+/// are in SVG units.
 const RADIUS: u64 = 1_000;
 const DEPTH: u64 = 560;
-/// A larger council gets no picture.
+/// Maximum number of seats drawn. A council with more seats gets no picture.
 const SEATS_MAX: u64 = 1_000;
 
 pub(super) struct Hemicycle {

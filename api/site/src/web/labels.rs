@@ -50,7 +50,7 @@ pub(super) const fn state(state: Option<TallyState>) -> &'static str {
     }
 }
 
-/// One sentence on what the state means for the sums.
+/// A sentence that explains a form's state, including whether the form counts in the sums.
 pub(super) const fn state_meaning(state: Option<TallyState>) -> &'static str {
     match state {
         None => "Formulir TPS ini belum diterima.",

@@ -20,7 +20,7 @@ pub struct ComplaintInput {
     pub kind: String,
     /// The form's box that the complaint is about.
     pub field: String,
-    /// The number that the sender reads on the photo.
+    /// The number that the complainant sees in the selected box on the photo of the form.
     pub read: String,
     /// Free text.
     pub text: String,

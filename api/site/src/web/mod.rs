@@ -81,7 +81,7 @@ pub struct DeskAssets {
 }
 
 impl DeskAssets {
-    /// The URLs of this release.
+    /// Returns the asset URLs of the running release.
     pub fn current() -> Self {
         let styles =
             [&assets::STYLE, &assets::DESK_STYLE, &assets::DETAIL_STYLE].map(|asset| asset.address.as_str());
@@ -97,17 +97,17 @@ pub(crate) fn public_file(path: &str) -> Option<&'static PublicFile> {
     assets::PUBLIC_FILES.iter().find(|file| file.path == path)
 }
 
-/// The Indonesian label for a complaint kind's API name.
+/// Translates the API name of a complaint kind into its Indonesian label.
 pub fn complaint_label(name: &str) -> &'static str {
     ComplaintKind::parse(name).map_or("", complaints::kind_words)
 }
 
-/// The Indonesian label for a verdict's API name.
+/// Translates the API name of a complaint verdict into its Indonesian label.
 pub fn verdict_label(name: &str) -> &'static str {
     ComplaintVerdict::parse(name).map_or("", complaints::verdict_label)
 }
 
-/// The Indonesian label for a form state's API name.
+/// Translates the API name of a form's state into its Indonesian label.
 pub fn state_words(name: &str) -> &'static str {
     if name == "withdrawn" {
         return "Ditarik";
@@ -115,12 +115,12 @@ pub fn state_words(name: &str) -> &'static str {
     labels::state(TallyState::ALL.into_iter().find(|state| state.name() == name))
 }
 
-/// The Indonesian label for a level's API name.
+/// Translates the API name of a region level into its Indonesian label.
 pub fn level_words(name: &str) -> &'static str {
     Level::ALL.into_iter().find(|level| level.name() == name).map_or("", labels::level)
 }
 
-/// The Indonesian label for an event's API name.
+/// Translates the API name of an event kind into its Indonesian label.
 pub fn event_words(name: &str) -> &'static str {
     EventKind::ALL.into_iter().find(|kind| kind.name() == name).map_or("", labels::event)
 }

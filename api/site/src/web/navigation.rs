@@ -66,7 +66,8 @@ pub(super) struct Choice {
     pub(super) state: Option<&'static str>,
 }
 
-/// The selector entries for a region's ballots, with URLs from `address`. Empty if there is nothing to choose.
+/// Builds the contest selector, with one entry for each ballot in the region. `address` gives each entry's URL. Empty
+/// if there would be only one entry.
 pub(super) fn choices(
     view: &dyn StateView,
     current: &Contest,

@@ -12,13 +12,14 @@ pub(super) struct Share {
 }
 
 impl Share {
-    /// `part` of `whole`, rounded half up to a hundredth of a percent. `None` if `whole` is zero.
+    /// Computes `part / whole`, rounded half up to a hundredth of a percent. `None` if `whole` is zero.
     pub(super) fn of(part: u64, whole: u64) -> Option<Self> {
         let (part, whole) = (u128::from(part), u128::from(whole));
         Some(Self { basis_points: (2 * part * WHOLE + whole).checked_div(2 * whole)? })
     }
 
-    /// `part` of `whole` as progress: 100 % only when complete, and 0 % only when `part` is zero.
+    /// Computes `part / whole` for showing progress. Rounding never gives 100 % before completion, and never gives 0 %
+    /// unless `part` is zero.
     pub(super) fn of_progress(part: u64, whole: u64) -> Option<Self> {
         let rounded = Self::of(part, whole)?;
         // `part` can exceed `whole`, because a trend may have counted stations that were withdrawn later.
@@ -64,7 +65,7 @@ pub(super) fn points_between(basis_points: i64) -> String {
     format!("{sign}{},{:02}", basis_points.unsigned_abs() / 100, basis_points.unsigned_abs() % 100)
 }
 
-/// A share as text, or a dash where there is none.
+/// Formats `part / whole` as a percentage, or as a dash if `whole` is zero.
 pub(crate) fn percent(part: u64, whole: u64) -> String {
     Share::of(part, whole).map_or_else(|| "\u{2013}".to_owned(), Share::text)
 }

@@ -37,7 +37,7 @@ pub(super) struct CandidateLine {
     pub(super) disqualified: Option<String>,
 }
 
-/// A party with its candidates, or an option that stands alone.
+/// A party with its candidates, or a single option that is not on a party's list.
 pub(super) struct List<'c> {
     pub(super) head: Choice<'c, ContestOption>,
     pub(super) label: OptionLabel,
@@ -65,7 +65,7 @@ pub(super) fn votes_sum(totals: &Totals) -> u64 {
     totals.counted().sum()
 }
 
-/// The `count_max` entries with the most votes, in their given order.
+/// Keeps the `count_max` entries with the most votes, in their original order.
 pub(super) fn most_voted<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T) -> u64) -> Vec<T> {
     let mut ranked: Vec<(usize, T)> = entries.into_iter().enumerate().collect();
     ranked.sort_by_key(|(_, entry)| std::cmp::Reverse(votes(entry)));
@@ -74,7 +74,7 @@ pub(super) fn most_voted<T>(entries: Vec<T>, count_max: usize, votes: impl Fn(&T
     ranked.into_iter().map(|(_, entry)| entry).collect()
 }
 
-/// The lists of a contest, in the order of the ballot.
+/// Groups a contest's options into `List`s, in ballot order. Each is a party with its candidates, or a single option.
 pub(super) fn lists(contest: &Contest) -> Vec<List<'_>> {
     let mut lists: Vec<List<'_>> = Vec::new();
     let labels = labels(&contest.options);

@@ -1,4 +1,4 @@
-//! Routes that render pages directly, for requests that the publisher does not serve.
+//! Routes that render pages directly. They handle the requests that the publisher (the page cache) does not serve.
 //!
 //! Responses have the same bytes and headers as the publisher's, but are rendered per request.
 
@@ -55,7 +55,7 @@ impl Pages {
     }
 }
 
-/// All pages and their assets, GET and HEAD.
+/// GET and HEAD routes for all pages and their assets.
 pub fn public_pages(
     queries: Arc<dyn Queries>,
     status: impl Fn() -> Cluster + Send + Sync + 'static,
@@ -155,8 +155,8 @@ async fn receipt_page(
     receipt(pages, code.map_or_else(|_| "?".to_owned(), |Path(code)| code), request).await
 }
 
-/// Checks a receipt code. A mismatch returns 404, which proxies do not cache. It must not be cached, because the form
-/// may reach this node later.
+/// Checks a receipt code. A mismatch returns 404, a status that proxies do not cache. That matters because the form may
+/// still reach this node, and the code would then match.
 async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     let page = pages.walk(client_address(request.extensions()), move |view, conditions| {
         let page = ReceiptPage::of(view, &text, conditions)?;
@@ -234,7 +234,7 @@ async fn search_page(State(pages): State<Pages>, request: Request) -> Response {
     }
 }
 
-/// Renders the results. The flag is true if the search index is not built yet.
+/// Renders the search results. The returned `bool` is true if the search index is not built yet.
 async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<(Page, bool), Problem> {
     let view = pages.queries.local()?;
     let has_query = !text.trim().is_empty();

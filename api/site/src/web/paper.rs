@@ -11,14 +11,14 @@ pub const PEOPLE: [(&str, &str, &str); 6] = [
     (VOTERS, "/turnout/total", "B.4. Jumlah pengguna hak pilih (B.1 + B.2 + B.3)"),
     (DISABLED, "/disabled", "Pemilih disabilitas yang menggunakan hak pilih"),
 ];
-/// Lines about ballot papers: pointer, label.
+/// The form's lines about ballot papers. Each entry is (JSON pointer, label).
 pub const BALLOTS: [(&str, &str); 4] = [
     ("/ballots/received", "1. Surat suara diterima, termasuk cadangan 2 %"),
     ("/ballots/used", "2. Surat suara digunakan"),
     ("/ballots/returned", "3. Surat suara dikembalikan (rusak atau keliru coblos)"),
     ("/ballots/unused", "4. Surat suara tidak digunakan, termasuk sisa cadangan"),
 ];
-/// Sums: pointer, label.
+/// The form's lines for valid, invalid and total votes. Each entry is (JSON pointer, label).
 pub const SUMS: [(&str, &str); 3] = [
     ("/valid", "A. Jumlah seluruh suara sah"),
     ("/invalid", "B. Jumlah suara tidak sah"),

@@ -9,7 +9,8 @@ use super::options::OptionLine;
 use super::preview::previewed;
 use super::region::RegionPage;
 
-/// Width and height have the 1.91:1 aspect ratio of link previews. Apps show previews small, so few pixels suffice.
+/// The picture has the 1.91:1 aspect ratio of link previews. Apps display previews at a small size, so a low resolution
+/// is enough.
 const WIDTH: u32 = 720;
 const HEIGHT: u32 = 378;
 const MARGIN: u32 = 28;
@@ -23,7 +24,7 @@ const FOOTER_TOP: u32 = HEIGHT - 62;
 const BRAND: Rgb<u8> = Rgb([0x12, 0x46, 0x4f]);
 const NOTICE: Rgb<u8> = Rgb([0xfd, 0xf3, 0xd8]);
 
-/// `whole` is the number of votes that fills a bar.
+/// Draws one option's name, share and bar. `whole` is the number of votes that a full bar stands for.
 fn draw_option(canvas: &mut Canvas, top: u32, option: &OptionLine, whole: u64) {
     let mark = if option.count == 0 && option.disqualified.is_some() { "(dibatalkan) " } else { "" };
     let name = format!("{}. {mark}{}", option.number, option.short_name);
@@ -39,7 +40,7 @@ pub(super) fn png(page: &RegionPage) -> Result<Bytes, ReadError> {
     let mut canvas = Canvas::new(WIDTH, HEIGHT);
     canvas.fill((0, 0), (WIDTH, HEADER_HEIGHT), BRAND);
     let mut right = RIGHT;
-    // Mark a demo in the header too, in case an app crops the footer.
+    // On a demo site, put the "DEMO" label in the header too, in case an app crops the footer.
     if page.frame.demo.is_some() {
         right -= 150;
         canvas.fill((right + 10, 0), (WIDTH, HEADER_HEIGHT), DEMO);

@@ -28,7 +28,7 @@ pub(super) fn of(options: &[OptionLine], progress: &str, picture: &str) -> Previ
         format!(" {}. {name}: {}.", option.number, option.percent)
     });
     let description = format!("{progress} TPS masuk.{}", shares.collect::<String>());
-    // Messaging apps cache pictures by URL, so a disqualification must change the URL too.
+    // Messaging apps cache pictures by URL. A disqualification changes the picture, so it must also change the URL.
     let marked = options.iter().filter(|option| option.disqualified.is_some());
     let marks: Vec<String> = marked.map(|option| format!("-{}-{}", option.number, option.count)).collect();
     Preview { description, picture: Some(format!("{picture}{}", marks.concat())) }

@@ -64,7 +64,7 @@ struct Proof {
     photos_file: Option<String>,
 }
 
-/// The sums from the nation down to the station.
+/// The totals of each region that contains the station, from the nation down, followed by the station's own totals.
 struct TotalsChain {
     time: String,
     steps: Vec<TotalsStep>,
@@ -74,8 +74,8 @@ struct TotalsChain {
 struct TotalsStep {
     level: &'static str,
     name: String,
-    /// The number of reported forms, then valid votes, then each option's votes if there are few options. `periksa.js`
-    /// needs this order.
+    /// Labelled numbers, in the order that `periksa.js` expects: reported forms, valid votes, then each option's votes.
+    /// The votes per option are included only if there are few options.
     numbers: Vec<(String, String)>,
 }
 
@@ -152,7 +152,8 @@ fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>,
     })
 }
 
-/// The signed totals of the regions that contain a station, if those totals already include `entry`.
+/// Returns the signed totals of each region that contains the station. If they do not include `entry`, returns a
+/// message that explains why.
 fn totals(
     view: &dyn StateView,
     contest: &Contest,

@@ -1,4 +1,5 @@
-//! The page `/b/CODE`. It checks whether a station has the form revision given in an SMS receipt.
+//! The page `/b/CODE`. An SMS receipt refers to one revision of a form, and this page checks that the station has that
+//! revision.
 //!
 //! The receipt code does not identify a contest, so it is compared with the station's forms in every contest.
 
@@ -50,10 +51,10 @@ pub(super) struct ReceiptPage {
     frame: Frame,
     /// The user's input, shown again in the input field.
     text: String,
-    /// The station's code, and its name with its regions.
+    /// The station's code, and its name followed by the names of the regions that contain it.
     station: Option<(StationCode, String)>,
     matches: Vec<MatchingRevision>,
-    /// Why nothing matches: a heading and advice.
+    /// If the receipt code matches no revision: a heading that says why, and advice for the user.
     mismatch: Option<(&'static str, &'static str)>,
 }
 
@@ -125,7 +126,7 @@ impl ReceiptPage {
         self.mismatch.is_some()
     }
 
-    /// Fills in the station and the matches. Returns the cause if there is no match.
+    /// Fills in the station and the form revisions that match the receipt code. If none matches, returns the reason.
     fn compare(&mut self, view: &dyn StateView) -> Result<Option<(&'static str, &'static str)>, ReadError> {
         let Some(code) = ReceiptCode::parse(&self.text) else { return Ok(Some(MALFORMED)) };
         let Some(station) = view.station(code.station)? else { return Ok(Some(NO_STATION)) };

@@ -95,7 +95,7 @@ pub(super) struct Progress {
     certified: Option<String>,
 }
 
-/// A total shown with the options.
+/// A line with a total, shown together with the votes per option.
 struct SumLine {
     name: &'static str,
     count: String,
@@ -127,7 +127,8 @@ pub(super) fn render(
     let long_ballot = contest.options.len() > COLUMNS_MAX;
     let axis = headline::axis(&lists, &page, goal(view, contest, code)?, long_ballot);
     let (options, progress) = (options::lines(&lists, &page.totals, axis.scale), progress(&page.progress));
-    // A region may have several constituencies. One constituency's result must not look like the whole region's result.
+    // A region may have several constituencies. A page that shows only one of them must not look like the result of the
+    // whole region.
     let whole = elections::covering(view, contest, code);
     let partial = parts.is_none() && whole.id != contest.id;
     if !partial {

@@ -48,7 +48,8 @@ pub fn render(
             region_page(view, contest, contest.region(), conditions)
         }
         Target::Region(id, region) => match elections::find(view, &id)? {
-            // An election without parties has no sums across constituencies, so show the region's constituency.
+            // An election without parties has no sums across constituencies. Show the result of the constituency that
+            // covers this region instead.
             Some(contest) if contest.options.is_empty() => {
                 region_page(view, elections::narrowed(view, &contest, region), region, conditions)
             }

@@ -1,4 +1,4 @@
-//! The signers and witnesses of a checkpoint, and the origin of its log, for `seal.html`.
+//! Display data for `seal.html`: a transparency log checkpoint, with its signers, its witnesses and the log's origin.
 
 use api_contract::dto::text::grouped;
 use api_reads::ports::{ReadError, StateView};
@@ -23,11 +23,12 @@ pub(super) struct Seal {
     pub(super) signers: usize,
     pub(super) nodes: usize,
     pub(super) quorum: usize,
-    /// Each registered witness, with the time (to the minute) up to which it has cosigned the log.
+    /// Each registered witness, and how far it has cosigned the log. That point is given as a time, to the minute.
     pub(super) witnesses: Vec<(String, Option<String>)>,
     pub(super) agreeing: usize,
     pub(super) agreed_until: Option<String>,
-    /// After a restore or recovery: the old log's origin, and the number of entries kept.
+    /// Set after a restore or recovery: the origin of the previous transparency log, and how many of its entries were
+    /// kept.
     pub(super) previous: Option<(String, String)>,
 }
 

@@ -52,7 +52,7 @@ pub(super) fn page(
             Some(None) => "/".to_owned(),
         };
         let mut names: Vec<String> = result.path.into_iter().skip(1).map(|step| step.name).collect();
-        // Many stations have the same number, so a station's village is shown first.
+        // Many stations have the same number, so put the village's name before the station's name.
         let village = names.pop_if(|_| region.is_none());
         names.reverse();
         Line {

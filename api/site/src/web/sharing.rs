@@ -26,7 +26,7 @@ impl EmbedPage {
     }
 }
 
-/// The result in 16:9, without controls.
+/// The page for television: a region's result in 16:9 format, without controls.
 #[derive(Template)]
 #[template(path = "screen.html")]
 pub(super) struct ScreenPage {

@@ -7,7 +7,7 @@ use tally::region::{RegionCode, StationCode};
 
 use crate::page::Kind;
 
-/// The pagination parameter. Its value is the station to continue after.
+/// The query parameter for pagination. Its value is the last station of the previous page.
 pub(crate) const AFTER: &str = "sesudah";
 
 /// A page rendered from the election state.

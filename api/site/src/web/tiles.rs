@@ -13,11 +13,11 @@ use super::headline::ABROAD;
 use super::number::{Share, percent};
 use super::options::{List, leaders};
 
-/// The side length of a square, and that of its visible part, in SVG units.
+/// `SIDE` is the side length of a tile, and `INNER` is the side length of its visible part. Both are in SVG units.
 const SIDE: u32 = 48;
 const INNER: u64 = 46;
-/// The column range and number of rows of the map's western and eastern halves. On phones the halves are stacked, so
-/// that names stay legible.
+/// The map has a western and an eastern half. Each entry is one half's range of columns and number of rows. On phones
+/// the halves are stacked, so that names stay legible.
 const HALVES: [(Range<u32>, u32); 2] = [(0..7, 7), (7..13, 6)];
 /// Maximum letters per line of a province's name. A longer line is squeezed to fit the square.
 const LETTERS_MAX: usize = 7;
@@ -87,8 +87,8 @@ pub(super) struct Tile {
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,
-    /// The share of stations that reported. `filled` is the height of the tile's filled part, and `progress` is the
-    /// share in whole percent.
+    /// `filled` and `progress` both show the share of stations that reported: `filled` as the height of the tile's
+    /// filled part, `progress` in whole percent.
     pub(super) filled: u64,
     pub(super) progress: u64,
     /// The leading contestant's ballot number, or a word for a tie.
@@ -97,7 +97,7 @@ pub(super) struct Tile {
     pub(super) is_dark: bool,
 }
 
-/// A contestant that leads somewhere.
+/// A legend entry for a contestant that leads in at least one tile.
 pub(super) struct LegendLine {
     pub(super) number: String,
     pub(super) name: String,

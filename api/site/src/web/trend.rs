@@ -1,4 +1,5 @@
-//! The page of the count over time: shares, the lead and the progress as SVG, and the same as a table.
+//! The trend page. It shows how vote shares, the lead and the counting progress changed over time, as SVG charts and as
+//! a table.
 
 use api_contract::dto::text::grouped;
 use api_reads::ports::{ReadError, StateView};
@@ -17,9 +18,9 @@ use crate::trend::{Point, Trends};
 /// Maximum lines in a chart. The contenders with the most votes are drawn.
 const LINES_MAX: usize = 6;
 const TABLE_ROWS_MAX: usize = 12;
-/// The side of the chart's square coordinate space. It equals 100 % in hundredths of a percent.
+/// Side length of the chart's square coordinate space. The value equals 100 %, expressed in hundredths of a percent.
 const WHOLE: i64 = 10_000;
-/// Steps between the grid's lines, in hundredths of a percent.
+/// Possible distances between grid lines, in hundredths of a percent.
 const GRID_STEPS: [i64; 7] = [50, 100, 200, 500, 1_000, 2_500, 5_000];
 const GRID_LINES_MAX: i64 = 6;
 const TICKS_MAX: u64 = 4;
@@ -30,9 +31,9 @@ pub(super) struct TrendPage {
     frame: Frame,
     region: RegionPage,
     address: String,
-    /// In the order of the ballot.
+    /// The parties or candidates in the legend, in ballot order.
     legend: Vec<Contender>,
-    /// The time axis: distance from the left, and label.
+    /// For each tick on the time axis: its distance from the left, and its label.
     ticks: Vec<(String, String)>,
     lead: Option<String>,
     charts: Vec<Chart>,
@@ -43,17 +44,17 @@ pub(super) struct TrendPage {
 
 struct Chart {
     heading: String,
-    /// Distance from the top, and label.
+    /// For each grid line: its distance from the top, and its label.
     grid: Vec<(String, String)>,
     lines: Vec<Line>,
 }
 
 struct Line {
     points: String,
-    /// Distance of the line's end from the top.
+    /// Distance from the top of the chart to the line's last point.
     end: String,
     label: String,
-    /// `None` for the lead and progress lines.
+    /// The contender's colour. `None` for the lines that show the lead or the counting progress.
     color: Option<String>,
 }
 
@@ -158,7 +159,7 @@ fn lead_sentence(one: &Contender, two: &Contender, point: &Point) -> String {
     }
 }
 
-/// Scales `part` of `whole` to chart coordinates. Returns the maximum if `whole` is zero.
+/// Converts the fraction `part / whole` to a chart coordinate. Returns the largest coordinate if `whole` is zero.
 fn scaled(part: i64, whole: i64) -> i64 {
     part.saturating_mul(WHOLE).checked_div(whole).unwrap_or(WHOLE)
 }

@@ -1,4 +1,4 @@
-//! Golden values, and properties of both formats.
+//! Golden values and property tests for both SMS formats: entry app messages and typed messages.
 
 mod app;
 mod typing;

@@ -1,4 +1,4 @@
-//! Typed messages, credentials and answers.
+//! Tests of typed messages, SMS credentials and replies.
 
 use tally::account::{Account, ActivationCode, CodeUse, Role, Scope, SecondFactor};
 use tally::calendar::Day;
@@ -162,8 +162,8 @@ fn every_rejection_text_fits_in_one_sms() {
         Rejection::Rules((7..=14).filter_map(RuleId::new).collect()),
         Rejection::Locked,
     ] {
-        // A reply that is too long for one SMS is replaced by a short fallback. Requiring more than 60 characters
-        // detects that fallback.
+        // A reply that is too long for one SMS is replaced by a short fallback text. The check for more than 60
+        // characters fails if that happened.
         assert!(is_one_message(&rejection.text()) && rejection.text().len() > 60, "{rejection:?}");
     }
     assert!(is_one_message(&parts_missing(&[1, 2, 3], 4)));

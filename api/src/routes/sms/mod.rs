@@ -1,7 +1,7 @@
-//! Form submission by SMS: issues the entry app's secret, and handles the messages that a gateway forwards.
+//! Form submission by SMS. Issues the SMS secret to the entry app, and handles the messages that a gateway forwards.
 //!
-//! Invariant: a gateway's credentials never authenticate a form. Only the officer's MAC or code does, and the form is
-//! stored under that officer's account.
+//! Invariant: a gateway's credentials never authenticate a form. Only the officer's MAC or printed SMS code does, and
+//! the form is stored under that officer's account.
 
 pub(super) mod gateways;
 mod reading;
@@ -36,8 +36,8 @@ pub(super) struct SmsState {
     numbers: Vec<String>,
     /// Counts of authenticated messages and of wrong codes, by account.
     rates: Mutex<Windows>,
-    /// Counts of wrong codes, by account and sender. The table is separate, so that forged senders cannot evict other
-    /// counts.
+    /// Counts of wrong codes, by account and sender. This table is separate from `rates`, so that forged senders cannot
+    /// evict the per-account counts.
     senders: Mutex<Windows>,
     pub(super) reports: gateways::Reports,
 }

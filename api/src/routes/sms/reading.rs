@@ -39,7 +39,8 @@ const WRONG_CODES_MAX: u32 = 1_000;
 /// Limits on authenticated messages per window, for a station's account and for a regional account.
 const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
-/// The `reason` that is stored with every typed form. The form's public history shows it.
+/// The `reason` stored with every form that an officer types by hand into an SMS. The form's public history shows this
+/// text.
 const TYPED_REASON: &str = "Diketik petugas dan dikirim lewat SMS. Formulir lengkap menyusul.";
 
 /// An authenticated write.
@@ -50,8 +51,8 @@ pub(super) struct SmsWrite {
     /// The revision that this write replaces; 0 for a first form.
     pub(super) revision: u32,
     pub(super) submission: Submission,
-    /// The idempotency key and fingerprint. `None` for a typed form: the revision check keeps a duplicate from taking
-    /// effect, and a refusal is not stored.
+    /// The idempotency key and fingerprint. `None` for a hand-typed message. For such a message, the revision check
+    /// stops duplicates, and refusals are not stored.
     pub(super) request: Option<RequestIdentity>,
 }
 
@@ -87,7 +88,8 @@ fn identity(write: &PackedWrite, contest: &Contest) -> Result<RequestIdentity, P
     })
 }
 
-/// The station of a typed message, from the account's scope and the `digits` after `TPS`.
+/// Determines which station a hand-typed message is about. Uses the account's scope and the `digits` that follow the
+/// keyword `TPS`.
 fn typed_station(scope: Scope, digits: Option<&str>) -> Result<StationCode, Rejection> {
     let village = match (scope, digits) {
         (Scope::Station(own), None) => return Ok(own),
@@ -183,7 +185,8 @@ impl Reader<'_> {
         Ok(SmsWrite { account, contest, station, revision, submission, request })
     }
 
-    /// The contest that a typed message refers to. Of two voting rounds, picks the latest whose polling day has come.
+    /// Finds the contest that a hand-typed message refers to. If there are two voting rounds, picks the latest round
+    /// whose polling day is not in the future.
     fn typed_contest(&self, station: StationCode, kind: Option<&str>) -> Result<Arc<Contest>, Rejection> {
         let mut contests = self.view.catalog().contests_in(station.village());
         contests.retain(|contest| ballot_word(&contest.kind).is_some() && !contest.status.retired);
@@ -201,8 +204,8 @@ impl Reader<'_> {
         }
         match contests.as_slice() {
             [contest] => Ok(Arc::clone(contest)),
-            // The station has this kind of ballot, but it does not resolve to exactly one contest. Typing a ballot
-            // keyword cannot help, so suggest none.
+            // The station has this kind of ballot, but the kind does not identify exactly one contest. Typing a ballot
+            // keyword cannot help, so suggest no keywords.
             _ if ballot_word(kind).is_some_and(|word| words.contains(&word)) => {
                 Err(Rejection::Ballot(Vec::new()))
             }

@@ -1,8 +1,7 @@
 //! Stores an officer's write that came by SMS, and builds the reply.
 //!
-//! Invariant: a message replaces only the revision that it specifies. If the revision after that one already holds the
-//! message's form, the message is a duplicate. A duplicate gets the receipt of the matching revision, however late it
-//! arrives.
+//! Invariant: a message replaces only the revision that it specifies, say n. If revision n + 1 already contains the
+//! message's form, the message is a duplicate. A duplicate gets the receipt of revision n + 1, however late it arrives.
 
 use std::sync::Arc;
 

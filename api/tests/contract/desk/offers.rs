@@ -1,5 +1,5 @@
-//! The back office shows queue sizes, finds places by name, offers only steps that would succeed, and paginates the
-//! audit log.
+//! Tests that the back office shows queue sizes, finds places by name, and paginates the audit log. It must also offer
+//! only those actions on a form that would succeed.
 
 use serde_json::json;
 

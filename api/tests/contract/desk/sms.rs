@@ -1,4 +1,5 @@
-//! SMS in the back office: the gateways' reports, officers' codes, partial forms, and the gateway's own account.
+//! Tests the SMS features of the back office: gateway status reports, officers' SMS codes, partly filled forms, and the
+//! pages that a gateway's account can open.
 
 use std::sync::atomic::Ordering;
 

@@ -9,7 +9,7 @@ use super::browser::Browser;
 use super::signed_in;
 use crate::world::{Reply, SECOND, STATION, World, form, tally};
 
-/// The input fields of a form: for each box, its name on the page (a JSON pointer) and its value.
+/// Converts a tally form to HTML input fields, one for each box. A field's name is the JSON pointer of its box.
 fn boxes(form: &Value) -> Vec<(String, String)> {
     fn walk(value: &Value, pointer: &str, found: &mut Vec<(String, String)>) {
         match value {

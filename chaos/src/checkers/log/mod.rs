@@ -48,7 +48,8 @@ impl SignedCheckpoint {
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Source {
     pub node: u64,
-    /// The node's PID. A restarted node may serve an older checkpoint until it has caught up.
+    /// The node's PID. Each process counts as a separate source, because a restarted node may serve an older checkpoint
+    /// until it has caught up.
     pub process: u32,
     pub path: &'static str,
 }
@@ -56,7 +57,7 @@ pub struct Source {
 /// The checkpoints that the nodes have served.
 #[derive(Clone, Debug, Default)]
 pub struct Checkpoints {
-    /// Roots by origin and size.
+    /// The Merkle root hashes seen so far, by log origin and tree size.
     roots: BTreeMap<String, BTreeMap<u64, Hash>>,
     /// The log index and tree size of the last checkpoint served, by source and origin.
     last: BTreeMap<(Source, String), (u64, u64)>,
@@ -81,7 +82,8 @@ impl Checkpoints {
             .then(|| format!("node {node}: {path} went back from index and size {before:?} to {now:?}"))
     }
 
-    /// Checks that each recorded tree of `origin`, up to the size of `entries`, is a prefix of `entries`.
+    /// Checks that `entries` extends the recorded checkpoints of `origin`: each one must match a prefix of `entries`.
+    /// Checkpoints with a larger size are skipped.
     pub fn check_history(&self, origin: &str, entries: &[Entry]) -> Option<Violation> {
         let (roots, mut tree) = (self.roots.get(origin)?, Frontier::default());
         for (size, entry) in (1_u64..).zip(entries) {
@@ -100,9 +102,9 @@ impl Checkpoints {
         self.roots.get(origin).and_then(BTreeMap::last_key_value).map_or(0, |(size, _)| *size)
     }
 
-    /// Checks the first checkpoint after a restore or recovery. Its origin must be new. Its `previous` field must
-    /// contain the recorded origin of the old log, and the tree head of `kept`. `kept` lists the old log's entries that
-    /// survived.
+    /// Checks the first checkpoint after a restore or recovery. `kept` lists the entries of the old log that survived.
+    /// The checkpoint must have a new origin. Its `previous` field must contain the old log's recorded origin and the
+    /// tree head of `kept`.
     pub fn check_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Violation> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {
@@ -117,7 +119,7 @@ impl Checkpoints {
     }
 }
 
-/// The tree of these entries.
+/// The Merkle tree head of these entries.
 pub fn head_of(entries: &[Entry]) -> TreeHead {
     entries.iter().map(|entry| leaf_hash(&entry.encode())).collect::<Frontier>().head()
 }

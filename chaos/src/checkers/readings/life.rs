@@ -1,11 +1,13 @@
 //! A model of a form's life cycle: which role may take which step, and the resulting state.
 //!
-//! Invariant: written from `docs/running/forms.md`, independently of the product's code. One number stands for a form's
-//! whole content, so the model sees no votes, and the caller decides whether a change is large.
+//! Invariant: the model is written from `docs/running/forms.md`, independently of the product's code. It represents a
+//! form's whole content by one number, so it sees no votes. The caller therefore decides whether a correction is a
+//! large change.
 
 /// Identifies an account.
 pub type Person = u64;
-/// Whether replacing the first form by the second is a large change (R27).
+/// Takes the numbers that identify the old and the new form, and returns whether the correction is a large change (rule
+/// R27).
 pub type LargeChangeRule = fn(u64, u64) -> bool;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -56,7 +58,7 @@ pub enum FormAction {
     },
     /// Enters a second reading.
     Read {
-        /// The number that stands for the content that the reviewer entered.
+        /// The content that the reviewer entered, represented by a single number.
         value: u64,
     },
     /// Excludes the form from the totals.
@@ -83,9 +85,9 @@ pub struct FormStepRequest {
 pub enum Refusal {
     /// The role may not take this step.
     Forbidden,
-    /// The step needs a person other than the form's author or second reader.
+    /// This step may not be taken by the form's author or second reader.
     SamePerson,
-    /// The form has another revision.
+    /// The form's current revision is not the one that the requester had seen.
     Stale,
     /// The form's state does not allow the step.
     State,
@@ -151,7 +153,7 @@ impl Form {
             readings,
             certified: None,
             held: before.is_some_and(|before| before.held),
-            // A correction that two readings confirm needs no approval.
+            // A correction needs no approval if it results from two readings that agree.
             pending: readings == Readings::One && before.is_some_and(follows_up),
         }
     }
@@ -283,8 +285,8 @@ mod tests {
         assert_eq!(through(&[report(), reads(2, 1, 11)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 12)]), Ok("disputed"));
         assert_eq!(through(&[report(), reads(2, 1, 11), reads(3, 1, 10)]), Ok("reviewed"));
-        // The third reading matches the second reading. The second reader therefore becomes the form's author, and may
-        // not review it.
+        // The second and third readings agree, so their numbers replace the form. The second reader becomes the author
+        // of this new revision, and may not review it.
         let decided = [report(), reads(2, 1, 11), reads(3, 1, 11)];
         assert_eq!(through(&decided), Ok("reviewed"));
         assert_eq!(through(&[&decided[..], &[reads(2, 2, 11)]].concat()), Err(Refusal::SamePerson));

@@ -1,8 +1,9 @@
-//! Second readings and certification: each acknowledged step is in every node's history, was permitted for its account,
-//! and had the modelled effect. No author reviews their own form. Certification does not change a form's content.
+//! Checks second readings and certification. Each acknowledged step on a form must be in every node's history, must be
+//! permitted for its account, and must have the effect that the model predicts. No author reviews their own form.
+//! Certification does not change a form's content.
 //!
-//! Invariant: an unanswered step may be missing or appear at any position. A refusal must be correct for some state
-//! that the form had between the request and the answer.
+//! Invariant: an unanswered step may be missing from the history, or appear at any position. A refusal must be correct
+//! for some state that the form had between the request and the answer.
 
 pub mod life;
 
@@ -39,9 +40,9 @@ pub struct Entry {
     pub kind: String,
     /// The form's revision after the event.
     pub revision: u32,
-    /// The number that stands for the form's content after the event.
+    /// The form's content after the event, represented by a single number.
     pub value: u64,
-    /// For a review: the number that stands for the content that the reviewer entered.
+    /// For a review: the content that the reviewer entered, represented by a single number.
     pub reading: Option<u64>,
     /// For a certification: its region level.
     pub level: Option<String>,
@@ -73,11 +74,11 @@ pub fn check(steps: &[Step], held: &NodeForm, large: LargeChangeRule) -> Option<
     })
 }
 
-/// A history with each event matched to its step.
+/// A form's history, with each event matched to the request (`Step`) that caused it.
 struct MatchedHistory {
     /// The form before the first event and after each event.
     forms: Vec<Option<Form>>,
-    /// For each event, the position of its step.
+    /// For each event in the history, the index of the `Step` that caused it.
     taken: Vec<usize>,
 }
 
@@ -179,8 +180,8 @@ impl MatchedHistory {
     }
 }
 
-/// Whether `step` was acknowledged with the log index of `entry`, and its action can cause the kind of event in
-/// `entry`.
+/// Whether `step` can have caused `entry`. The step must be acknowledged with the entry's log index, and its action
+/// must fit the entry's kind.
 fn is_acknowledged_as(step: &Step, entry: &Entry) -> bool {
     let kinds: &[&str] = match step.asked.action {
         FormAction::Write { .. } => &["report", "correction"],

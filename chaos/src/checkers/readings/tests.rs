@@ -104,7 +104,7 @@ fn response_contradicting_model_is_detected() {
     steps[1].outcome = done("reported", 1, 6);
     assert!(check(&steps, &shown, never).is_some());
     let (mut steps, shown) = certified();
-    // A disputed form is not certified.
+    // The model does not allow a disputed form to be certified.
     steps[1].asked.action = FormAction::Read { value: 12 };
     steps[1].outcome = done("disputed", 1, 6);
     let mut disputed = shown.clone();
@@ -150,7 +150,7 @@ fn refusal_must_be_justified_by_the_form_state_during_the_request() {
 #[test]
 fn log_order_must_respect_real_time() {
     let (mut steps, shown) = certified();
-    // The reading ends before the form's first report is sent, yet follows that report in the history.
+    // The second reading finishes before the form is even submitted, but the history lists it after the submission.
     steps[1].called_us = 1;
     steps[1].ended_us = 2;
     assert!(check(&steps, &shown, never).unwrap().contains("stands before"));

@@ -48,7 +48,8 @@ pub struct Delivery {
     pub part: Option<(usize, usize)>,
     /// Whether the network changed it.
     pub damaged: bool,
-    /// Whether it is a correction that was sent again, after the gateways had forwarded all first revisions.
+    /// Whether this message belongs to a resent correction. Corrections are resent after the gateways have forwarded
+    /// revision 1 of every form.
     pub resent: bool,
 }
 
@@ -73,7 +74,7 @@ impl SmsAnswer {
 pub struct OnlineWrite {
     /// The position of the form in `SmsHistory::forms`.
     pub form: usize,
-    /// The revision, log index and digest of the receipt, or the refusal.
+    /// The receipt as (revision, log index, digest), or the refusal if the write was refused.
     pub receipt: Result<(u32, u64, String), String>,
 }
 
@@ -137,7 +138,8 @@ impl Findings {
 type Revisions<'h> = BTreeMap<&'h RevisionId, &'h StoredForm>;
 
 impl SmsHistory {
-    /// The pairs (form, gateway) where the gateway received every part. Only deliveries that `chosen` accepts count.
+    /// Returns each (form, gateway) pair where the gateway received every part of the form. Ignores deliveries for
+    /// which `chosen` returns `false`.
     fn complete(&self, chosen: impl Fn(&Delivery, &SentForm) -> bool) -> BTreeSet<(usize, usize)> {
         let mut parts: BTreeMap<(usize, usize), BTreeSet<usize>> = BTreeMap::new();
         for delivery in &self.deliveries {
@@ -151,8 +153,8 @@ impl SmsHistory {
         parts.into_keys().collect()
     }
 
-    /// The pairs (form, gateway) for which the gateway must forward the form and send a receipt. A correction that
-    /// arrives before revision 1 is rightly rejected, so a correction is included only after it was sent again.
+    /// Returns each (form, gateway) pair where the gateway must forward the form and send a receipt. A correction may
+    /// be rejected if it arrives before revision 1, so a correction is included only after it was resent.
     fn due(&self, stored: &Revisions<'_>) -> BTreeSet<(usize, usize)> {
         self.complete(|delivery, form| {
             let before = || RevisionId { revision: form.id.revision - 1, ..form.id.clone() };
@@ -229,7 +231,7 @@ impl SmsHistory {
         }
     }
 
-    /// Compares what each phone sent to each gateway with the answers.
+    /// For each phone and gateway, checks that the gateway's replies fit the messages that the phone sent.
     fn check_answers(&self, findings: &mut Findings) {
         type Exchange<'a> = (Vec<&'a Delivery>, Vec<&'a str>);
         let mut exchanges: BTreeMap<(usize, u64), Exchange<'_>> = BTreeMap::new();

@@ -18,8 +18,8 @@ fn answer(recipient: u64, text: &str) -> SmsAnswer {
     SmsAnswer { gateway: 0, recipient, text: text.to_owned() }
 }
 
-/// A valid history. It has a two-part form, a correction that arrives before the form is complete and is resent, a
-/// forged form, and two texts from a stranger.
+/// A valid history with a two-part form, a correction, a forged form, and two texts from an unknown sender. The
+/// correction arrives before the two-part form is complete, and is resent later.
 fn history() -> SmsHistory {
     let sent = |revision, digest: &str, parts, sender| SentForm {
         id: id(revision),

@@ -29,8 +29,8 @@ pub(in crate::live) async fn inject(
     Ok(survivor)
 }
 
-/// Runs `rakit recover plan` and `apply` on the survivor, and checks that exactly the writes that the plan announced as
-/// lost are gone.
+/// Runs `rakit recover plan` and `apply` on the surviving node. The plan announces which writes will be lost. Checks
+/// that those writes, and no others, are gone.
 pub(super) async fn recover(
     fleet: &mut Fleet,
     survivor: usize,
@@ -49,7 +49,7 @@ pub(super) async fn recover(
     Ok(())
 }
 
-/// Recovers and starts the survivor. Returns the last index that it keeps, and the plan.
+/// Recovers and starts the surviving node. Returns the last log index that the node keeps, and the recovery plan.
 pub(in crate::live) async fn plan_and_apply(
     fleet: &mut Fleet,
     survivor: usize,

@@ -4,12 +4,12 @@ use std::fmt;
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// Writes acknowledged in all.
+    /// Total number of acknowledged writes.
     pub acknowledged: u64,
     pub(super) backup_index: u64,
     /// Number of nodes that still had a state hash for the backup's index. Each hash matched the backup's.
     pub(super) hashes: u32,
-    /// Writes up to the backup's index. The restored cluster has exactly these.
+    /// Number of writes up to the backup's index. The restored cluster has exactly these writes.
     pub(super) restored: u64,
     /// The last index that the recovery plan keeps. `kept` is the number of writes up to this index, and `lost` the
     /// number after it.

@@ -1,8 +1,8 @@
 //! Backs up a running cluster, verifies the backup and restores it as a new cluster.
 //!
-//! Invariant: the backup is checked in three ways. It must pass its own verification. Its state hash must match that of
-//! each node that still has a hash for the backup's index. Its content hash must match that of a backup of the restored
-//! cluster.
+//! Invariant: the backup is checked in three ways. It must pass `rakit backup verify`. Each node that still has a state
+//! hash for the backup's index must report the same hash as the backup. A second backup, taken from the restored
+//! cluster, must have the same content hash.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! A transient disk error: a flush fails, and the node restarts twice, first on the same mount and then after a
+//! Simulates a transient disk error. A flush fails, and the node restarts twice: first on the same mount, then after a
 //! remount.
 //!
 //! Invariant: the failed flush covers several pages, and the leader needs this node for a majority. If the restarted
@@ -29,7 +29,8 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let batch = batches::write_all(officers, record, first_own(0)..first_own(OFFICERS));
     let ((), end) = try_join(batch, restart(fleet, target, *say)).await?;
 
-    // `target` and `absent` restart before the leader, so the batch survives only if it is on the target's disk.
+    // Restart the followers `target` and `absent` before the old leader. The batch then survives only if it reached the
+    // disk of `target`.
     fleet.kill(leader);
     fleet.kill(target);
     fleet.disk(target)?.restore().map_err(harness)?;
@@ -38,7 +39,8 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     require_exit_code(&end).map(|()| target)
 }
 
-/// Waits until every node has moved its log to segments, if the feature level has them.
+/// Waits until every node has moved its Raft log to segment files. Returns at once if the feature level is too low for
+/// segments.
 async fn wait_for_segments(fleet: &Fleet) -> Result<(), RunError> {
     if fleet.operator(0)?.cluster().await.map_err(harness)?.value.level < store::SEGMENTS_LEVEL {
         return Ok(());

@@ -22,25 +22,27 @@ use crate::rng::Rng;
 
 pub use self::report::Report;
 
-/// A round waits for `BEFORE_MIN` acknowledged writes, plus a random number below `BEFORE_MORE`, before its fault.
+/// Before injecting its fault, a round waits for `BEFORE_MIN` acknowledged writes plus a random number below
+/// `BEFORE_MORE`.
 const BEFORE_MIN: u64 = 20;
 const BEFORE_MORE: u64 = 60;
 /// Maximum random delay before a round's fault. It lets the fault hit any phase of a write.
 const JITTER_MS: u64 = 40;
 /// Number of acknowledged writes to wait for while a minority is down, and again once all nodes are up.
 const BETWEEN: u64 = 10;
-/// Maximum number of unanswered reads before the harness stops reading from a resumed node. Each costs a full timeout.
+/// The harness stops reading from a resumed node after more than this many unanswered reads. Each such read costs a
+/// full timeout.
 const UNANSWERED_MAX: u64 = 3;
 
 /// Number of rounds between two snapshots. Each snapshot purges the log, so that faults also hit recycled segments.
 const SNAPSHOT_ROUNDS: u32 = 20;
-/// Log entries that a purge keeps.
+/// Number of Raft log entries that remain after a purge.
 const ENTRIES_KEPT: u64 = 2_000;
 
 /// The arguments of `crash`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Rounds, each with one fault
+    /// Number of rounds; each round injects one fault
     #[arg(long, value_name = "N", default_value_t = 8)]
     pub rounds: u32,
     /// Number of rounds before the feature level is raised and the log moves to segments. Default: half of all rounds
@@ -49,7 +51,7 @@ pub struct Plan {
     /// Random seed
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// Use only this fault; may be repeated. Default: kills and power losses of one node and of all
+    /// Inject only this fault; repeatable. Default: kills and power losses, each hitting either one node or all nodes
     #[arg(long, value_enum)]
     pub fault: Vec<Fault>,
     /// Inject a bug into the nodes: the run must then fail
@@ -69,7 +71,7 @@ impl Plan {
 /// Runs the plan and reports each round to `say`. Stops at the first error.
 ///
 /// # Errors
-/// The first broken promise, or a harness failure.
+/// The first violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let Plan { rounds, seed, bug, .. } = *plan;
     let faults = plan.faults();
@@ -94,7 +96,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut Report) -> Result
         }
         let Some(fault) = deck.pop() else { break };
         if number - 1 == plan.database_rounds.unwrap_or(plan.rounds / 2) {
-            // The program under test may be of an older release.
+            // Ask the node for its newest feature level, because the program under test may be an older release.
             let cluster = stage.fleet.operator(0)?.cluster().await.map_err(super::harness)?.value;
             let known = cluster.own().and_then(|own| own.levels.as_ref()).map(|levels| levels.newest);
             stage.fleet.raise_level(known.unwrap_or(tally::LEVEL_NEWEST)).await?;
@@ -181,8 +183,8 @@ async fn conduct(
     Ok(Round { fault, targets, led, disk_first: choices.disk_first, before, after, ready, takeover })
 }
 
-/// Sends linearizable reads to a former leader that has just resumed. It may refuse them, but must not exit. The
-/// linearizability checker finds stale answers at the end of the run.
+/// Sends linearizable reads to a former leader that has just resumed. The node may refuse the reads, but must not exit.
+/// The linearizability checker detects any stale answers at the end of the run.
 async fn read_after_pause(stage: &mut Stage<'_>, place: usize) -> Result<(), RunError> {
     let mut unanswered = 0_u64;
     for station in officers::first_own(0)..officers::first_own(officers::OFFICERS) {

@@ -17,9 +17,9 @@ pub(super) struct Round {
     pub(super) targets: Vec<usize>,
     /// Whether the leader was a target.
     pub(super) led: bool,
-    /// Whether the disk failed before the process.
+    /// Whether the disk failed before the process was killed.
     pub(super) disk_first: bool,
-    /// Writes acknowledged in this round, before and after the fault began.
+    /// Number of writes acknowledged in this round before the fault began. `after` counts the round's remaining writes.
     pub(super) before: u64,
     pub(super) after: u64,
     /// Time from starting the nodes until all were ready.

@@ -22,7 +22,7 @@ use super::{RunError, harness, on_one_thread, violation};
 /// Runs the drill and reports each runbook to `say`.
 ///
 /// # Errors
-/// A broken promise, or a harness failure.
+/// A violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
     on_one_thread(async {
         let parent = plan.common.parent_dir();

@@ -47,7 +47,7 @@ impl Sheet {
         Ok(Self { username, code, sms_code })
     }
 
-    /// Signs in by code, and fetches the secret for SMS.
+    /// Signs in with the printed code, and fetches the app's secret key for SMS.
     pub(super) async fn sign_in(&self, client: &HttpClient) -> Result<Phone, RunError> {
         let body = json!({"username": self.username, "code": self.code});
         let session = call(client, Method::POST, "/api/v1/session", Some(&body)).await?;

@@ -1,7 +1,7 @@
-//! The commands of the runbooks in `docs/operating`, without ssh and systemd.
+//! Runs the commands of the runbooks in `docs/operating`, without ssh and systemd.
 //!
-//! Invariant: a runbook that loses forms reports the last log index that it keeps. The record then drops exactly the
-//! forms after that index.
+//! Invariant: a runbook that loses forms reports the last log index that it keeps. Exactly the forms after that index
+//! are then dropped from the run's `Record`.
 
 use kit::node::Guest;
 use kit::wait::{PATIENCE, poll};
@@ -125,8 +125,8 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
     begin_epoch(stage, users, kept, &restored).await
 }
 
-/// Checks that the cluster has exactly the writes up to index `kept`, as the runbook reported. Then drops later writes
-/// from the record.
+/// Checks that the cluster has exactly the writes up to `kept`, the log index that the runbook reported. Then drops
+/// later writes from the run's `Record`.
 async fn begin_epoch(
     stage: &mut Stage<'_>,
     users: &mut Users,

@@ -34,20 +34,23 @@ const PROVIDER_TOKEN: &str = "token-of-the-provider";
 pub(super) struct Users {
     sheet: Sheet,
     phone: Phone,
-    /// Sheets of officers who have not signed in yet.
+    /// Printed credentials of officers who have not signed in yet.
     unused: Vec<Sheet>,
     /// Stations that have no form yet. The background load never writes to them.
     stations: Range<u64>,
     /// Stations for which these users submitted a form that was accepted.
     reported: Vec<String>,
-    /// The station and send time of an SMS from the rehearsal. It is delivered after each runbook and must be rejected.
+    /// The station and send time of an SMS from the rehearsal. The drill delivers this SMS after each runbook, and it
+    /// must be rejected.
     practice: (String, u64),
     photos: Vec<String>,
     lost_photos: BTreeSet<String>,
-    /// For a recovery or restore: the number of lost photos that the command announced, if any.
+    /// One entry for each recovery or restore that is not checked yet. It holds the number of lost photos, if the
+    /// command reported one.
     announced: Vec<Option<u64>>,
     edge: Option<usize>,
-    /// The station that had a revote, if any. If set, one option of the contest is disqualified too.
+    /// The station that had a revote, if any. When this is set, the drill has also disqualified one option of the
+    /// contest.
     repeated: Option<String>,
 }
 
@@ -236,7 +239,7 @@ impl Users {
         Ok(())
     }
 
-    /// Readers, the witness and the verifier check the public side. Returns the number of violations.
+    /// Checks the published data as readers, the witness and the verifier. Returns the number of violations.
     pub(super) async fn check_public(&mut self, stage: &mut Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
         let edge = &fleet.spec(self.edge.ok_or_else(|| harness("no edge"))?)?.public;
@@ -301,7 +304,7 @@ async fn audit(fleet: &Fleet, edge: &str, is_new_log: bool) -> Result<(), RunErr
     let (http, keys) = (http(fleet)?, fleet.folder().join("keys"));
     let voter = fleet.spec(fleet.require_leader().await?)?;
     let mut last = Ok(());
-    // Retry, because the key list changes shortly after the voters do.
+    // Retry, because the key list is updated with a short delay after a change of voters.
     let attempt = async || {
         let published =
             http.get(format!("{}/log/keys", voter.public)).send().await.ok()?.text().await.ok()?;

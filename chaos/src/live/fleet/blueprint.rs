@@ -27,7 +27,8 @@ pub(in crate::live) struct Blueprint {
     /// Whether each node runs in its own network namespace.
     pub(in crate::live) hosts: bool,
     pub(in crate::live) stations: u64,
-    /// Number of nodes that join later (guests) and whose addresses the officer clients know from the start.
+    /// Number of future nodes (guests) whose addresses are given to the officer clients at the start, before those
+    /// nodes join.
     pub(in crate::live) guests: usize,
     /// Environment variables that override every node's settings file.
     pub(in crate::live) overrides: Vec<(String, String)>,
@@ -41,7 +42,7 @@ pub(in crate::live) struct Blueprint {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(in crate::live) enum Ports {
     Closed,
-    /// They stay open, as with socket activation. New connections wait.
+    /// The ports stay open, as with socket activation. New connections wait.
     Held,
 }
 

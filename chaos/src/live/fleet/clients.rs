@@ -1,6 +1,6 @@
 //! Creates HTTP clients for the nodes of a fleet.
 //!
-//! Invariant: these clients share only the transport.
+//! Invariant: the HTTP transport is the only state that these clients have in common.
 
 use std::sync::Arc;
 
@@ -94,7 +94,7 @@ impl Fleet {
     fn once(&self, url: &str) -> HttpClient {
         const PATIENCE_MS: u64 = 3_000;
         let settings = settings_of(vec![url.to_owned()], PATIENCE_MS, PATIENCE_MS);
-        // Disable retries with a backoff that outlasts the deadline, even after jitter has halved it.
+        // Prevent retries: choose a backoff that is longer than the deadline, even after jitter has halved the backoff.
         let pause_ms = PATIENCE_MS * 2;
         let settings = ClientSettings { backoff_first_ms: pause_ms, backoff_ms_max: pause_ms, ..settings };
         HttpClient::new(Arc::clone(&self.transport), settings)
@@ -116,7 +116,7 @@ impl Fleet {
         HttpClient::new(Arc::clone(&self.transport), settings)
     }
 
-    /// Each member's ID and public client.
+    /// Each member's ID, with a client for its public API.
     pub(in crate::live) fn numbered(&self) -> Vec<(u64, &HttpClient)> {
         self.nodes.iter().filter(|node| node.member).map(|node| (node.spec.id, &node.public)).collect()
     }

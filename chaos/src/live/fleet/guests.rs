@@ -30,7 +30,7 @@ impl Fleet {
         format!("127.0.0.1:{peer}")
     }
 
-    /// A port above those of all nodes, for the harness.
+    /// Returns a port for the harness's own use. It is higher than every node's ports.
     pub(in crate::live) fn spare_port(&self) -> u16 {
         let places = NODES + super::setup::GUESTS_MAX;
         let [first, ..] = ports::of(self.base_port, places);
@@ -55,8 +55,8 @@ impl Fleet {
         operator::run(self.node(place)?.spec.join(invitation).args(again.then_some("--again"))).await
     }
 
-    /// Invites a node and runs `rakit join` for it, but does not start it. Returns its ID. Set `again` if it was a
-    /// member before.
+    /// Invites a node and runs `rakit join` for it, but does not start it. Returns its ID. Set `again` if the node was
+    /// a member before.
     pub(in crate::live) async fn admit(
         &mut self,
         place: usize,
@@ -82,7 +82,7 @@ impl Fleet {
         Ok((place, id))
     }
 
-    /// Creates the CA and data of another cluster that never runs. Returns its directory.
+    /// Initializes a second cluster with its own CA and data, but never starts it. Returns its directory.
     pub(in crate::live) async fn foreign(&self, name: &str) -> Result<PathBuf, RunError> {
         let folder = self.folder().join(name);
         std::fs::create_dir_all(&folder).map_err(harness)?;

@@ -11,7 +11,7 @@ use crate::live::{RunError, harness};
 const SNAPSHOT_MS: u64 = 600_000;
 
 impl Fleet {
-    /// The file with the certificate of the cluster's authority.
+    /// Path of the cluster's CA certificate.
     pub(in crate::live) fn authority(&self) -> std::path::PathBuf {
         self.folder().join("made/ca/ca.pem")
     }
@@ -46,7 +46,7 @@ impl Fleet {
         }
     }
 
-    /// Separate public clients for polling the members, with a deadline of 300 ms.
+    /// Public API clients that are used only to poll the members. Their deadline is 300 ms.
     pub(in crate::live) fn status_clients(&self) -> Vec<HttpClient> {
         self.nodes.iter().filter(|node| node.member).map(|node| self.client(&node.spec.public, 300)).collect()
     }

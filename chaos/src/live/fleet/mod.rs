@@ -50,8 +50,8 @@ pub(super) struct Fleet {
 }
 
 impl Fleet {
-    /// Creates and starts the cluster. Also returns a signed-in officer client and, if this machine cannot simulate
-    /// power loss, the reason.
+    /// Creates and starts the cluster. Returns the fleet and a signed-in officer client. If this machine cannot
+    /// simulate power loss, the third value says why.
     pub(super) async fn build(blueprint: &Blueprint) -> Result<(Self, HttpClient, Option<String>), RunError> {
         let folder = tempfile::Builder::new().prefix("rakit-chaos-").tempdir_in(&blueprint.parent_dir);
         let folder = folder.map_err(harness)?;
@@ -106,8 +106,8 @@ impl Fleet {
         fleet.start(&every).await?;
         let officers = fleet.officers(blueprint.guests);
         fleet.wait_founded().await?;
-        // Raise the level after the start too: an older release has no `rakit init --level`, and starts at feature
-        // level 1.
+        // Set the feature level on the running cluster too. An older release has no `rakit init --level`, so it starts
+        // at level 1.
         fleet.raise_level(blueprint.level).await?;
         fleet.found(&officers, blueprint.stations).await?;
         Ok((fleet, officers, skipped))
@@ -117,7 +117,8 @@ impl Fleet {
     fn add(&mut self, kind: &str, spec: kit::node::Node) -> &mut Node {
         let place = self.nodes.len();
         let log = self.folder.path().join(format!("node-{place}.log"));
-        // By default a node waits for missing data. Turn that off, because the checkers expect it to exit at once.
+        // By default, a node whose data is missing waits for it to appear. Turn that off: the checkers expect the node
+        // to exit at once.
         let spec = kit::node::Node { log, environment: self.overrides.clone(), ..spec }.without_waiting();
         self.nodes.push_mut(Node::new(format!("{kind}-{place}"), spec, &self.transport))
     }
@@ -217,7 +218,7 @@ impl Fleet {
         None
     }
 
-    /// Like `leader`, for steps that cannot run without one.
+    /// Like `leader`, but returns an error if there is no leader.
     pub(super) async fn require_leader(&self) -> Result<usize, RunError> {
         self.leader().await.ok_or_else(|| harness("there is no leader"))
     }
@@ -247,7 +248,7 @@ impl Fleet {
         process.is_none_or(|process| process.ended().is_some())
     }
 
-    /// How a node's process has ended, if it has.
+    /// The exit status of a node's process, or `None` if it has not exited.
     pub(super) fn how_ended(&mut self, place: usize) -> Option<String> {
         self.nodes.get_mut(place)?.process.as_mut()?.ended().map(|status| status.to_string())
     }
@@ -308,7 +309,7 @@ impl Fleet {
         self.folder.path()
     }
 
-    /// The first port for another cluster on this machine.
+    /// The base port for a second cluster on this machine.
     pub(super) const fn second_cluster_port(&self) -> u16 {
         self.base_port + setup::SECOND_CLUSTER_OFFSET
     }

@@ -19,8 +19,8 @@ use crate::live::{RunError, violation};
 const READY_MAX: Duration = Duration::from_mins(1);
 /// Deadline for one readiness check.
 const POLL_MS: u64 = 300;
-/// Deadline for one read. It stops a read from waiting for a `min_index` that the node will never reach because it lost
-/// writes.
+/// Deadline for one read. A node that lost writes may never reach the requested `min_index`, so the read needs a time
+/// limit.
 const READ_MS: u64 = 10_000;
 
 /// A node, whether running or not.
@@ -29,13 +29,13 @@ pub(super) struct Node {
     /// The node's ID, addresses and launch settings.
     pub(super) spec: kit::node::Node,
     pub(super) process: Option<Process>,
-    /// PID of the current or last process, shared with observers.
+    /// PID of the node's current or most recent process. Clients that monitor the node share this value.
     pub(super) running: Arc<AtomicU32>,
     pub(super) disk: Option<PowerDisk>,
-    /// Whether it is a member. Only members are queried.
+    /// Whether the node is a cluster member. The harness queries only members.
     pub(super) member: bool,
     pub(super) public: HttpClient,
-    /// A second public client, with a short deadline for polling.
+    /// A second client for the public API. It has a short deadline and is used for polling.
     pub(super) status_client: HttpClient,
     pub(super) operator: HttpClient,
     ops: HttpClient,
@@ -80,7 +80,7 @@ impl Node {
         }
     }
 
-    /// Waits until it is ready for officers.
+    /// Waits until the node is ready for officers.
     pub(super) async fn ready(&mut self, began: Instant) -> Result<(), RunError> {
         loop {
             if let Some(status) = self.process.as_mut().and_then(Process::ended) {

@@ -1,4 +1,5 @@
-//! Support for rollouts: changes a node's binary, releases its held ports, and raises the cluster's feature level.
+//! Support for rollouts: changes a node's binary, closes the ports that the harness keeps open for the nodes, and
+//! raises the cluster's feature level.
 //!
 //! Invariant: a change to a node takes effect at the node's next start.
 
@@ -56,12 +57,13 @@ impl Fleet {
         Ok(())
     }
 
-    /// Stops holding the nodes' ports, so that they close during a restart.
+    /// Drops the harness's listening sockets for all nodes, so that a node's ports are closed while it restarts.
     pub(in crate::live) fn release_ports(&mut self) {
         self.nodes.iter_mut().for_each(|node| node.spec.sockets.clear());
     }
 
-    /// Returns and clears the failed requests to public and officer listeners, with their times.
+    /// Removes and returns the recorded failures of requests to the public and officer listeners. Each failure has a
+    /// timestamp.
     pub(in crate::live) fn take_failures(&self) -> Vec<(Instant, RequestFailure)> {
         let places = 0..self.nodes.len();
         let ports = places.flat_map(|place| {

@@ -1,6 +1,6 @@
-//! Prepares a fleet's disks, held sockets and proxy addresses before any node runs.
+//! Prepares a fleet's disks, listening sockets and proxy addresses before any node runs.
 //!
-//! Invariant: all ports lie in one range that was free when probed. The range includes ports for guests.
+//! Invariant: all ports lie in one range that was free when probed. The range includes ports for nodes that join later.
 
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
@@ -18,8 +18,8 @@ pub(super) const GUESTS_MAX: usize = 20;
 /// Number of port blocks in the fleet's port range: one for each of the three initial nodes, one for each guest, and
 /// one for the harness.
 pub(super) const PORT_PLACES: u16 = 24;
-/// Offset from the fleet's first port to a second cluster's first port. That cluster's ports overlap those of the last
-/// guests.
+/// A second cluster's base port is this far above the fleet's base port. Its ports overlap those reserved for the last
+/// nodes to join (guests).
 pub(super) const SECOND_CLUSTER_OFFSET: u16 = 150;
 
 /// Creates the disks. On failure, the error says why this machine cannot create them.
@@ -27,7 +27,8 @@ pub(super) fn disks(folder: &Path, count: usize) -> Result<Vec<PowerDisk>, Strin
     (0..count).map(|number| PowerDisk::new(folder, &format!("disk-{number}"))).collect()
 }
 
-/// Sockets to hold open for a node. The peer socket is left out: it may be behind a proxy, and peers retry anyway.
+/// Binds the listening sockets that the harness keeps open for a node. The peer socket is left out: it may be behind a
+/// proxy, and peers retry anyway.
 pub(super) fn sockets(
     base_port: u16,
     place: usize,
@@ -42,7 +43,8 @@ pub(super) fn sockets(
 
 /// The address on which a node listens for peers when a proxy occupies its advertised address.
 fn behind(base_port: u16, place: usize) -> String {
-    /// Offset from the node's first port. It lies above the ports that `rakit init` gives the node.
+    /// Offset of the peer listener from the node's first port. The resulting port is above those that `rakit init`
+    /// gives the node.
     const BEHIND: u16 = 5;
     let [public, ..] = ports::of(base_port, place);
     format!("127.0.0.1:{}", public + BEHIND)

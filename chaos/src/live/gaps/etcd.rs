@@ -1,5 +1,5 @@
-//! Measures the write gaps of etcd for comparison. The kills, the client and the number of writers are the same as for
-//! Rakit.
+//! Measures how long writes to etcd stall after its leader is killed, for comparison. Uses the same kills, client and
+//! number of writers as for Rakit.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -22,10 +22,10 @@ use crate::live::{RunError, harness};
 /// Timeout of one attempt. It is short, because an etcd member that forwards a put to a dead leader blocks for 5 s plus
 /// two election timeouts.
 const ATTEMPT_MS: u64 = 1_000;
-/// Length of an encoded value, matching the size of a form.
+/// Length of each encoded value written to etcd. It is chosen to match the size of a form.
 const VALUE_LETTERS: usize = 900;
 
-/// Kills the leader repeatedly under load. Returns the longest gap for each kill.
+/// Kills the leader repeatedly under load. For each kill, returns the longest gap between acknowledged writes.
 pub(super) async fn kills(
     count: u32,
     timers: Timers,

@@ -17,9 +17,9 @@ use super::runner::{self, Load, Stage};
 use super::window::{Window, percentile, progress};
 use super::{CommonArguments, RunError, on_one_thread, violation};
 
-/// Limit for the gap of a leadership transfer.
+/// Longest time that writes may stall during a leadership transfer.
 const HANDOVER_MUST: Duration = Duration::from_millis(250);
-/// Limits for the median and the 99th percentile of the gaps after a leader kill, with profile `lan`.
+/// Limits on how long writes stall after the leader is killed: median and 99th percentile. They apply to profile `lan`.
 const KILL_MEDIAN_MUST: Duration = Duration::from_millis(800);
 const KILL_SLOWEST_MUST: Duration = Duration::from_millis(1_500);
 
@@ -47,7 +47,8 @@ pub struct Plan {
 pub struct Gaps {
     pub handovers: Vec<Duration>,
     pub kills: Vec<Duration>,
-    /// The gaps after etcd's leader was killed, grouped by (heartbeat interval, election timeout) in milliseconds.
+    /// The write gaps after etcd's leader was killed, for each etcd configuration. A configuration is (heartbeat
+    /// interval, election timeout) in milliseconds.
     pub etcd: Vec<((u32, u32), Vec<Duration>)>,
     /// Why etcd was skipped.
     pub skipped: Option<String>,
@@ -56,7 +57,7 @@ pub struct Gaps {
 /// Runs the plan and reports each event to `say`.
 ///
 /// # Errors
-/// The first broken promise, or a harness failure.
+/// The first violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Gaps, Result<(), RunError>) {
     let mut gaps = Gaps::default();
     let result = on_one_thread(play(plan, &Blueprint::new(rakit, &plan.common), &mut gaps, say));
@@ -78,7 +79,7 @@ async fn play(
     if plan.compare_etcd { compare_with_etcd(plan, gaps, say).await } else { Ok(()) }
 }
 
-/// Runs the same kills on etcd, after Rakit's run so that the two do not interfere.
+/// Repeats the leader kills on etcd. Runs after Rakit's measurement, so that the two clusters do not interfere.
 async fn compare_with_etcd(plan: &Plan, gaps: &mut Gaps, say: &mut dyn FnMut(&str)) -> Result<(), RunError> {
     if kit::etcd::version().await.is_none() {
         gaps.skipped = Some("etcd is not installed (make setup)".to_owned());

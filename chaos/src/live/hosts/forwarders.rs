@@ -35,7 +35,8 @@ impl PortForwarders {
                 tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(describe)?;
             let stopped = stopped.clone();
             let serve = move || {
-                // If this fails, the port refuses connections, which the caller notices at once.
+                // If the thread cannot enter the namespace, the port refuses connections. The caller notices that at
+                // once.
                 if enter(&space).is_ok() {
                     runtime.block_on(serve(listener, port, stopped));
                 }
@@ -62,7 +63,7 @@ async fn serve(listener: std::net::TcpListener, port: u16, mut stopped: watch::R
     loop {
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
-            // The owner was dropped.
+            // `PortForwarders` was dropped.
             _ = stopped.changed() => return,
         };
         match accepted {

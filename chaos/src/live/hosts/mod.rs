@@ -15,7 +15,7 @@ use self::forwarders::{PortForwarders, enter};
 use super::links::Pair;
 use crate::doctor::run;
 
-/// Address prefix of the hosts. The hub has the last address.
+/// IP address prefix of the simulated hosts. The clients' namespace (the hub) has the last address in this network.
 const NETWORK: &str = "10.213.78";
 const HUB: usize = 254;
 /// The nftables rules of a host: drop all packets from peers in the set `cut`, and 20 % of packets from peers in
@@ -80,7 +80,8 @@ impl Hosts {
         run("ip", &["netns", "exec", &self.space(place), "nft", rule]).map(drop)
     }
 
-    /// Takes one port per host, and forwards that port from the hub to the host's loopback address.
+    /// Takes one port per host. Forwards that port from the clients' namespace (the hub) to the host's loopback
+    /// address.
     pub(super) fn forward_ports(&mut self, ports: impl IntoIterator<Item = u16>) -> Result<(), String> {
         let spaces = (0..self.count).map(|place| self.space(place));
         self.forwarders = Some(PortForwarders::open(spaces.zip(ports).collect())?);
@@ -95,7 +96,7 @@ impl Hosts {
         address(place + 1)
     }
 
-    /// Drops all packets, or one in five, for each (sender, receiver) in `pairs`.
+    /// Drops packets from sender to receiver for each pair in `pairs`. `set` selects all packets or one in five.
     pub(super) fn set(&self, pairs: &[Pair], set: Drops) -> Result<(), String> {
         for place in 0..self.count {
             let from: Vec<String> =
@@ -122,15 +123,15 @@ impl Hosts {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Drops {
     All,
-    /// One packet of five.
+    /// One packet in five is dropped.
     Some,
 }
 
 impl Drop for Hosts {
     fn drop(&mut self) {
         self.forwarders = None;
-        // A failure is harmless: the thread then stays in the hub's namespace, even after the namespace's name is
-        // deleted.
+        // Failing to return to the original namespace is harmless. The thread then stays in the hub's namespace, even
+        // after that namespace's name is deleted.
         move_into_link_name_space(self.home.as_fd(), Some(LinkNameSpaceType::Network)).ok();
         // Deleting a namespace also deletes its interfaces. The deletion fails only if the namespace was never created.
         for space in (0..self.count).map(|place| self.space(place)).chain([self.hub()]) {

@@ -1,4 +1,4 @@
-//! The condition of each link, which the proxies watch.
+//! The simulated state of each network link: cut, delayed or throttled. The proxies watch it for changes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-/// The condition of one direction of a link.
+/// The simulated faults on one direction of a network link.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(in crate::live) struct LinkCondition {
     /// Nothing passes.
@@ -17,10 +17,10 @@ pub(in crate::live) struct LinkCondition {
     pub(in crate::live) bytes_per_second: Option<u32>,
 }
 
-/// Positions of sender and receiver.
+/// One direction of a link: the positions of the sending and the receiving node in the fleet.
 pub(in crate::live) type Pair = (usize, usize);
 
-/// The condition of all links.
+/// The simulated faults on all network links.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LinkControls {
     pub(super) ways: BTreeMap<Pair, LinkCondition>,

@@ -34,7 +34,7 @@ pub(super) struct Links {
 pub(super) struct LinkProxy {
     /// Position of the node behind this proxy.
     pub(super) node: usize,
-    /// Port on loopback.
+    /// The loopback port on which the proxy listens.
     pub(super) port: u16,
     /// Where the node listens.
     pub(super) target: String,
@@ -63,7 +63,7 @@ impl Links {
         self.processes.lock().insert(node, process);
     }
 
-    /// Sets the condition of these directions.
+    /// Applies the `LinkCondition` to each (sender, receiver) direction in `pairs`.
     pub(super) fn set(&self, pairs: impl IntoIterator<Item = Pair>, way: LinkCondition) {
         self.order(|orders| orders.ways.extend(pairs.into_iter().map(|pair| (pair, way))));
     }
@@ -105,7 +105,7 @@ async fn serve(
         let Ok(listener) = TcpListener::from_std(listener) else { continue };
         proxies.spawn(attend(proxy, listener, Arc::clone(&processes), controls.clone()));
     }
-    // Run until the sender is dropped.
+    // Run until `Links` drops the `watch` sender.
     while controls.changed().await.is_ok() {}
 }
 

@@ -1,6 +1,6 @@
-//! The injected bugs that change the cluster: a replaced key, a restore, and a day without a witness.
+//! Injected bugs that affect the cluster itself: a replaced key, a restore, and a witness that is offline for a day.
 //!
-//! Invariant: after each of them a witness accepts the honest log again.
+//! Invariant: after each of these bugs, a witness accepts the honest log again.
 
 use api_contract::client::Call;
 use http::Method;
@@ -27,7 +27,8 @@ async fn eventually<T>(ask: impl AsyncFnMut() -> Option<T>, detail: &str) -> Res
 
 pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts {
     let (fleet, origin) = (&stage.fleet, &history.late.statement.origin);
-    // The thief has node 0's key. That key is valid until it is replaced, but one key of three is not a majority.
+    // Simulate the theft of node 0's key. It stays valid until it is replaced, but one key out of three is not a
+    // majority.
     let keys = [key_of(fleet, 0, origin)?, key_of(fleet, 1, origin)?];
     let [stolen, _] = &keys;
     let alone = history.late.forked().signed(std::slice::from_ref(stolen))?;
@@ -73,7 +74,7 @@ pub(super) async fn restored_backup(stage: &Stage<'_>, history: &History) -> Ver
     Ok(vec![refused, "page: names the old log".to_owned()])
 }
 
-/// The log time of the checkpoint that a witness cosigned last, according to the first node.
+/// Asks the first node for the last checkpoint that witness `name` cosigned. Returns that checkpoint's log time.
 async fn cosigned_ms(fleet: &Fleet, name: &str) -> Option<u64> {
     let list: Value =
         serde_json::from_slice(&file(&first(fleet).ok()?, "/log/witnesses").await.ok()?).ok()?;
@@ -88,12 +89,14 @@ async fn page(fleet: &Fleet) -> Option<String> {
     String::from_utf8(file(&first(fleet).ok()?, "/periksa").await.ok()?.into()).ok()
 }
 
-/// The time, to the minute, up to which a witness has cosigned, according to the public page.
+/// Reads the public page and returns the time up to which witness `name` has cosigned the log. The precision is one
+/// minute.
 async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
     Some(page(fleet).await?.split_once(&format!("{name}: sampai "))?.1.split_once('<')?.0.to_owned())
 }
 
-/// Sets all clocks ahead, and waits for log time to catch up. Each Raft entry advances log time by a limited step.
+/// Sets all clocks ahead, and waits for log time to catch up. Log time can advance only by a limited amount per Raft
+/// entry.
 async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), RunError> {
     let node = fleet.public(0)?;
     let before = node.status().await.map_err(violation)?.value.index;

@@ -1,4 +1,4 @@
-//! Builds the honest log that the injected bugs start from.
+//! Builds a correct transparency log. The injected bugs use it as their starting point.
 
 use super::forgery::LogCopy;
 use super::outsiders::Witness;
@@ -10,7 +10,7 @@ use crate::live::visitor::Visitor;
 use crate::live::window::progress;
 use crate::live::{RunError, harness, violation};
 
-/// Writes between two cosignatures.
+/// Number of writes between two cosignatures.
 pub(super) const WRITES_LATER: u64 = 20;
 
 /// Two copies of the same log, an earlier and a later one, each cosigned by a different witness.
@@ -21,11 +21,11 @@ pub(super) struct History {
     pub(super) behind: Witness,
     /// A witness that has cosigned `late`.
     pub(super) current: Witness,
-    /// A backup that holds the entries of `early`, and the backup's log index.
+    /// A backup taken when the transparency log was at `early`, and the backup's Raft log index.
     pub(super) backup: (String, u64),
 }
 
-/// Lets the officers write, and copies the log once its totals are signed.
+/// Waits for `writes` more writes by the officers. Then copies the transparency log as soon as its totals are signed.
 pub(super) async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, RunError> {
     stage.under_load(Load::Steady, writes, async |stage| progress(stage.record, writes).await).await?;
     copy(&stage.fleet, stage.record).await

@@ -27,7 +27,8 @@ pub(super) fn majority(fleet: &Fleet, log: &LogCopy) -> Result<[SigningKey; 2], 
     Ok([key_of(fleet, 0, &log.statement.origin)?, key_of(fleet, 1, &log.statement.origin)?])
 }
 
-/// Serves an empty list of witnesses, because their true checkpoints would expose a forged checkpoint.
+/// Adds an empty witness list to `files`. The real list holds the witnesses' checkpoints, which would expose a forged
+/// checkpoint.
 fn without_witnesses(mut files: Files) -> Files {
     files.insert("/log/witnesses".to_owned(), br#"{"witnesses":[]}"#.into());
     files
@@ -78,7 +79,8 @@ pub(super) async fn old_checkpoint(fleet: &Fleet, history: &History) -> Verdicts
 pub(super) async fn split_view(fleet: &Fleet, history: &History) -> Verdicts {
     let files = history.late.forked().signed(&majority(fleet, &history.late)?)?;
     let mirror = serve(fleet, files.clone()).await?;
-    // The fork extends everything that `behind` has verified. Only a comparison with other witnesses exposes the fork.
+    // The fork is consistent with everything that the witness `behind` has verified. Only a comparison with other
+    // witnesses exposes the fork.
     let compared = history.behind.refuses(fleet, &mirror.url, "split-view").await?;
     let mirror = serve(fleet, without_witnesses(files)).await?;
     let alone = history.behind.refuses(fleet, &mirror.url, "split-view").await?;

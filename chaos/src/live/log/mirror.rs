@@ -18,7 +18,7 @@ use crate::live::{RunError, harness};
 /// Maximum size of a request line with its headers.
 const HEAD_BYTES_MAX: u64 = 16 * 1024;
 
-/// Bodies by path.
+/// HTTP response bodies, by request path.
 pub(super) type Files = BTreeMap<String, Vec<u8>>;
 
 pub(super) struct Mirror {

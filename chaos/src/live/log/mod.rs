@@ -24,7 +24,7 @@ use super::{CommonArguments, RunError, operator};
 /// A bug to inject. A run injects the bugs in the order listed here.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum LogBug {
-    /// A node serves the tiles of another tree under the true checkpoint.
+    /// A node serves the correct checkpoint, but the tiles of a different Merkle tree.
     OtherTree,
     /// One figure in a logged form is changed in place.
     ReplacedForm,
@@ -32,11 +32,11 @@ pub enum LogBug {
     WrongTotal,
     /// A site serves an older checkpoint than before.
     OldCheckpoint,
-    /// A majority signs a second tree and shows it to one witness.
+    /// A majority of the nodes signs a forked log and shows it to one witness.
     SplitView,
-    /// A node's key signs a second tree, before and after the key is replaced.
+    /// A stolen node key signs a forked log, both before and after that key is replaced.
     StolenKey,
-    /// A backup is restored and loses entries that a witness has cosigned.
+    /// The cluster is restored from a backup, and so loses log entries that a witness has cosigned.
     RestoredBackup,
     /// A witness is offline for a day.
     OfflineWitness,
@@ -48,20 +48,20 @@ pub struct Plan {
     /// Inject only this bug; repeatable. Default: all
     #[arg(long = "inject", alias = "plant", value_name = "BUG", value_enum)]
     pub bugs: Vec<LogBug>,
-    /// How long the offline witness stays away, on the nodes' clocks
+    /// Hours that the witness stays offline, as measured by the nodes' clocks
     #[arg(long, value_name = "N", default_value_t = 24, value_parser = clap::value_parser!(u8).range(1..))]
     pub hours_offline: u8,
     #[command(flatten)]
     pub common: CommonArguments,
 }
 
-/// Number of writes before the first cosignature. They fill more than one tile.
+/// Number of writes before the first cosignature. It is enough to fill more than one tile of the log.
 const WRITES_EARLY: u64 = 260;
 
 /// Runs the plan. Reports each step to `say`, and returns one line for each verdict of a witness or the verifier.
 ///
 /// # Errors
-/// An injected bug that was not detected, another broken promise, or a harness failure.
+/// An injected bug that was not detected, any other violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
     let blueprint = Blueprint { bug: Some(InjectedBug::Machine), ..Blueprint::new(rakit, &plan.common) };
     runner::run_with_report(&blueprint, say, async |stage, report| Box::pin(play(stage, plan, report)).await)

@@ -10,10 +10,10 @@ use tokio::process::Command;
 use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness, operator, violation};
 
-/// The exit code of both programs after a failed check.
+/// The exit code of `rakit witness` and `rakit verify` after a failed check.
 const FAULT: i32 = 3;
 
-/// A witness that runs one round at a time.
+/// A witness that is started separately for each round of checks.
 pub(super) struct Witness {
     pub(super) name: &'static str,
     state: PathBuf,
@@ -21,7 +21,7 @@ pub(super) struct Witness {
     pub(super) environment: Vec<(String, String)>,
 }
 
-/// The `kind` of each item in the report's array `list`.
+/// Returns the `kind` field of each item in the JSON array `report[list]`.
 pub(super) fn kinds<'r>(report: &'r Value, list: &str) -> Vec<&'r str> {
     let items = report.get(list).and_then(Value::as_array).into_iter().flatten();
     items.filter_map(|item| item.get("kind")?.as_str()).collect()
@@ -66,7 +66,8 @@ impl Witness {
         Ok(witness)
     }
 
-    /// The same witness with a copy of its state file, so that one detected fault does not affect later checks.
+    /// Clones the witness and its state file. A fault that the clone detects then does not affect later checks by the
+    /// original.
     pub(super) fn copy(&self, folder: &Path) -> Result<Self, RunError> {
         let folder = tempfile::tempdir_in(folder).map_err(harness)?.keep();
         let state = folder.join("witness.json");
@@ -80,21 +81,21 @@ impl Witness {
         command
     }
 
-    /// The command for one round that checks `url` and submits no cosignature.
+    /// Builds a witness command that checks `url` once and submits no cosignature.
     pub(super) fn check(&self, fleet: &Fleet, url: &str) -> Command {
         let mut command = self.command(fleet);
         command.args(["--json", "--once", "--patience", "3", "--url", url]);
         command
     }
 
-    /// The command for one round that checks `url` and submits its cosignature to the fleet's first node.
+    /// Builds a witness command that checks `url` once and submits its cosignature to the fleet's first node.
     pub(super) fn round(&self, fleet: &Fleet, url: &str) -> Result<Command, RunError> {
         let mut command = self.check(fleet, url);
         command.args(["--officer", &fleet.spec(0)?.officer, "--ca"]).arg(fleet.authority());
         Ok(command)
     }
 
-    /// Runs a round that must cosign the log of the fleet's first node. Returns the witness's report.
+    /// Runs the witness once. It must cosign the log of the fleet's first node. Returns the witness's report.
     pub(super) async fn cosigns(&self, fleet: &Fleet) -> Result<Value, RunError> {
         operator::json(&mut self.round(fleet, &fleet.spec(0)?.public)?, "a witness of an honest log").await
     }

@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep};
 use super::run::{MembersRun, Plan, remove, voter};
 use crate::live::{RunError, violation};
 
-/// Delays before the leader is killed, as percentages of a command's duration. Most of that duration is the command's
-/// start-up.
+/// Delays before the leader is killed. Each is a percentage of the time that a membership command takes. Most of that
+/// time is process start-up.
 const SHARES: [u32; 8] = [85, 60, 95, 70, 75, 90, 50, 80];
 
 /// Duration of a command on an idle machine.
@@ -49,12 +49,12 @@ pub(super) async fn two_at_once(stage: &mut MembersRun<'_>) -> Result<(), RunErr
     Ok(())
 }
 
-/// Kills the leader during membership changes. The first round has no kill and measures how long a change takes. A
-/// short run skips that round and assumes `USUAL`.
+/// Kills the leader during membership changes. The first round has no kill and measures how long a change takes. With
+/// `plan.short`, that round is skipped and the duration `USUAL` is assumed.
 pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), RunError> {
     let mut took = [USUAL; 2];
     for number in u32::from(plan.short)..=plan.interruptions {
-        // Each round adds and removes a guest, building on the previous round.
+        // Each round adds a new node and removes it again. All rounds run on the same cluster, one after another.
         let comes = async |stage: &mut MembersRun<'_>| stage.fleet.join_and_start(&Guest::default()).await;
         let (place, id) = stage.measured("a node comes, to be interrupted", comes).await?;
         for (verb, took) in ["promote", "remove"].into_iter().zip(&mut took) {

@@ -20,13 +20,14 @@ use super::fleet::Blueprint;
 use super::runner::{self, Load, Stage};
 pub use report::Report;
 
-/// Number of nodes that join later (guests) and whose addresses the officers know from the start.
+/// Number of future nodes (guests) whose addresses are given to the officer clients at the start, before those nodes
+/// join.
 const GUESTS: usize = 8;
 
 /// Runs the plan and reports each step to `say`.
 ///
 /// # Errors
-/// The first broken promise, or a harness failure.
+/// The first violation of a guarantee, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let blueprint = Blueprint { guests: GUESTS, ..Blueprint::new(rakit, &plan.common) };
     runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)

@@ -10,11 +10,11 @@ use crate::live::window::WriteFigures;
 pub struct Report {
     /// One line for each step.
     steps: Vec<String>,
-    /// Invalid commands that were refused.
+    /// Number of invalid commands that were refused.
     pub refused: u32,
-    /// Changes during which the leader was killed.
+    /// Number of membership changes during which the leader was killed.
     pub interrupted: u32,
-    /// Interrupted changes that had to be repeated.
+    /// Number of interrupted membership changes that had to be repeated.
     pub repeated: u32,
     /// Total number of acknowledged writes. Each was found on every member.
     pub acknowledged: u64,

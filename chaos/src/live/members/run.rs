@@ -19,7 +19,7 @@ const AROUND: u64 = 20;
 /// The arguments of `members`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Rounds that kill the leader during a change; each has a promotion and a removal
+    /// Number of rounds that kill the leader during a membership change; each round has a promotion and a removal
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u32).range(..=11))]
     pub interruptions: u32,
     /// Skip the slow cases: commands that are refused only after a deadline, restarting a removed node, and concurrent
@@ -64,7 +64,7 @@ impl MembersRun<'_> {
         (cluster.leader == Some(self.fleet.id(leader))).then_some(cluster)
     }
 
-    /// Like `cluster`, waiting for a leader.
+    /// Like `cluster`, but waits until a leader answers.
     pub(super) async fn led_cluster(&self) -> Result<Cluster, RunError> {
         poll(PATIENCE, async || self.cluster().await).await.ok_or_else(|| violation("there is no leader"))
     }

@@ -42,7 +42,8 @@ async fn grow(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     Ok(())
 }
 
-/// Shrinks from five nodes to three, leader first. Both removed nodes are restarted and must not disturb the cluster.
+/// Shrinks the cluster from five nodes to three, removing the leader first. Both removed nodes are restarted and must
+/// not disturb the cluster.
 async fn shrink(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     for (what, leads) in [("five to four, the leader goes", true), ("four to three", false)] {
         let removed = stage.measured(what, async |stage| {
@@ -87,7 +88,8 @@ async fn replace_dead(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
         .await
 }
 
-/// Gives an edge node a voter's certificate, promotes it, and lets it replace a running node.
+/// Gives an edge node a voter's certificate and promotes it. Then removes a running voter, so that the former edge
+/// takes its place.
 async fn promote_edge(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let step = stage.measured("an edge comes to vote in a living one's place", async |stage| {
         let (place, id) = stage.fleet.join_and_start(&Guest { edge: true, ..Guest::default() }).await?;

@@ -1,6 +1,7 @@
-//! Nodes that must be rejected: removed ones, and those with lost data, foreign data or an invalid invitation.
+//! Tests nodes that the cluster must reject: removed nodes, and nodes with lost data, another cluster's data or an
+//! invalid invitation.
 //!
-//! Invariant: none of them becomes a member or disturbs the members.
+//! Invariant: none of these nodes becomes a member or disturbs the members.
 
 use std::fs;
 use std::time::Duration;
@@ -52,7 +53,8 @@ async fn ends(stage: &mut MembersRun<'_>, place: usize, what: &str) -> Result<()
     Ok(())
 }
 
-/// Tries reused, forged and foreign invitations, and the data of another cluster.
+/// Tries to join with a reused invitation, a forged invitation, another cluster's invitation and another cluster's
+/// data.
 pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -> Result<(), RunError> {
     let place = stage.fleet.add_empty(&Guest::default())?;
     let host = stage.fleet.host("knock", false).await?;
@@ -69,7 +71,8 @@ pub(super) async fn try_invalid_joins(stage: &mut MembersRun<'_>, short: bool) -
     set(&mut forged, "secret", "never-invited-never-invited-never-invited-")?;
     let mut forgeries = vec![("a forged invitation", forged, "unauthenticated")];
     if !short {
-        // The joining node itself rejects this invitation, but only after its deadline, so a short run skips it.
+        // The joining node itself rejects an invitation with the wrong CA, but only after a timeout. A `short` run
+        // therefore skips this case.
         forgeries.push(("an invitation of another cluster", doctored, "is not of the authority"));
     }
     for (name, invitation, why) in forgeries {

@@ -38,7 +38,7 @@ pub(super) async fn with_five(stage: &mut MembersRun<'_>, short: bool) -> Result
     never_started(stage, one, short).await
 }
 
-/// A node that joined but never started cannot vote, lead or replace another.
+/// Checks that a node that joined but never started cannot become a voter, become the leader or replace a voter.
 async fn never_started(stage: &mut MembersRun<'_>, voter: &str, short: bool) -> Result<(), RunError> {
     let place = stage.fleet.add_empty(&Guest::default())?;
     let id = stage.fleet.admit(place, &Guest::default(), false).await?.to_string();

@@ -9,15 +9,15 @@ use tokio::time::sleep;
 use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness};
 
-/// How long the disk stays full: enough for the node to check its disk, and to exit if it cannot continue.
+/// How long the disk stays full. This gives the node time to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
 
 /// What a node logs when a write to a database finds no space.
 const FAILED_WRITE: [&str; 2] = ["the database failed", "No space left on device"];
 
-/// Fills the targets' disks, waits, and frees the space. A node whose database failed meanwhile is killed, because it
-/// may otherwise exit seconds later and `docs/operating/full-disk.md` requires a restart. Every other node must
-/// continue without help.
+/// Fills the targets' disks, waits, and frees the space. Then kills each node whose database failed meanwhile: it might
+/// exit seconds later anyway, and `docs/operating/full-disk.md` requires a restart. Every other node must continue
+/// without help.
 pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<(), RunError> {
     let mut failed_before = Vec::new();
     for target in targets {

@@ -17,7 +17,7 @@ const TAKEOVER_MAX: Duration = Duration::from_secs(3);
 const END_MAX: Duration = Duration::from_secs(20);
 const PACE: Duration = Duration::from_millis(10);
 
-/// Hangs the targets' disks, waits until the nodes have lost leadership and exited, then releases the disks.
+/// Makes the targets' disks hang. Waits until those nodes have lost leadership and exited, then unblocks the disks.
 pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<Duration, RunError> {
     let began = Instant::now();
     let mut takeover = None;

@@ -1,7 +1,7 @@
-//! The faults of the `crash` scenario. Other live scenarios reuse the pause.
+//! The faults of the `crash` scenario. Other live scenarios also use the `pause` fault.
 //!
-//! Invariant: after a fault, its targets have exited and write nothing more. The exceptions are a pause and a full
-//! disk, which a process may survive.
+//! Invariant: after a fault, the targeted nodes have exited and write nothing more. The exceptions are a pause and a
+//! full disk, which a process may survive.
 
 mod fill;
 mod hang;
@@ -23,7 +23,7 @@ pub enum Fault {
     KillOne,
     /// All nodes are killed at once.
     KillAll,
-    /// One node loses power and its unflushed writes.
+    /// One node loses power, so its unflushed writes are lost.
     CutOne,
     /// All nodes lose power at once.
     CutAll,
@@ -59,7 +59,7 @@ impl Fault {
         matches!(self, Self::CutOne | Self::CutAll)
     }
 
-    /// Whether it needs a separate disk for each node.
+    /// Whether this fault needs a separate disk for each node.
     pub const fn needs_disks(self) -> bool {
         self.is_power_loss() || matches!(self, Self::FillOne | Self::FailFlush)
     }
@@ -68,7 +68,7 @@ impl Fault {
         matches!(self, Self::HangLeader | Self::PauseLeader)
     }
 
-    /// Whether it hits every node.
+    /// Whether this fault hits every node.
     pub const fn is_total(self) -> bool {
         matches!(self, Self::KillAll | Self::CutAll)
     }

@@ -76,7 +76,7 @@ impl AdminClient<'_> {
         self.retry(call, line, async |call| self.admin.call::<CodeIssued>(call).await).await
     }
 
-    /// Sends the call with one idempotency key until it is answered.
+    /// Retries the call with the same idempotency key until it succeeds, at most `PATIENCE` times.
     async fn retry<V>(
         &self,
         call: Call,
@@ -104,7 +104,7 @@ impl AdminClient<'_> {
     }
 }
 
-/// The audit detail for a created or reset account.
+/// The `detail` field of the audit line for creating or resetting an account.
 fn defined(role: &str) -> String {
     format!("{role} 0 true true")
 }
@@ -162,8 +162,8 @@ pub(super) async fn sign_out(
             Answer::None => perhaps = true,
             Answer::Accepted | Answer::Unauthenticated => {
                 if answer == Answer::Accepted || perhaps {
-                    // After an unanswered try, a 401 is recorded as an unknown outcome. Either that try or another
-                    // client may have ended the session.
+                    // A 401 after an unanswered attempt is recorded as an unknown outcome. The session may have been
+                    // ended by that attempt or by another client.
                     record.acted(signed_out(username), called_us, answer == Answer::Accepted);
                 }
                 return if perhaps { Answer::Accepted } else { answer };
@@ -185,7 +185,7 @@ fn answer_of(error: &ClientError) -> Answer {
     match error {
         ClientError::Unavailable { .. } => Answer::None,
         ClientError::Refused(problem) if problem.code == "unauthenticated" => Answer::Unauthenticated,
-        // A full disk says nothing about the token.
+        // A `disk-full` error does not show whether the token is valid.
         ClientError::Refused(problem) if problem.code == "disk-full" => Answer::None,
         ClientError::Refused(problem) => Answer::Refused(problem.code.clone()),
         ClientError::Malformed(content) => Answer::Refused(content.clone()),

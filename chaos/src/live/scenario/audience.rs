@@ -24,7 +24,7 @@ use crate::live::visitor::Visitor;
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// The observations that are checked at the end.
+/// The observations that the clients collect for the checks at the end of the run.
 pub(super) struct AudienceObservations {
     feeds: Vec<Feed>,
     pages: Pages,
@@ -47,7 +47,7 @@ pub(super) struct AudienceClients {
     signed_in: [HttpClient; 2],
     /// One client for each staff member, who stays signed in. The last client is the auditor's.
     staff: Vec<HttpClient>,
-    /// Raw public clients, for everything except pages.
+    /// Raw HTTP clients for all public resources except the HTML pages.
     visitors: Vec<Visitor>,
     /// The flagged forms that visitors page through.
     flagged: FlaggedStations,
@@ -117,7 +117,7 @@ impl<'r> AudienceContext<'r> {
         }
     }
 
-    /// Signs the staff in, then runs second readings.
+    /// Signs the staff in, then runs the workload in which they review forms (second readings).
     async fn run_readings(&self, rng: Rng) -> StepLog {
         let people = people::staff(self.admin(), &self.clients.staff).await;
         let context =

@@ -1,7 +1,7 @@
 //! An auditor who follows the audit log, asking a random node for each page. At the end it reads each node's whole log.
 //!
-//! Invariant: earlier reads are a prefix of every later read. Only lines about this run's accounts and sessions are
-//! checked.
+//! Invariant: the lines that were read earlier must be a prefix of every later read. Only lines about this run's
+//! accounts and sessions are checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -46,7 +46,8 @@ pub(super) struct AuditorContext<'r> {
 pub(super) struct AuditProgress {
     lines: Vec<Line>,
     next: Option<String>,
-    /// Lines from the last page, which had no `next` cursor. The next request returns them again.
+    /// The lines of the last page, which had no `next` cursor. The cursor has not advanced, so the next request returns
+    /// these lines again.
     tail: Vec<Line>,
 }
 
@@ -116,8 +117,8 @@ pub(super) async fn finish(context: AuditorContext<'_>, read: &AuditProgress, mu
         inject_bug(context.injected, place, &names, &mut lines);
         let ours: Vec<Line> = lines.iter().filter(|line| is_ours(line, &names)).cloned().collect();
         let sightings = record.refusals().into_iter().map(|(name, (least, most))| {
-            // A killed node loses the failed sign-ins from its last few seconds. So only the count for `STRANGER` has a
-            // lower bound: no other user's failed sign-ins are sent after the last fault.
+            // A killed node loses the failed sign-ins from its last few seconds. Only `STRANGER` has failed sign-ins
+            // after the last fault, so only that user's count has a lower bound.
             let least = if name == STRANGER { least } else { 0 };
             let seen: Vec<Line> =
                 lines.iter().filter(|line| line.content.event == SIGHTING).cloned().collect();
@@ -144,7 +145,8 @@ fn inject_bug(injected: BugSet<'_>, place: usize, names: &BTreeSet<&str>, lines:
     }
 }
 
-/// Waits until the log counts all failed sign-ins. Nodes batch them for a few seconds.
+/// Waits until the audit log has counted all failed sign-ins. Nodes batch these sign-ins for a few seconds before
+/// logging them.
 async fn wait_for_failed_sign_ins(context: AuditorContext<'_>) {
     let (least, _) = context.record.refusals().get(STRANGER).copied().unwrap_or_default();
     let began = Instant::now();

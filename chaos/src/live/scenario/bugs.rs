@@ -11,13 +11,13 @@ pub enum ScenarioBug {
     LostPhoto,
     /// Two sign-in attempts with the same one-time code send the same attempt key.
     SharedAttempt,
-    /// A retried sign-in forgets its attempt key.
+    /// The client retries a sign-in with a new attempt key instead of the original one.
     ForgottenAttempt,
     /// A sign-out is recorded as acknowledged but never sent.
     UnsentSignOut,
     /// A second reading is recorded under the name of the form's author.
     BorrowedName,
-    /// One node omits the last step of every form.
+    /// One node omits the last workflow step from every form's history.
     LostStep,
     /// One node's audit log lacks a line.
     LostLine,

@@ -3,8 +3,8 @@
 //! session.
 //!
 //! Invariant: each account and code is used in one round only. A lagging node may still accept the token of a closed
-//! session. So a read with such a token is checked only after the same node process has answered a linearizable read
-//! with that token.
+//! session. So the client first sends a linearizable read with that token, which makes the node catch up. The next read
+//! is checked only if the same node process answers it.
 
 use std::cell::{Cell, RefCell};
 use std::sync::atomic::Ordering;
@@ -27,7 +27,7 @@ use crate::rng::Rng;
 const PACE: Duration = Duration::from_millis(600);
 /// Role of the new accounts.
 const ROLE: &str = "officer";
-/// Number of nodes that a call tries in turn.
+/// Maximum number of attempts per request. Each attempt goes to the next node.
 const PATIENCE: usize = 5;
 /// Limit of failed sign-ins per run. A node allows 100 per address in ten minutes.
 const WRONG_MAX: u32 = 80;
@@ -39,7 +39,7 @@ const LAST_ROUNDS: u64 = 2;
 const LAST_MAX: Duration = Duration::from_secs(5);
 const LAST_PACE: Duration = Duration::from_millis(20);
 
-/// The administrator who issues codes, and the nodes that accept them.
+/// The context of the one-time code workload: the administrator who issues codes, and the nodes to sign in at.
 #[derive(Clone, Copy)]
 pub(super) struct CodesContext<'r> {
     pub(super) admin: AdminClient<'r>,
@@ -91,7 +91,8 @@ pub(super) async fn use_codes(context: CodesContext<'_>, mut rng: Rng, stop: &Ce
     }
 }
 
-/// Final checks: tokens stop working in time, and closed tokens are refused on every node.
+/// Runs the final checks: a token must stop working soon after its session ends, and every node must refuse the tokens
+/// of closed sessions.
 pub(super) async fn finish(context: CodesContext<'_>, mut rng: Rng) {
     for round in 0..LAST_ROUNDS {
         let Some(issued_code) = context.issue().await else { continue };
@@ -123,7 +124,7 @@ impl CodesContext<'_> {
         CodeInUse { number, username, code, since_us, unanswered: Cell::new(false) }
     }
 
-    /// Issues a code, opens and closes a session, then tries the closed token.
+    /// Issues a code, opens and closes a session, then tries to use the closed session's token.
     async fn round(&self, rng: &mut Rng) {
         let Some(issued_code) = self.issue().await else { return };
         let session = match rng.below(4) {
@@ -146,7 +147,7 @@ impl CodesContext<'_> {
         }
     }
 
-    /// One attempt signs in; a later one must be refused.
+    /// Signs in with the code, then makes a second attempt with the same code. The second attempt must be refused.
     async fn second_attempt(&self, issued_code: &CodeInUse, rng: &mut Rng) -> Option<SessionHandle> {
         let (one, other) = ((1, Uuid::new_v4()), (2, Uuid::new_v4()));
         let session = self.retry(issued_code, one, rng).await?;
@@ -181,7 +182,8 @@ impl CodesContext<'_> {
         }
     }
 
-    /// Simulates a lost answer: the same attempt retries and gets a session that replaces the first.
+    /// Simulates a lost answer: signs in, then repeats the request with the same attempt key. The new session must
+    /// replace the first session.
     async fn retried_attempt(&self, issued_code: &CodeInUse, rng: &mut Rng) -> Option<SessionHandle> {
         let one = (1, Uuid::new_v4());
         let first = self.retry(issued_code, one, rng).await?;
@@ -275,7 +277,7 @@ impl CodesContext<'_> {
         }
     }
 
-    /// Checks that every up-to-date node refuses a closed token.
+    /// Checks that every up-to-date node refuses the token of a closed session.
     async fn try_closed(&self, (number, token): &SessionHandle) {
         for place in 0..self.nodes.len() {
             if let Some(answer) = self.read(place, token).await {
@@ -284,9 +286,9 @@ impl CodesContext<'_> {
         }
     }
 
-    /// Sends a read with a token. A lagging node may accept a closed token, but serving that read makes the node catch
-    /// up. So if the first read is accepted, this returns the answer to a second read, or `None` if the node restarted
-    /// in between.
+    /// Sends a read with a token. A lagging node may accept the token of a closed session, but serving that read makes
+    /// the node catch up. So if the node accepts the read, a second read is sent and its answer is returned. Returns
+    /// `None` if the node restarted between the two reads.
     async fn read(&self, place: usize, token: &str) -> Option<Answer> {
         let process = || self.probes.get(place).map(|node| node.process.load(Ordering::Relaxed));
         let before = process();
@@ -342,7 +344,7 @@ impl CodesContext<'_> {
         ended
     }
 
-    /// Checks that all nodes soon refuse a closed token. Call only while they are healthy.
+    /// Checks that all nodes soon refuse the token of a closed session. Call only while all nodes are healthy.
     async fn outlive(&self, (number, token): &SessionHandle) {
         let ended = Instant::now();
         for place in 0..self.nodes.len() {

@@ -108,7 +108,8 @@ impl Conductor<'_> {
         steps: &[(Instant, String)],
         from_us: u64,
     ) -> String {
-        // With `no_latency_limits`, only refused connections count: a shared machine causes timeouts and load shedding.
+        // With `no_latency_limits`, only refused connections are violations, because a shared machine can cause
+        // timeouts and load shedding.
         let counts =
             |missed: &&RequestFailure| !self.plan.no_latency_limits || **missed == RequestFailure::Refused;
         let blamed: Vec<RequestFailure> =

@@ -19,13 +19,13 @@ use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, harness, operator};
 use crate::rng::Rng;
 
-/// Readers in a flood. Each sends requests back to back.
+/// Number of readers in a flood. Each sends requests back to back.
 const READERS: usize = 48;
 /// Longest wait for the flood's first answer.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Maximum number of attempts at a backup. A node failure can interrupt an attempt, but every node is back before the
-/// last one.
+/// Maximum number of attempts at a backup. A node failure can interrupt an attempt, but all nodes are running again
+/// before the last attempt.
 const BACKUP_ATTEMPTS: u32 = 6;
 const BACKUP_PAUSE: Duration = Duration::from_secs(2);
 /// Exit code of `rakit` when the cluster is unavailable.

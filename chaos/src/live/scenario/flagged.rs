@@ -1,7 +1,7 @@
 //! Flagged forms that no client changes later. Every listing of flagged forms must contain them.
 //!
-//! Invariant: these forms are reported first, at stations with no other writer. Once the last one is written, all of
-//! them stay flagged.
+//! Invariant: these forms are submitted before all others, at stations with no other writer. Once the last of them is
+//! written, they all stay flagged.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,8 @@ pub(super) async fn report(client: &HttpClient, record: &Record) -> Result<Flagg
     let stations: Vec<String> = stations.collect();
     let reported = stations.iter().map(|station| async {
         let mut body = country::body(record.next_form())?;
-        // Make the ballot counts inconsistent by one (rule R13), and confirm that the paper says so.
+        // Make the ballot counts inconsistent by one, which breaks rule R13. Then confirm that the paper form has these
+        // numbers.
         if let Some(ballots) = &mut body.form.ballots {
             ballots.unused -= 1;
         }

@@ -80,8 +80,8 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
     for change in &page.changes {
         let named =
             country::number_of_station(&change.station).filter(|_| change.contest == country::CONTEST);
-        // For a station whose forms get second readings, only the change's log index is tracked here. The `readings`
-        // checker checks the rest.
+        // If the station's forms get second readings, track only the log index of the change. Everything else about
+        // these forms is left to the `readings` checker.
         if let Some(station) = named.filter(|station| *station >= READ_FIRST) {
             steps.push((station, change.index));
             continue;

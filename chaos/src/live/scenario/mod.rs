@@ -135,7 +135,7 @@ fn prepare(plan: &Plan, rakit: PathBuf, scanner: Option<&Clamd>) -> Result<(Vec<
         bug: needs(Needs::Library).then_some(InjectedBug::Machine),
         ports: if needs(Needs::Ports) { Ports::Held } else { Ports::Closed },
         founders,
-        // The other release may support only level 1.
+        // With two releases, default to feature level 1, because the other release may support no higher level.
         level: plan.level.unwrap_or(if has_releases { 1 } else { tally::LEVEL_NEWEST }),
         overrides: scanner.into_iter().map(Clamd::setting).collect(),
         ..Blueprint::new(rakit, &plan.common)

@@ -125,7 +125,7 @@ fn read(html: &str) -> Option<(u64, PageNumbers)> {
     let (version, index) = if as_of.contains("Belum ada formulir") {
         (0, 0)
     } else {
-        // Releases before 0.3.0 show version and index in the heading.
+        // Releases before 0.3.0 show the version and the index in the page's heading, so fall back to the heading.
         let details = part(html, "id=\"asal\"", "</p>").unwrap_or(as_of);
         (number(part(details, "versi ", "<")?)?, number(part(details, "indeks ", "<")?)?)
     };
@@ -169,7 +169,8 @@ fn number(text: &str) -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// The numeric parts of a page with two rows, as the templates write them. A tilde stands for a dash.
+    /// An excerpt of a results page with two table rows: the parts that contain numbers, as the templates render them.
+    /// A tilde stands for a dash.
     const PAGE: &str = r#"<h1><small>Presiden</small>DESA</h1>
 <p class="as-of" id="per" data-live>Data per <strong>14 Februari 2024 15.50.03 WIB</strong> <span>versi 1.012</span> <span>indeks 20.300</span></p>
 <section class="card progress" id="progres" data-live aria-label="Progres">

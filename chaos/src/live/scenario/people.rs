@@ -11,7 +11,8 @@ use crate::live::transport::{HttpClient, PATIENCE};
 /// The auditor's name and role.
 pub(super) const AUDITOR: (&str, &str) = ("pengawas", "auditor");
 
-/// Staff for second readings: name, role on the wire, role in the model.
+/// The staff who take part in second readings. Each entry has the user name, the role's name in the API, and the role
+/// in the checker's model.
 const STAFF: [(&str, &str, Role); 5] = [
     ("petugas", "officer", Role::Officer),
     ("pembaca-1", "reviewer", Role::Reviewer),

@@ -25,7 +25,7 @@ use crate::live::transport::{HttpClient, PATIENCE};
 use crate::live::{RunError, country, harness};
 use crate::rng::Rng;
 
-/// The text that the scanner of a live scenario detects.
+/// The text that the virus scanner reports as a virus in live scenarios.
 pub(super) const VIRUS: &str = "RAKIT-CHAOS-HARMLESS-VIRUS";
 /// Pause between two photos.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -141,8 +141,8 @@ async fn upload(
     Ok(())
 }
 
-/// Requests a photo with `index` as `min_index`. `index` must be at least the log index of the form that has the photo
-/// attached.
+/// Requests a photo, passing `index` as `min_index`. The photo is attached to a form, and `index` must be at least that
+/// form's log index.
 async fn fetch(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     match node.attachment(&format!("{name}?min_index={index}")).await {
         Ok(answer) => PhotoAnswer::Bytes(name_of(&answer.value)),

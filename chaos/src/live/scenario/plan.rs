@@ -33,7 +33,7 @@ pub struct Plan {
     /// Use only this fault of the scenario, as named by `rakit-chaos list`; may be repeated.
     #[arg(long = "fault", value_name = "NAME")]
     pub faults: Vec<String>,
-    /// Report write gaps above their limit, but do not fail.
+    /// Do not fail if a gap between acknowledged writes exceeds its limit; only report it.
     #[arg(long, alias = "unjudged")]
     pub no_latency_limits: bool,
     /// Inject a bug: the run must then fail. May be given more than once.

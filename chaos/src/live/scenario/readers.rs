@@ -1,6 +1,6 @@
-//! Readers: linearizable ones, ones that use `min_index`, and ones that check sums.
+//! Three kinds of readers: one sends linearizable reads, one reads with `min_index`, and one checks that totals add up.
 //!
-//! Invariant: a missing answer is no violation. Every answer is checked at once.
+//! Invariant: a missing answer is not a violation. Every answer is checked at once.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -23,7 +23,8 @@ const PAUSE: Duration = Duration::from_millis(4);
 const PAUSE_SUMS: Duration = Duration::from_millis(20);
 /// A reader with this timeout soon gives up on a paused or partitioned node, and keeps reading from the others.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(100);
-/// A reader with this timeout waits out a node's pause, and gets the answer that the node sends on resuming.
+/// A reader with this timeout keeps waiting while a node is paused, and gets the answer that the node sends when it
+/// resumes.
 pub(super) const LONG_WAIT: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Copy)]

@@ -1,8 +1,8 @@
-//! Second readings and certification: staff perform workflow steps on a few forms, two steps concurrently. Most steps
-//! are valid; some come from the wrong role or do not fit the form's state.
+//! Second readings and certification: staff perform workflow steps on a few forms, two steps at a time. Most steps are
+//! valid; some come from the wrong role or do not fit the form's state.
 //!
-//! Invariant: an unanswered step is retried with the same idempotency key. If the retries run out, its outcome is
-//! unknown. Forms are checked at the end, against their history on each node.
+//! Invariant: an unanswered step is retried with the same idempotency key. If the retries run out, the step's outcome
+//! is unknown. At the end, the recorded steps are compared with each form's history on every node.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ use crate::report::OperationOutcome;
 use crate::rng::Rng;
 use crate::steps::FormSnapshot;
 
-/// The first of the stations whose forms are read a second time.
+/// The first station in the range of stations whose forms get second readings.
 pub(super) const READ_FIRST: u64 = STATIONS;
 /// Number of stations whose forms are read a second time.
 pub(super) const READ: u64 = 24;
@@ -171,7 +171,7 @@ const fn kind_of(action: FormAction) -> &'static str {
     }
 }
 
-/// Sends a step. Returns state, revision and log index.
+/// Sends a workflow step. Returns the form's new state and revision, and the step's log index.
 async fn send(
     client: &HttpClient,
     station: &str,
@@ -218,7 +218,7 @@ pub(super) async fn finish(
     step_log: &StepLog,
 ) {
     let steps = step_log.steps.borrow().clone();
-    // Steps may have higher log indexes than all other writes.
+    // The latest write may be a workflow step, so include the steps' log indexes when choosing `min_index`.
     let index = step_log.acknowledged().into_iter().map(|(_, index)| index).max().unwrap_or(0);
     let index = index.max(record.index());
     for (place, (id, node)) in nodes.iter().enumerate() {

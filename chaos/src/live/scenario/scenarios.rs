@@ -11,7 +11,7 @@ use super::verdicts;
 
 /// Number of forms in the busiest hour of an election night, at 23 stations a second (docs/operating/capacity.md).
 pub(super) const HOUR_FORMS: u64 = 23 * 3_600;
-/// Time that a side-by-side run gets to write `HOUR_FORMS`.
+/// Seconds within which a `SideBySide` run must write `HOUR_FORMS` forms.
 const HOUR_SECONDS: u64 = 600;
 
 /// A scenario of `rakit-chaos live`.
@@ -23,7 +23,8 @@ pub enum Scenario {
     Survivors,
     /// Pauses and resumes nodes.
     Pauses,
-    /// Partitions the network: both ways, one way, around the leader, into halves, rings and bridges.
+    /// Partitions the network: in both directions or in one, around the leader, into halves, into a ring, or with one
+    /// bridge node.
     Partitions,
     /// Partitions and packet loss between network namespaces. The kernel drops packets silently.
     Hosts,
@@ -35,9 +36,9 @@ pub enum Scenario {
     Disks,
     /// Operational events: leadership transfers, rollouts, clock skew, a new CA, backups, a flood of readers.
     Operators,
-    /// Runs `rakit rollout` as planned: for settings, and to upgrade, downgrade and upgrade again.
+    /// Runs `rakit rollout` without injected failures: to apply settings, and to upgrade, downgrade and upgrade again.
     Upgrades,
-    /// Injects a failure into `rakit rollout`, at any step of any node's turn.
+    /// Injects a failure into `rakit rollout`, at any step and on any node.
     Interruptions,
     /// Runs two releases in one cluster at the maximum write rate.
     SideBySide,
@@ -180,10 +181,11 @@ impl Scenario {
         if self.rolls_through_nodes() { nodes as u64 } else { 1 }
     }
 
-    /// The number of faults that a run must inject before it may end. `seconds` is its planned length.
+    /// The number of faults that a run must inject before it may end. `seconds` is the run's planned length.
     ///
-    /// A rollout mostly waits on timers, and takes three times as long with a hung node. So a rollout scenario runs up
-    /// to 50 % longer to reach enough faults for a verdict. If it still has too few, the verdict stays open.
+    /// A rollout spends most of its time waiting on timers, and takes three times as long if a node hangs. So a rollout
+    /// scenario may run up to 50 % longer than planned, to inject enough faults for a verdict. If there are still too
+    /// few faults, the verdict is undecided.
     pub(super) fn faults_wanted(
         self,
         kinds: usize,
@@ -211,7 +213,7 @@ impl Scenario {
         // Faults take longer in these scenarios: hung disks, rollouts, CA changes and the checks of a survivor are
         // slow.
         let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);
-        // A rollout is slower still, because it waits for each node twice.
+        // A rollout is the slowest fault, because it waits for each node twice.
         let seconds_each = if self.rolls_through_nodes() {
             40
         } else if slow {
@@ -241,7 +243,7 @@ mod tests {
     fn slow_rollouts_extend_run_by_at_most_half() {
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 179), 8);
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 180), 0);
-        // Each kind of upgrade still runs once.
+        // Even after the extra time has run out, each kind of fault in `Upgrades` must run once.
         assert_eq!(Scenario::Upgrades.faults_wanted(4, 5, 120, 180), 4);
     }
 }

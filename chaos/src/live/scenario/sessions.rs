@@ -59,7 +59,7 @@ pub(super) async fn run_sessions(
     state
 }
 
-/// Checks that every node refuses closed tokens, for reads too. Call after writes have stopped.
+/// Checks that every node refuses the tokens of closed sessions, even for reads. Call after writes have stopped.
 pub(super) async fn finish(context: SessionsContext<'_>, state: &SessionsState) {
     for (number, token) in &state.closed {
         for (place, node) in context.nodes.iter().enumerate() {
@@ -92,7 +92,7 @@ impl SessionsContext<'_> {
         answer.ok().map(|answer| answer.value.token)
     }
 
-    /// Uses a token, signs out, then tries the closed token.
+    /// Uses a token, signs out, then tries to use the token again.
     async fn session(&self, state: &mut SessionsState, token: String, rng: &mut Rng) {
         let number = state.tokens.opened();
         for _ in 0..WRITES {
@@ -195,7 +195,7 @@ struct TokenWrite {
 }
 
 impl TokenWrite {
-    /// Records a write that ended while its session was open.
+    /// Records the outcome of a write that finished while the token's session was still open.
     fn end(&self, record: &Record, (answer, outcome): &(Answer, Option<WriteOutcome>)) {
         let wrote = |outcome| record.wrote_as(WRITE_ONCE, &self.call, self.seen, self.value, outcome);
         match (answer, outcome) {

@@ -27,7 +27,8 @@ pub(super) fn memory(record: &Record) -> String {
     most.iter().map(of).collect::<Vec<_>>().join(", ")
 }
 
-/// A checker's name, its promise, the label for its number of checks, and the minimum number of checks.
+/// Describes one checker: its name, the promise that it checks, the label printed with its check count, and its minimum
+/// check count.
 struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 
 /// The minimum number of checks for a verdict.
@@ -36,11 +37,12 @@ enum MinimumChecks {
     /// A fixed number of checks, whatever the length of the run.
     Run(u64),
     Minute(u64),
-    /// Faults per minute. A rollout through more than three nodes takes longer, so the minimum is then scaled down.
+    /// Minimum number of faults per minute. This minimum is lowered for rollouts through more than three nodes, which
+    /// take longer.
     Faults(u64),
 }
 
-/// The minimum number of faults is scaled down for rollouts through more nodes than this.
+/// If a rollout visits more than this number of nodes, the minimum number of faults is scaled down.
 const IN_TURN: u64 = 3;
 
 impl MinimumChecks {

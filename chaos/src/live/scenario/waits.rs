@@ -1,6 +1,6 @@
-//! Measures the write gaps around each kind of fault.
+//! Measures write gaps (periods without an acknowledged write) for each kind of fault.
 //!
-//! Invariant: a gap belongs to the last fault that began before the gap ended.
+//! Invariant: a gap is attributed to the last fault that began before the gap ended.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub(super) fn of(report: &RunReport) -> Vec<Waits> {
         let longest_ms: Vec<u64> = gaps.iter().map(|gap| gap.length_us() / 1_000).collect();
         let [median_ms, percentile_99_ms, worst_ms] =
             [50, 99, 100].map(|percent| percentile(&longest_ms, percent));
-        // Faults with an overlapping disturbance have no limit, because one machine runs all nodes and clients.
+        // A fault that overlaps a disturbance has no write gap limit, because all nodes and clients share one machine.
         let must_ms = limits.get(fault.as_str()).copied();
         let (times, worst_from_us) = (gaps.len(), gaps.last().map_or(0, |gap| gap.from_us));
         all.push(Waits {

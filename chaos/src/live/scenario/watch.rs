@@ -1,4 +1,4 @@
-//! Polls the nodes during a run for their role, reported age, state hash and memory.
+//! Polls the nodes during a run for their role, the data age that they report, their state hash and their memory use.
 //!
 //! Invariant: polling changes nothing. A node that does not answer quickly counts as silent for that poll.
 
@@ -33,7 +33,7 @@ const IN_FLIGHT_MS: u64 = 50;
 pub(super) struct Silence {
     silent: RefCell<BTreeMap<usize, Instant>>,
     alone: Cell<Option<LoneNode>>,
-    /// Completed rounds of checks on a survivor.
+    /// Number of completed rounds of checks on the last surviving node.
     visits: Cell<u64>,
 }
 
@@ -99,7 +99,7 @@ impl NodeProbe {
 /// Parses resident memory from `/proc/PID/status`, if the process is a node.
 fn resident_kib(status: &str) -> Option<u64> {
     let value = |name: &str| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
-    // Until `exec`, the process is still the launcher.
+    // Check the name, because the process runs the launcher, not `rakit`, until it calls `exec`.
     value("Name:").filter(|name| *name == "rakit")?;
     value("VmRSS:")?.strip_suffix("kB")?.trim().parse().ok()
 }

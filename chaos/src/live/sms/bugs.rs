@@ -10,8 +10,8 @@ pub enum SmsBug {
     NewKey,
     /// Typed messages have their votes in reverse order. A message's check number cannot detect that.
     SwappedNumbers,
-    /// The modem leaves its first answers in the outbox after sending them, so it sends them again.
+    /// The modem does not delete the first answers that it sends from the outbox, so those answers are sent again.
     KeptOutbox,
-    /// The forgers have the officers' secrets and codes.
+    /// The senders of forged messages know the officers' real secrets and codes.
     StolenSecret,
 }

@@ -31,15 +31,15 @@ pub(in crate::live) struct AppKey {
     pub(in crate::live) secret: [u8; 32],
 }
 
-/// A write of a whole form, outside a rehearsal.
+/// The entry app's request to write a whole form. It is never part of a rehearsal.
 pub(in crate::live) struct AppWrite<'a> {
     pub(in crate::live) key: [u8; 16],
     pub(in crate::live) station: u64,
     pub(in crate::live) contest: &'a str,
-    /// The revision that it replaces.
+    /// The revision of the form that this write replaces.
     pub(in crate::live) replaces: u32,
     pub(in crate::live) observed_at_ms: u64,
-    /// The numbers of the broken rules that the officer has confirmed.
+    /// The rules that the form breaks and that the officer has confirmed, by rule number.
     pub(in crate::live) confirm: &'a [u32],
     /// All boxes except the votes, in the order in which they appear on the paper form.
     pub(in crate::live) boxes: [u32; 25],
@@ -155,7 +155,7 @@ pub(in crate::live) fn code_digest(username: &str, code: &str) -> [u8; 32] {
     Sha256::digest(format!("{username}\0{code}")).into()
 }
 
-/// The 16 digits on an officer's sheet.
+/// Computes the 16-digit code that is printed on an officer's sheet.
 pub(in crate::live) fn printed_code(account: u64, code_digest: &[u8; 32]) -> Result<String, RunError> {
     let mac = hmac(code_digest, "rakit sms code 1")?;
     let secret = u64::from_be_bytes(mac.first_chunk().copied().unwrap_or_default()) % 100_000_000;

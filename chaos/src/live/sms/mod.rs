@@ -73,7 +73,7 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, R
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
     let (Stage { fleet, officers: admin, say, .. }, began) = (stage, Instant::now());
-    // A station sends more than 5/3 messages on average, so 3 stations for every 5 messages are enough.
+    // A station sends more than 5/3 messages on average, so 3 stations per 5 planned messages generate enough traffic.
     let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
     let mut traffic = Traffic::draw(&register, plan.messages, plan.seed, &plan.bugs)?;
@@ -138,8 +138,8 @@ async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError
 
 /// Runs the modem. Returns only on an error.
 async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), RunError> {
-    // `KeptOutbox` repeats about 500 answers. Just a few repeats could go unnoticed, because the checker allows one
-    // answer for each message that a phone sent, and another injected bug may lose answers.
+    // The `KeptOutbox` bug repeats about 500 answers, because the checker could miss just a few repeats. The checker
+    // allows one answer for each message that a phone sent, and another injected bug may lose some answers.
     let mut kept = 0_usize;
     loop {
         kept += courier.run_modem(keep_files)?;

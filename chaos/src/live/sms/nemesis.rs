@@ -88,8 +88,8 @@ impl Nemesis {
     }
 }
 
-/// Wipes a gateway while it holds messages, since an idle gateway has nothing to lose. The nodes are paused until the
-/// gateway has taken more messages from its inbox.
+/// Deletes a gateway's directory while the gateway has messages queued, since an idle gateway has nothing to lose. To
+/// build up that queue, the nodes are paused while the gateway takes more messages from its inbox.
 async fn wipe_with_waiting_messages(
     fleet: &mut Fleet,
     gateway: &mut Gateway,

@@ -1,6 +1,6 @@
 //! Reads the change feed and the totals after a run.
 //!
-//! Invariant: reading starts only after all nodes have the same state, so one node's feed stands for all.
+//! Invariant: reading starts only after all nodes have the same state, so it is enough to read one node's feed.
 
 use api_contract::dto::results::{Progress, ResultChild, ResultsPage, Totals};
 use api_contract::limits::LIST_MAX;

@@ -19,7 +19,7 @@ const BALLOTS_RECEIVED: u32 = 255;
 pub(super) enum Ballot {
     /// The three candidate pairs of the sample country.
     President,
-    /// A contest with 160 candidates. Its form needs several messages.
+    /// A contest with 160 candidates. A form for this contest needs several SMS messages.
     Council,
 }
 
@@ -62,7 +62,7 @@ impl Ballot {
 #[derive(Clone, Debug)]
 pub(super) struct Paper {
     pub(super) ballot: Ballot,
-    /// In ballot order.
+    /// The votes for each option, in ballot order.
     pub(super) votes: Vec<u32>,
     pub(super) invalid: u32,
 }
@@ -75,7 +75,7 @@ impl Paper {
     pub(super) fn random(ballot: Ballot, rng: &mut Rng) -> Self {
         let mut votes = vec![0_u32; ballot.options().len()];
         for _ in 0..rng.between(80, 230) {
-            // The first options get more votes than the last.
+            // Take the lower of two random positions, so that earlier options get more votes than later ones.
             let place = rng.index(votes.len()).min(rng.index(votes.len()));
             if let Some(count) = votes.get_mut(place) {
                 *count += 1;

@@ -31,7 +31,8 @@ const OWN_ACCOUNT_EVERY: usize = 4;
 /// Maximum number of regions, stations or accounts in one request.
 const ROWS_MAX: usize = 1_000;
 const SIGN_INS_MAX: usize = 8;
-/// The one-time code of every officer. Its digest includes the user name, so the digests differ.
+/// The one-time code that all officers share. The stored digest includes the user name, so each officer's digest is
+/// still different.
 const ONE_TIME_CODE: &str = "ABCDEFGHJKMNPQRS";
 
 /// The officer of a village.
@@ -47,7 +48,7 @@ pub(super) struct Station {
     pub(super) code: String,
     /// The position of this station's village officer in `Register::officers`.
     pub(super) village: usize,
-    /// The printed code of its own account, if it has one.
+    /// The printed code of the station's own account, if the station has one.
     pub(super) own_code: Option<String>,
 }
 
@@ -89,7 +90,7 @@ fn gateway_account(name: &str) -> AccountEntry {
 
 async fn define(operator: &HttpClient, villages: &[String], stations: &[String]) -> Result<(), RunError> {
     let regions = villages.iter().flat_map(|code| [2, 4, 6, 10].map(|digits| code.get(..digits)));
-    // A parent sorts before its children.
+    // The set is sorted by region code, so each parent region comes before its children.
     let regions: BTreeSet<&str> = regions.flatten().collect();
     let region = |code: &str| RegionEntry { code: code.to_owned(), name: format!("WILAYAH {code}") };
     for regions in regions.into_iter().map(region).collect::<Vec<_>>().chunks(ROWS_MAX) {

@@ -30,7 +30,8 @@ const BACKLOG_MAX: usize = 2_000;
 /// Longest wait for the gateways to empty their queues after a round.
 const DRAIN_MAX: Duration = Duration::from_mins(10);
 const REPORT_POLL: Duration = Duration::from_millis(100);
-/// Number of distinct gateway reports to wait for. The first two may describe the time before the wait began.
+/// Number of distinct status reports to await from a gateway. The first two reports may show the gateway's state from
+/// before the wait began.
 const REPORTS_FRESH: usize = 3;
 
 /// Delivers the phones' messages and online writes, and records the answers.
@@ -47,7 +48,7 @@ pub(super) struct Courier<'r> {
     pub(super) progress_max: Cell<usize>,
     /// Upper bound for the number of files in the inbox.
     pub(super) backlog: Cell<usize>,
-    /// Posted messages, with their IDs, whose HTTP response did not contain an SMS answer.
+    /// The posted messages that got no SMS answer in the HTTP response, each with its ID.
     pub(super) unanswered: RefCell<Vec<(usize, Arrival)>>,
 }
 
@@ -134,8 +135,8 @@ impl Courier<'_> {
             times.insert(entry.reported_at);
             entry.report.rejections.clear();
             let report = last.insert(entry.report);
-            // `received` can stay below `delivered`: the gateway may treat a duplicate with a reused file name as the
-            // same message.
+            // The gateway may count two copies of a message as one if they have the same file name. So `received` may
+            // never reach `delivered`.
             let is_fresh = usize::try_from(report.received) == Ok(delivered) || times.len() >= REPORTS_FRESH;
             let is_answered = gateway == PROVIDER || report.answers_waiting == 0;
             (is_fresh && report.waiting == 0 && is_answered).then_some(())
@@ -158,8 +159,8 @@ impl Courier<'_> {
         let drains = GATEWAYS.into_iter().enumerate().map(|(gateway, name)| self.drain(gateway, name));
         futures_util::future::try_join_all(drains).await?;
         self.run_modem(false)?;
-        // Repeat the HTTP posts whose response came without an SMS answer. The response to the repeated post contains
-        // that answer.
+        // Post each message again if its first HTTP response had no SMS answer. The second response contains that
+        // answer.
         let posts = stream::iter(self.unanswered.take()).map(|post| self.post(post));
         posts.buffer_unordered(CONCURRENT_MAX).map_ok(drop).try_collect().await
     }

@@ -1,7 +1,7 @@
-//! Draws the forms of a run from its seed, and the order in which their messages arrive.
+//! Generates a run's forms, and the arrival order of their messages, from the seed.
 //!
-//! Invariant: each station has its own phone, one first form and at most one correction. So the recipient of an answer
-//! identifies the station.
+//! Invariant: each station has its own phone, and sends one initial form and at most one correction. So the recipient
+//! of an answer identifies the station.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +37,7 @@ enum Source {
 #[derive(Clone, Debug)]
 pub(super) enum Event {
     Sms(Arrival),
-    /// The form at this position is sent online.
+    /// The form at this index in `Traffic::forms` is sent over HTTP.
     Online(usize),
 }
 
@@ -58,7 +58,7 @@ pub(super) struct PhoneForm {
 pub(super) struct Traffic {
     /// The time at which vote counting began, in seconds since 1970.
     began_s: u64,
-    /// The forms as the checker sees them. `forms` lists the phones' copies of the same forms, in the same order.
+    /// The checker's records of the sent forms. `forms` has the phones' copies of the same forms, in the same order.
     pub(super) sent: Vec<SentForm>,
     pub(super) forms: Vec<PhoneForm>,
     /// The events of the first round, each with its arrival time.
@@ -283,7 +283,8 @@ impl Traffic {
         self.events.drain(..).map(|(_, event)| event).collect()
     }
 
-    /// The corrections without a receipt, sent again over a network without faults.
+    /// Returns the events of the second round: each correction that has no receipt yet is sent again, without network
+    /// faults.
     pub(super) fn second_round(&self, history: &SmsHistory) -> Vec<Event> {
         let receipts: BTreeSet<&str> =
             history.answers.iter().filter_map(|answer| answer.receipt_code()).collect();
@@ -301,7 +302,7 @@ impl Traffic {
         events
     }
 
-    /// The HTTP request body that is equivalent to the messages of an app form.
+    /// Builds the HTTP request body that has the same content as the entry app's SMS messages for `form`.
     pub(super) fn body(&self, form: &PhoneForm) -> Result<TallyBody, RunError> {
         Ok(TallyBody {
             form: form.paper.whole_form(),

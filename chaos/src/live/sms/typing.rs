@@ -11,8 +11,8 @@ const SEPARATORS: [&str; 10] = [" ", " ", " ", ",", ", ", "\n", "#", ".", "  ", 
 #[derive(Clone, Debug)]
 pub(super) struct Message {
     pub(super) text: String,
-    /// Byte range of the words that identify the station and the revision in a typed form. Damage in this range would
-    /// go undetected.
+    /// Byte range of the text that names the station and says whether the form is a correction. Damage in this range
+    /// would go undetected.
     pub(super) unchecked: Range<usize>,
 }
 
@@ -51,8 +51,8 @@ fn station_words(station: &str, is_own: bool, rng: &mut Rng) -> String {
     }
 }
 
-/// Builds the SMS for a first form, or for a correction of revision 1. Set `is_own` if `code` belongs to the station's
-/// own account.
+/// Builds the SMS that reports a form for the first time or corrects its revision 1. Set `is_own` if `code` belongs to
+/// the station's own account.
 pub(super) fn typed(
     code: &str,
     station: &str,

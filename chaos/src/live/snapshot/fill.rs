@@ -21,15 +21,15 @@ use crate::rng::Rng;
 
 /// Concurrent batches.
 const FILLERS: u64 = 6;
-/// Number of forms per batch, and length of each form's `reason` in bytes. A full batch stays just below the limit for
-/// one proposal.
+/// A batch has `FORMS` forms, and each form's `reason` is `REASON_BYTES` long. A full batch stays just below the size
+/// limit for one proposal.
 const FORMS: usize = 100;
 const REASON_BYTES: usize = 1_900;
 /// Approximate size of a form with its reason.
 const FORM_BYTES: u64 = 300 + REASON_BYTES as u64;
 /// Interval between progress lines.
 const SAY_EVERY: Duration = Duration::from_secs(20);
-/// Maximum attempts for a deferred form, with a pause between them.
+/// Maximum number of attempts to send a form that a busy node defers. There is a pause between attempts.
 const ATTEMPTS_MAX: u32 = 100;
 const BUSY: u16 = 503;
 const BUSY_PAUSE: Duration = Duration::from_millis(500);
@@ -106,7 +106,7 @@ fn newest(data: &Path) -> Result<u64, RunError> {
     Ok(size)
 }
 
-/// Sends one worker's batches, for its own stations, until all workers together have sent enough.
+/// Runs one worker, which sends batches for its own stations. Stops when all workers together have sent `wanted` bytes.
 async fn send(
     officers: &HttpClient,
     filler: u64,

@@ -19,7 +19,8 @@ use super::runner::{self, Load, Stage};
 use super::{RunError, country};
 pub use report::Report;
 
-/// For snapshots of at least this size, the nodes use their default log retention.
+/// If the snapshot is at least this large, the nodes keep their default log retention. Smaller runs shorten the
+/// retention.
 const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 
 /// Runs the plan and reports each step to `say`.
@@ -30,7 +31,8 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, R
     let mut blueprint = Blueprint::new(rakit, &plan.common);
     blueprint.stations = country::STATIONS + FILLED;
     if plan.bytes() < DEFAULT_RETENTION_FROM {
-        // Even with little data, the log must be purged so that a new node needs the snapshot.
+        // Shorten the log retention: even with little data, the log must be purged so that a new node needs the
+        // snapshot.
         let keep = |key: &str, value: u64| (format!("RAKIT_LOG_{key}"), value.to_string());
         blueprint.overrides = vec![keep("ENTRIES_KEPT", 1_000), keep("BYTES_KEPT", 1024 * 1024)];
     }

@@ -50,7 +50,7 @@ impl Proxy {
         self.passed.load(Ordering::Relaxed)
     }
 
-    /// Limits the total of forwarded bytes to `mark`.
+    /// Makes the proxy pause once it has forwarded `mark` bytes in total.
     pub(super) fn set_mark(&self, mark: u64) {
         if let Some(orders) = &self.orders {
             orders.send_modify(|orders| orders.mark = mark);

@@ -1,6 +1,6 @@
-//! The results of a `snapshot` run, and their limits.
+//! The results of a `snapshot` run, and the limits that they must meet.
 //!
-//! Invariant: the verdict uses only figures that are printed.
+//! Invariant: whether a run passes depends only on figures that are printed.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,11 +10,13 @@ use tally::units::millis;
 use crate::live::window::WriteFigures;
 use crate::live::{RunError, violation};
 
-/// Write latency during a transfer may reach this multiple of the baseline, or `SLOW_MAX` if that is larger.
+/// During a transfer, the p99 write latency may reach this multiple of its earlier value, or `SLOW_MAX` if that is
+/// larger.
 const SLOWER_MAX: u32 = 5;
-/// Write latency up to this is always accepted.
+/// A p99 write latency up to this value always passes the check.
 const SLOW_MAX: Duration = Duration::from_millis(500);
-/// Traffic allowed on top of the snapshot and log entries: `OVERHEAD_BYTES` once, and `LOST_BYTES` per interruption.
+/// The transfer may use more traffic than the snapshot and log entries need. The allowance includes `OVERHEAD_BYTES`
+/// once, and `LOST_BYTES` per interruption.
 const OVERHEAD_BYTES: u64 = 8 * 1024 * 1024;
 const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
@@ -28,7 +30,7 @@ pub struct Report {
     /// Write statistics before and during the transfer.
     pub(super) before: WriteFigures,
     pub(super) during: WriteFigures,
-    /// Longest observed time that a voter had not heard from a leader.
+    /// Longest observed time for which a voter heard nothing from a leader, before and during the transfer.
     pub(super) age_before_ms: u64,
     pub(super) age_during_ms: u64,
     pub(super) cuts: u32,
@@ -39,8 +41,8 @@ pub struct Report {
     /// ready.
     pub(super) transferred_in: Duration,
     pub(super) ready_in: Duration,
-    /// Bytes that the proxy counted (`passed`), that the nodes reported as sent (`sent`), and that the receiver already
-    /// had when the snapshot was last offered (`resumed`).
+    /// `passed_bytes` is counted by the proxy. `sent_bytes` is what the nodes reported as sent. `resumed_bytes` is what
+    /// the receiver already had when the snapshot was last offered.
     pub(super) passed_bytes: u64,
     pub(super) sent_bytes: u64,
     pub(super) resumed_bytes: u64,

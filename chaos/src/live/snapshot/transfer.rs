@@ -1,7 +1,8 @@
-//! Joins an empty node, interrupts its snapshot transfer, and measures the effect on writes and heartbeats.
+//! Adds an empty node to the cluster, interrupts its snapshot transfer, and measures the effect on writes and
+//! heartbeats.
 //!
-//! Invariant: the proxy stops forwarding at the byte count of the next interruption, so the transfer cannot finish
-//! before it is interrupted.
+//! Invariant: each interruption is planned at a byte count, and the proxy stops forwarding there. The transfer
+//! therefore cannot finish before it is interrupted.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -33,8 +34,8 @@ const PACE: Duration = Duration::from_millis(5);
 /// Interval for polling how long ago each voter heard from a leader.
 const AGE_PACE: Duration = Duration::from_millis(20);
 
-/// Builds snapshots and waits for the log purge, so that any later leader must send a snapshot. Call before writes
-/// start.
+/// Builds a snapshot on each node and waits until its log is purged, so that any leader must send a snapshot to a new
+/// node. Call this before the writes start.
 pub(super) async fn prepare(fleet: &Fleet) -> Result<(), RunError> {
     for member in fleet.members() {
         fleet.build_snapshot(member).await?;
@@ -153,8 +154,8 @@ async fn oldest<T>(
     let stop = Cell::new(false);
     let poll = async {
         let (mut oldest, mut pace) = (0, interval(AGE_PACE));
-        // The leader age that each voter last reported, and when. While a voter does not answer, its leader age keeps
-        // growing.
+        // For each voter: its last reported time since it heard from a leader, and when that report arrived. While a
+        // voter does not answer, the time since the report is added.
         let mut last = vec![(0, Instant::now()); voters.len()];
         while !stop.get() {
             pace.tick().await;

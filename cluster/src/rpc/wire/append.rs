@@ -111,7 +111,8 @@ pub(crate) fn encode_response(result: &AppendResult<TypeConfig>, stamp: u64) -> 
                 writer.u8(0);
                 matching.write(writer);
             }
-            // The frame has no field for openraft's conflict hint, so the leader searches for the matching entry.
+            // The frame has no field for openraft's conflict hint, so the leader must search for the last entry that
+            // both logs share.
             Err(AppendError::Conflict { log_id, hint: _ }) => {
                 writer.u8(1);
                 Some(*log_id).write(writer);
@@ -124,7 +125,7 @@ pub(crate) fn encode_response(result: &AppendResult<TypeConfig>, stamp: u64) -> 
     })
 }
 
-/// The result of an append and the responder's stamp.
+/// The result of an append, and the responder's timestamp.
 pub(crate) type StampedResult = (AppendResult<TypeConfig>, u64);
 
 pub(crate) fn decode_response(frame: Bytes) -> Result<StampedResult, WireError> {

@@ -12,12 +12,13 @@ use super::fields::{Reader, WireError, Writer};
 use super::frame::{Codec, Kind};
 use super::record::{Field, record};
 
-/// Carries the log time, so that a lagging receiver does not expire the attachments too early.
+/// Asks a peer to store attachments. The request includes the log time, so that a lagging peer does not expire them too
+/// early.
 pub(crate) const HOLD_REQUEST: Codec<(LogTime, Vec<AttachmentId>)> = Codec::new(Kind::AttachmentHoldRequest);
-/// One flag per requested id, in the same order.
+/// For each requested attachment, in request order: whether the peer stores it durably.
 pub(crate) const HOLD_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentHoldResponse);
 pub(crate) const CHECK_REQUEST: Codec<Vec<AttachmentId>> = Codec::new(Kind::AttachmentCheckRequest);
-/// One flag per requested id, in the same order.
+/// For each requested attachment, in request order: whether the peer stores it.
 pub(crate) const CHECK_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentCheckResponse);
 pub(crate) const READ_REQUEST: Codec<Part> = Codec::new(Kind::AttachmentReadRequest);
 /// `None` means that the attachment is missing or unreadable.

@@ -63,8 +63,8 @@ pub(crate) fn decode_request(frame: Bytes) -> Result<Change, WireError> {
 /// From this feature level on, every member can decode refusals that carry a message code.
 pub(crate) const CODED_LEVEL: u32 = 9;
 
-/// Encodes the result of a change: the id of the leader afterwards, or the error. With `coded`, the error's text is
-/// followed by its message code and values.
+/// Encodes the result of a change: either the id of the node that leads after the change, or the error. If `coded` is
+/// true, the error's text is followed by its message code and the message's parameters.
 pub(crate) fn encode_response(result: &Result<NodeId, OperateError>, coded: bool) -> Bytes {
     encode(Kind::ChangeResponse, 64, |writer| {
         let (kind, message) = match result {
@@ -110,7 +110,8 @@ pub(crate) fn decode_response(frame: Bytes) -> Result<Result<NodeId, OperateErro
     Ok(result)
 }
 
-/// Reads a message with a code and values. Falls back to the message's text if this release does not know the code.
+/// Reads an error message with its code and parameters. Falls back to the message's text if this release does not know
+/// the code.
 fn read_message(reader: &mut Reader) -> Result<Message, WireError> {
     let (text, code) = (reader.text()?, reader.text()?);
     let values = (0..reader.length(2)?).map(|_| Ok((reader.text()?, reader.text()?)));

@@ -13,7 +13,7 @@ use crate::settings::FRAME_BYTES_MAX;
 /// The format that this release writes and reads.
 const FORMAT: u8 = 1;
 pub(crate) const HEADER_BYTES: usize = 10;
-/// Initial capacity for the body of a [`Codec`]. Votes and greetings fit without a second allocation.
+/// Initial buffer capacity when a [`Codec`] encodes a frame body. Votes and greetings fit without a second allocation.
 const BODY_BYTES: usize = 64;
 
 /// The type of a frame. The numbers never change.
@@ -31,7 +31,7 @@ pub(crate) enum Kind {
     /// A request for the read index of a linearizable read.
     ReadIndexRequest = 7,
     ReadIndexResponse = 8,
-    /// Items for the leader.
+    /// Writes that a follower forwards to the leader.
     ForwardRequest = 9,
     ForwardResponse = 10,
     SnapshotOffer = 11,
@@ -47,10 +47,10 @@ pub(crate) enum Kind {
     /// A membership or leadership change.
     ChangeRequest = 18,
     ChangeResponse = 19,
-    /// A request for the peer's hash points.
+    /// A request for the peer's `HashPoint`s, which are its state hashes at certain log indexes.
     PointsRequest = 20,
     PointsResponse = 21,
-    /// A request for the checksums of each part of the state at one hash point.
+    /// Asks for a checksum of each part of the state, as it was at the log index of one `HashPoint`.
     SumsRequest = 22,
     SumsResponse = 23,
     /// Several frames of [`Self::ForwardRequest`].
@@ -64,11 +64,12 @@ pub(crate) enum Kind {
     /// A request for a part of an attachment.
     AttachmentReadRequest = 32,
     AttachmentReadResponse = 33,
-    /// Attachments to check for.
+    /// Asks which of the listed attachments the receiver stores.
     AttachmentCheckRequest = 34,
     /// Which of the requested attachments the receiver stores.
     AttachmentCheckResponse = 35,
-    /// A leader reports which entry the peer lost. The response holds the peer's last index.
+    /// A leader notifies a peer that the peer has lost an acknowledged entry. The response contains the peer's last
+    /// index.
     Fenced = 40,
 }
 
@@ -175,7 +176,8 @@ impl Writer {
     fn finish(mut self) -> Bytes {
         let (length, checksum) = {
             let body = self.buffer.get(HEADER_BYTES..).unwrap_or_default();
-            // All inputs are bounded far below 4 GiB, and the reader would refuse a saturated length.
+            // The body is always far smaller than 4 GiB, so its length fits. Otherwise the length would become
+            // `u32::MAX`, and the reader would refuse the frame.
             (u32::try_from(body.len()).unwrap_or(u32::MAX), crc32c::crc32c(body))
         };
         if let Some(mut place) = self.buffer.get_mut(2..HEADER_BYTES) {

@@ -1,4 +1,4 @@
-//! Memberships, on the wire, in the log and in the state: one format for all three.
+//! Encodes and decodes Raft memberships. The wire, the log and the state all use this one format.
 //!
 //! Invariant: every later release can read what this module wrote. The first byte is the format version.
 

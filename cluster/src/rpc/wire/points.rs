@@ -8,18 +8,18 @@ use super::fields::{Reader, WireError, Writer};
 use super::frame::{Codec, Kind};
 use super::record::{Field, record};
 
-/// Maximum number of hash points in one response. It equals the number that a node keeps.
+/// Maximum number of `HashPoint`s (state hashes by log index) in one response. A node keeps the same number.
 pub(crate) const POINTS_MAX: usize = 64;
 
 pub(crate) const POINTS_REQUEST: Codec<()> = Codec::new(Kind::PointsRequest);
 pub(crate) const POINTS_RESPONSE: Codec<Points> = Codec::new(Kind::PointsResponse);
-/// The index of a hash point.
+/// Requests the state's checksums at the given log index, which is the index of a `HashPoint`.
 pub(crate) const SUMS_REQUEST: Codec<u64> = Codec::new(Kind::SumsRequest);
 /// The state's checksums at the requested index, or `None` if the node does not have them.
 pub(crate) const SUMS_RESPONSE: Codec<Option<StateSums>> = Codec::new(Kind::SumsResponse);
 
 record! {
-    /// A node's report about its state.
+    /// A node's recent state hashes, and whether the node is quarantined.
     #[derive(Clone, Debug, Default, Eq, PartialEq)]
     struct Points {
         quarantined: bool,

@@ -24,13 +24,13 @@ record! {
         release: String,
         /// Feature levels that the peer can apply and read.
         levels: Levels,
-        /// Whether it runs with an edge certificate.
+        /// Whether the peer runs with an edge certificate.
         edge: bool,
         /// The reasons why the peer must not lead, one bit each.
         obstacles: u8,
         pressure: DiskLevel,
         applied: u64,
-        /// Its clock, in milliseconds since 1970.
+        /// The peer's clock, in milliseconds since 1970.
         clock_ms: u64,
     }
 }

@@ -47,7 +47,8 @@ macro_rules! record {
 }
 pub(super) use record;
 
-/// Implements [`Field`] for each type by calling the named method of [`Writer`] and of [`Reader`].
+/// Implements [`Field`] for each `type => method` pair. The implementation calls `method` on [`Writer`] to encode and
+/// on [`Reader`] to decode.
 macro_rules! scalars {
     ($($kind:ty => $method:ident),*) => {$(
         impl Field for $kind {

@@ -72,7 +72,7 @@ fn attachment_frames_round_trip() {
     round_trip(&attachments::READ_RESPONSE, &Some(a_part_response()));
     round_trip(&attachments::CHECK_REQUEST, &names);
     round_trip(&attachments::CHECK_RESPONSE, &vec![]);
-    // Decoding refuses a virus scanner name that is too long for its field on disk.
+    // Decoding fails if the name of the virus scanner is too long to be stored on disk.
     let mut long = a_part_response();
     long.about.scan = long.about.scan.map(|scan| Scan { engine: "x".repeat(200), ..scan });
     let frame = attachments::READ_RESPONSE.encode(&Some(long));

@@ -38,14 +38,15 @@ impl VoteFrame {
         Self { vote: request.vote, last_log_id: request.last_log_id, transfer }
     }
 
-    /// Builds the request as one of an ordinary election, which voters refuse during a leader's lease.
+    /// Converts the frame into a vote request for an ordinary election. Voters refuse such a request during a leader's
+    /// lease.
     pub(crate) fn request(self) -> VoteRequest<TypeConfig> {
         VoteRequest::new(self.vote, self.last_log_id)
     }
 
-    /// Builds the request for a receiver whose current vote is `own`. The request counts as a leadership transfer only
-    /// if its term directly follows the term of the receiver's leader. A term has one leader, so that leader must have
-    /// authorised the transfer. A delayed transfer therefore cannot override another leader's lease.
+    /// Converts the frame into a vote request. `own` is the receiver's current vote. The request counts as a leadership
+    /// transfer only if its term is exactly one above the term of the receiver's leader. A term has one leader, so that
+    /// leader must have authorised the transfer. A delayed transfer therefore cannot override another leader's lease.
     pub(crate) fn request_at(self, own: RaftVote) -> VoteRequest<TypeConfig> {
         let follows = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
         let authorised = self.transfer && own.committed && follows;

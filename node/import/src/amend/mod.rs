@@ -44,7 +44,8 @@ impl<'a> Amender<'a> {
         Ok(self.client.post("/api/v1/master/amendments", &body, None).await?.value)
     }
 
-    /// Reads a path below `/api/v1/`; the answer includes all earlier amendments. `None` for a 404.
+    /// Sends a linearizable GET for `/api/v1/{path}`, so the response reflects all earlier amendments. Returns `None`
+    /// for a 404.
     pub async fn find<V: DeserializeOwned>(&self, path: &str) -> Result<Option<V>, Failure> {
         let page = self.client.find(&format!("/api/v1/{path}?consistency=linearizable")).await?;
         Ok(page.map(|page| page.value))

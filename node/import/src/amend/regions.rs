@@ -163,8 +163,9 @@ fn target_name(
     Ok(name.to_owned())
 }
 
-/// The old and new code of each station. Stations keep their numbers if all are free in the target region; otherwise
-/// they are numbered after the target's last station. A station that came from the target gets its former code back.
+/// Returns the old and new code of each station. If none of the station numbers is taken in the target region, the
+/// stations keep their numbers. Otherwise they are numbered after the target's last station. A station that was earlier
+/// moved out of the target gets its former code back.
 fn new_codes(
     source: &RegionPage,
     to: RegionCode,

@@ -16,14 +16,14 @@ pub(super) struct Card {
     pub(super) role: &'static str,
     /// The account's scope, in words.
     pub(super) place: String,
-    /// The names of the account's village or region and of its parent region; empty if unknown.
+    /// Two names: the account's village or region, then the parent region. They are empty if unknown.
     pub(super) names: [String; 2],
     /// The one-time code, in the form that the user types.
     pub(super) code: String,
     /// The URL in the QR code.
     pub(super) address: String,
     pub(super) app: String,
-    /// Set for an officer while SMS is enabled.
+    /// The card's SMS instructions. Present only for an officer, and only while SMS is enabled.
     pub(super) sms: Option<SmsSection>,
 }
 

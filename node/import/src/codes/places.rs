@@ -12,7 +12,7 @@ use tally::region::RegionCode;
 /// For each region: its name and that of the region above.
 pub type PlaceNames = BTreeMap<RegionCode, [String; 2]>;
 
-/// The region of an account, or the village of its station.
+/// Returns the scope's region. If the scope is a station, returns the station's village.
 pub(super) const fn region_of(scope: Scope) -> RegionCode {
     match scope {
         Scope::Station(station) => station.village(),
@@ -20,7 +20,8 @@ pub(super) const fn region_of(scope: Scope) -> RegionCode {
     }
 }
 
-/// Reads the names with one request for each parent region: about 7,300 for the whole country.
+/// Fetches the region names for these accounts. Sends one request per parent region, which is about 7,300 requests for
+/// the whole country.
 pub async fn place_names(client: &Client, rows: &[AccountRow]) -> Result<PlaceNames, Failure> {
     let parents: BTreeSet<RegionCode> = rows.iter().filter_map(|row| region_of(row.scope).parent()).collect();
     let mut names = PlaceNames::new();

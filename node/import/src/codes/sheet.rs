@@ -1,4 +1,5 @@
-//! Sheets of cards as PDF. An A4 page has cutting lines and two columns of four cards, or of three cards with SMS.
+//! Renders sheets of account cards as PDF. An A4 page has cutting lines and two columns. A column holds four cards, or
+//! three if the cards have an SMS section.
 //!
 //! Invariant: only the standard PDF fonts and their characters are used. Text can be selected and searched.
 #![expect(clippy::float_arithmetic, reason = "page coordinates are points, not counts")]
@@ -18,17 +19,18 @@ const PAGE_HEIGHT: f32 = 842.0;
 const MARGIN: f32 = 28.0;
 const COLUMNS: usize = 2;
 const CARD_WIDTH: f32 = 269.5;
-/// Number of card rows per page, and the row height: first for cards without SMS, then for cards with SMS.
+/// Number of card rows per page, and the height of a row. `ROWS` is for cards without an SMS section, and `SMS_ROWS` is
+/// for cards with one.
 const ROWS: (usize, f32) = (4, 196.5);
 const SMS_ROWS: (usize, f32) = (3, 262.0);
-/// Where the section for SMS begins, from a card's top.
+/// Distance from the top of a card to its SMS section.
 const SMS_TOP: f32 = 172.0;
 /// Number of phone numbers printed on one line.
 const NUMBERS_IN_LINE: usize = 2;
 /// Side of the QR code, without its quiet zone.
 const QR_SIDE: f32 = 112.0;
 const PADDING: f32 = 12.0;
-/// Number of characters of a region name that fit next to the QR code.
+/// At most this many characters of a region name fit next to the QR code.
 const NAME_CHARS_MAX: usize = 26;
 
 const PLAIN: Name<'static> = Name(b"P");

@@ -13,15 +13,15 @@ use tally::ids::AccountId;
 
 use super::store::CodeStore;
 
-/// What the cards need for SMS. Empty while SMS is off.
+/// The gateway phone numbers and SMS codes to print on the cards. Empty while SMS is off.
 #[derive(Debug, Default)]
 pub struct SmsCodes {
     pub(super) numbers: Vec<String>,
-    /// The printed codes, by name of the account.
+    /// The SMS codes as printed, keyed by username.
     pub(super) codes: BTreeMap<String, String>,
 }
 
-/// The gateways' phone numbers; none while SMS is off, and on a release without SMS.
+/// Returns the SMS gateways' phone numbers. The list is empty if SMS is off or the node's release does not support SMS.
 pub async fn gateway_numbers(client: &Client) -> Result<Vec<String>, Failure> {
     Ok(client.find::<OwnSms>("/api/v1/me/sms").await?.map(|own| own.value.numbers).unwrap_or_default())
 }
@@ -34,8 +34,8 @@ pub fn sms_code(account: &AccountEntry, one_time_code: &str) -> Option<String> {
 }
 
 impl SmsCodes {
-    /// Derives the officers' SMS codes, which depend on their account numbers. Lists the accounts in pages of 1,000,
-    /// and skips the pages that have no officer of `rows`.
+    /// Derives the officers' SMS codes, which depend on their account numbers. Fetches the accounts in pages of 1,000,
+    /// and skips pages that contain none of the officers in `rows`.
     pub async fn read(client: &Client, rows: &[AccountRow], issued: &CodeStore) -> Result<Self, Failure> {
         let (numbers, mut codes) = (gateway_numbers(client).await?, BTreeMap::new());
         let officers = rows.iter().filter(|row| row.role == Role::Officer && !numbers.is_empty());

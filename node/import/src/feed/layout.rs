@@ -35,7 +35,8 @@ pub struct Layout {
     only: Vec<(usize, String)>,
     unknown: Vec<String>,
     pub(super) computes_sums: bool,
-    /// The contest's options, to check whether `suara_pN` columns are ambiguous. Empty with `--vote-columns`.
+    /// The contest's options, used to check whether the `suara_pN` columns are ambiguous. Empty if the operator passed
+    /// `--vote-columns`.
     options_to_check: Vec<ContestOption>,
 }
 
@@ -43,7 +44,7 @@ pub struct Layout {
 struct KeyColumns {
     key: Vec<usize>,
     count: usize,
-    /// The box for each key; `None` for an ignored key.
+    /// Maps the key in a row to the position of the box that the row fills; `None` if rows with that key are ignored.
     boxes: BTreeMap<String, Option<usize>>,
     absent_is_zero: bool,
 }
@@ -169,14 +170,14 @@ impl Layout {
         })
     }
 
-    /// The positions of the votes among the boxes.
+    /// The range of box positions that hold the votes.
     #[expect(clippy::arithmetic_side_effects, reason = "every form ends with three sums")]
     pub(super) const fn votes(&self) -> std::ops::Range<usize> {
         LEADING_BOXES..self.boxes.len() - 3
     }
 
-    /// The first required box that is missing. All votes are required, and so are all boxes of a part that has any box
-    /// present.
+    /// The name of the first required box that is missing. Vote boxes are always required. In any other part of the
+    /// form, all boxes are required if one of them is present.
     fn missing_box(&self, present: impl Fn(usize) -> bool) -> Option<&str> {
         let parts = PARTS.into_iter().filter(|part| part.clone().any(&present));
         let missing = parts.chain([self.votes()]).flatten().find(|position| !present(*position))?;
@@ -187,8 +188,8 @@ impl Layout {
         header.spelling(*self.sources.get(position)?.first()?)
     }
 
-    /// Refuses a header that has a vote column for an unknown option, or only some of the columns of a form part. In
-    /// both cases, counts would be lost.
+    /// Refuses a header that would lose counts. That happens if it has a vote column for an unknown option, or if it
+    /// covers a part of the form with only some of that part's columns.
     pub(super) fn check(&self, header: &Header) -> Result<(), Fault> {
         let is_vote = |name: &&str| {
             numbering::is_numbered(name) || normalised(name).trim_start_matches("form_").starts_with("votes_")
@@ -215,7 +216,7 @@ impl Layout {
         }
     }
 
-    /// Whether the file has the `suara_pN` columns of KPU's feed of 2024, which writes zeros for unknown values.
+    /// Whether the file has `suara_pN` columns, like KPU's 2024 feed. That feed writes zero for an unknown value.
     pub(super) fn zeros_are_unknown(&self, header: &Header) -> bool {
         self.spelling(header, LEADING_BOXES).is_some_and(numbering::is_numbered)
     }
@@ -236,8 +237,8 @@ impl Layout {
             && self.village.iter().chain(&[0]).all(|column| row.cell(*column) == next.cell(*column))
     }
 
-    /// The station of a row. The outer error means that the station code has lost digits. The inner error means that
-    /// the code is invalid.
+    /// Parses the station code of a row. The outer `Err` means that the cell has lost digits, as when a spreadsheet
+    /// rounds the code. The inner `Err` means that the code is invalid.
     pub(super) fn station(&self, row: &Row) -> Result<Result<StationCode, Fault>, Fault> {
         let Some(first) = self.village.first() else { return station_code(row) };
         let key = join_cells(row, &self.village, JOINT);

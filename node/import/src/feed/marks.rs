@@ -24,8 +24,8 @@ pub(super) fn columns() -> [Column; 3] {
     [Column::optional(&[STATE, "status"]), kind_column(), Column::optional(&[CONTEST, "kode_pemilihan"])]
 }
 
-/// Refuses a form that has the state `held` in the exporting cluster, because this cluster might count it after the
-/// import.
+/// Refuses a form whose state was `held` (not counted) in the cluster that exported it. If it were imported, this
+/// cluster might count it.
 pub(super) fn check_state(row: &Row) -> Result<(), Fault> {
     if !["held", "ditahan"].contains(&normalised(row.cell(STATE)).as_str()) {
         return Ok(());
@@ -53,7 +53,8 @@ pub(crate) fn exported_contest(row: &Row) -> Option<&str> {
     Some(row.cell(CONTEST)).filter(|contest| !contest.is_empty() && !row.cell(STATE).is_empty())
 }
 
-/// The kind of count. A column named `psu` may also say yes or no.
+/// Parses the row's kind of count, such as regular or revote. If the column is named `psu` (revote), the cell may also
+/// be yes or no.
 pub(crate) fn count_kind(row: &Row) -> Result<CountKind, Fault> {
     if table::cell::is_unknown(row.cell(KIND)) {
         return Ok(CountKind::Regular);

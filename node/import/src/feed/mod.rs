@@ -22,7 +22,8 @@ use tally::region::StationCode;
 pub use layout::Layout;
 pub use numbering::Numbering;
 
-/// Limit for the rows of one form, which has at most one row per box. Further rows of the station begin another form.
+/// Maximum number of rows for one form, which has at most one row per box. If a station has more rows, the extra rows
+/// start another form.
 const FORM_ROWS_MAX: usize = 4_096;
 
 /// The result of parsing one station's rows.
@@ -187,8 +188,9 @@ fn form(counts: &[Option<u32>], votes: Vec<u32>) -> Form {
     }
 }
 
-/// Marks a part of the form as unknown if all its boxes are zero: KPU's feed of 2024 writes zeros for a part that it
-/// did not read. A turnout of zero is kept only if there are no votes and the registered voters are known.
+/// Marks the registered voters, the turnout or the vote sums as unknown if all their boxes are zero. KPU's 2024 feed
+/// writes zeros for data that it did not read. A turnout of zero is kept only if there are no votes and the registered
+/// voters are known.
 fn forget_zeros(form: &mut Form) {
     form.registered = form.registered.filter(|people| *people != People::default());
     let voted = form.votes_sum() > 0;

@@ -1,13 +1,14 @@
-//! What the N of a column `suara_pN` means: an option's position in its contest, or its number on the ballot.
+//! Decides what N means in a column name `suara_pN`: the option's position in its contest, or its number on the ballot.
 //!
-//! Invariant: votes are never assigned by a guess. Where both readings are possible, the operator must choose.
+//! Invariant: the import never guesses which option a vote belongs to. If both meanings are possible, the operator must
+//! choose.
 
 use api_contract::ballot::{Choice, ballot};
 use clap::ValueEnum;
 use table::{Cause, cause, normalised};
 use tally::contest::ContestOption;
 
-/// Limit for the options listed in a message.
+/// Maximum number of options listed in one message.
 const LISTED_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
@@ -33,7 +34,8 @@ pub(super) fn by_number(options: &[ContestOption]) -> Option<Vec<String>> {
     (numbers.len() == options.len()).then(|| names.collect())
 }
 
-/// Explains why the `suara_pN` columns among `names` are ambiguous, and how to resolve that. `None` if they are not.
+/// If the `suara_pN` columns in `names` are ambiguous, returns a message that explains why and what to do. Otherwise
+/// returns `None`.
 pub(super) fn ambiguity<'n>(
     options: &[ContestOption],
     names: impl Iterator<Item = &'n str>,

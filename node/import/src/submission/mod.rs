@@ -43,7 +43,7 @@ pub(super) struct Submission {
     rows: Vec<Row>,
     item: BatchItem,
     digest: String,
-    /// Whether the idempotency key is random, so that the cluster has no stored response for it.
+    /// Whether the idempotency key is random. If so, the cluster cannot replay a response from an earlier run.
     fresh: bool,
     changes: Vec<Change>,
 }
@@ -82,7 +82,7 @@ pub(super) struct Sender<'s> {
     pub(super) layout: &'s Layout,
     /// UUID namespace of the idempotency keys.
     pub(super) keys: Uuid,
-    /// Log index applied before the first form was sent.
+    /// The cluster's applied log index just before this import sent its first form.
     pub(super) before: u64,
 }
 
@@ -99,8 +99,8 @@ fn report_full_disks(patience: Duration) {
 }
 
 impl Submission {
-    /// The digest to compare with that of the stored form. Digests do not cover the kind of count. So for an irregular
-    /// count, such as a revote, this returns an empty string, which never matches.
+    /// The digest to compare with the stored form's digest. For an irregular count, such as a revote, this is an empty
+    /// string, which never matches. That is needed because a digest does not include the kind of count.
     fn comparable_digest(&self) -> &str {
         if self.irregular_kind().is_some() { "" } else { &self.digest }
     }
@@ -167,7 +167,8 @@ impl Sender<'_> {
     }
 
     /// Derives the idempotency key from the form, so that every run sends the same request. An import with corrections
-    /// uses random keys, because a receipt from an earlier run would hide that the station's form has since changed.
+    /// uses random keys instead. Otherwise the cluster could replay an earlier run's receipt, although the stored form
+    /// has changed since then.
     fn with_key(&self, mut submission: Submission) -> Submission {
         if self.plan.correction_reason.is_some() {
             return submission.with_fresh_key();
@@ -265,7 +266,8 @@ impl Sender<'_> {
     ) -> Result<Step, Failure> {
         let (code, rules) = match verdict {
             RowDecision::Unknown => return Ok(Step::Again(submission)),
-            // A response replayed from an earlier run does not describe the stored form, so resend with a new key.
+            // The cluster replayed an earlier run's response, but the stored form has changed since. Resend with a new
+            // idempotency key.
             _ if result.superseded && !submission.fresh => {
                 return Ok(Step::Again(submission.with_fresh_key()));
             }
@@ -278,8 +280,8 @@ impl Sender<'_> {
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
                 return self.compare(submission, "linearizable").await;
             }
-            // The cluster may have replayed an old refusal whose cause (a region, station or account) has since been
-            // fixed. So resend with a new key.
+            // This may be a replay of an old refusal, and the region, station or account that caused it may have been
+            // fixed since. So resend with a new idempotency key.
             RowDecision::Ended { code: Some(_), .. } if !submission.fresh => {
                 return Ok(Step::Again(submission.with_fresh_key()));
             }

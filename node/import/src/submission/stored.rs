@@ -1,7 +1,7 @@
 //! Compares a form from the input file with the stored form.
 //!
-//! Invariant: a correction refers to the revision that was compared, and keeps the parts of the stored form that the
-//! file lacks. A new revote or recount takes no part from the stored form.
+//! Invariant: a correction refers to the revision that was compared. If the file lacks some parts of the form, the
+//! correction copies them from the stored form. A new revote or recount copies nothing from the stored form.
 
 use api_contract::dto::batch::BatchItem;
 use api_contract::dto::form::Form;
@@ -15,7 +15,7 @@ use super::super::feed::marks;
 use super::super::summary::RowStatus;
 use super::{Sender, Step, Submission, pointer};
 
-/// Limit for the differences listed in a message.
+/// Maximum number of differences listed in one message.
 const DIFFERENCES_MAX: usize = 12;
 
 fn complete(form: &mut Form, stored: &Form) {
@@ -31,8 +31,8 @@ fn kind_of(entry: &HistoryEntry) -> CountKind {
     entry.count_kind.as_deref().and_then(CountKind::parse).unwrap_or_default()
 }
 
-/// Whether `form` has votes that a revote or another irregular count has replaced. An old file must not restore them.
-/// False if the station has had no count of the given `kind`.
+/// Whether `form` repeats votes that were annulled by a revote or another irregular count. Importing an old file must
+/// not restore such votes. Always false if `kind` is given and the station's history has no count of that kind.
 fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
     if kind.is_some_and(|kind| page.history.iter().all(|entry| kind_of(entry) != kind)) {
         return false;

@@ -32,14 +32,16 @@ const PRIVATE_NETWORKS: [(IpAddr, u8); 6] = [
     (IpAddr::V6(Ipv6Addr::new(0xfc00, 0, 0, 0, 0, 0, 0, 0)), 7),
 ];
 
-/// The name ranges that every constrained authority permits: `localhost`, loopback and private networks.
+/// The names and address ranges that an authority with name constraints always permits: `localhost`, loopback and
+/// private networks.
 pub(super) fn local() -> Vec<GeneralSubtree> {
     let networks = PRIVATE_NETWORKS
         .map(|(address, bits)| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits)));
     std::iter::once(GeneralSubtree::DnsName("localhost".to_owned())).chain(networks).collect()
 }
 
-/// Adds the hosts that are not permitted yet, and returns them. A domain also permits its subdomains.
+/// Adds each host to `permitted` unless it is already covered, and returns the added hosts. A permitted domain also
+/// covers its subdomains.
 pub(super) fn widen(permitted: &mut Vec<GeneralSubtree>, hosts: &[String]) -> Result<Vec<String>, Failure> {
     let mut added = Vec::new();
     for host in hosts {

@@ -27,7 +27,8 @@ use crate::tls::identity::{NodeName, authority_cluster, authority_uri, common_na
 pub use operator::{OPERATOR_CERTIFICATE, OPERATOR_KEY};
 pub use signing::{NodeKeys, Requests};
 
-/// File name of the authority's certificate, in its own directory and in each node's certificate directory.
+/// File name of the authority's certificate. The name is the same in the authority's directory and in each node's
+/// certificate directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.pem";
 pub const AUTHORITY_KEY: &str = "ca-key.pem";
 /// File name of a node's peer certificate.
@@ -53,7 +54,7 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Makes a new authority with a random cluster identifier in a directory that has none.
+    /// Creates an authority with a random cluster identifier. The directory must not already contain an authority.
     pub fn create(directory: &Path, name: &str) -> Result<Self, Failure> {
         let shown = directory.display();
         if directory.join(AUTHORITY_CERTIFICATE).exists() || directory.join(AUTHORITY_KEY).exists() {
@@ -187,8 +188,8 @@ fn matches_key(certificate: &CertificateDer<'_>, key: &KeyPair) -> bool {
     })
 }
 
-/// Parameters of an authority's certificate. `rotation_id` makes its subject differ from its predecessor's, because
-/// verifiers find revocation lists by issuer name.
+/// Builds the parameters of an authority's certificate. `rotation_id` gives a new authority a different subject than
+/// the old one. The subjects must differ because verifiers find revocation lists by issuer name.
 fn authority_parameters(
     cluster: [u8; 16],
     name: &str,
@@ -227,7 +228,7 @@ fn leaf(name: &str, hosts: &[String]) -> Result<CertificateParams, Failure> {
     Ok(parameters)
 }
 
-/// Valid from yesterday, so that a clock that is a little behind accepts it.
+/// Makes the certificate valid from yesterday, so that a machine whose clock is a little behind accepts it.
 fn set_validity(parameters: &mut CertificateParams, span: jiff::Span) -> Result<(), Failure> {
     let (year, month, day) = date_in(jiff::Span::new().days(-1))?;
     parameters.not_before = rcgen::date_time_ymd(year, month, day);

@@ -42,9 +42,9 @@ struct RevocationRecord {
 }
 
 impl Authority {
-    /// Creates a second authority for the same cluster, with the old one's name constraints plus `hosts`. If the old
-    /// one has no constraints and `hosts` is empty, the new one has none either, because the host names in use are
-    /// unknown here.
+    /// Creates a new authority for the same cluster. Its name constraints permit everything that the old authority's
+    /// constraints permit, plus `hosts`. If the old authority has no constraints and `hosts` is empty, the new one has
+    /// none either, because the host names in use are unknown here.
     pub fn rotate(directory: &Path, hosts: &[String]) -> Result<Self, Failure> {
         let shown = directory.display();
         undo_interrupted(directory)?;
@@ -141,7 +141,8 @@ impl Authority {
     }
 }
 
-/// Rolls back a rotation that was interrupted before the new certificate was written. Returns whether there was one.
+/// Rolls back a rotation that was interrupted before the new certificate was written. Returns whether it found such a
+/// rotation.
 fn undo_interrupted(directory: &Path) -> Result<bool, Failure> {
     let Some(certificate) = read(directory, OLD_CERTIFICATE)? else { return Ok(false) };
     if read(directory, AUTHORITY_CERTIFICATE)?.as_ref() != Some(&certificate) {
@@ -150,7 +151,8 @@ fn undo_interrupted(directory: &Path) -> Result<bool, Failure> {
     if let Some(key) = read(directory, OLD_KEY)? {
         save(directory, AUTHORITY_KEY, &key, Access::Owner)?;
     }
-    // Remove the old certificate before the old key, because its presence means that a rotation is under way.
+    // Remove the old certificate before the old key, because the presence of the certificate file means that a rotation
+    // is under way.
     for name in [OLD_CERTIFICATE, OLD_KEY] {
         durable::remove(&directory.join(name)).map_err(|error| Failure::failed(error.to_string()))?;
     }

@@ -32,7 +32,7 @@ pub struct NodeKeys {
 }
 
 impl NodeKeys {
-    /// New keys for a node that is reached under `hosts`.
+    /// Generates keys and certificate requests for a node. `hosts` lists the node's host names or addresses.
     pub fn new(hosts: &[String]) -> Result<Self, Failure> {
         let (peer, server) = (new_key()?, new_key()?);
         let request = |key: &KeyPair| {

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::failure::Failure;
 use crate::text;
 
-/// Lowest `keep_unnamed_s`. It must exceed the time between checking that an attachment exists and committing its form.
+/// Minimum value of `keep_unnamed_s`. A node checks that an attachment exists and then commits its form. This value
+/// must exceed the time between those two steps.
 const KEEP_UNNAMED_S_MIN: u64 = 10;
 const KEEP_UNNAMED_S_MAX: u64 = 366 * 24 * 60 * 60;
 
@@ -54,7 +55,7 @@ impl Default for Bucket {
     }
 }
 
-/// Scheme and host of an HTTP address that has no user, query or unusual character.
+/// The scheme and host of an HTTP(S) URL; `None` if the URL has a user name, query or unusual character.
 fn origin(url: &str) -> Option<String> {
     let is_plain = url.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/._-[]".contains(&byte));
     let uri = url.parse::<http::Uri>().ok().filter(|_| is_plain && reqwest::Url::parse(url).is_ok())?;

@@ -81,13 +81,13 @@ const OTHER_VARIABLES: [&str; 12] = [
     "RAKIT_WAIT_S",
 ];
 
-/// A warning for each variable of this process that looks like one of Rakit's and has no effect.
+/// Returns a warning for each environment variable that looks like a Rakit variable but has no effect.
 pub fn misspelt_variables() -> Vec<String> {
     std::env::vars_os().filter_map(|(name, _)| misspelt(name.to_str()?)).collect()
 }
 
-/// A warning if `name` is an unknown `RAKIT_` variable that resembles a known one or starts with a settings section.
-/// Other names get no warning, because scripts define their own `RAKIT_` variables.
+/// Returns a warning for an unknown `RAKIT_` variable if its name resembles a known one, or starts with the name of a
+/// settings section. Other names get no warning, because scripts define their own `RAKIT_` variables.
 fn misspelt(name: &str) -> Option<String> {
     let capitals = name.to_uppercase();
     let rest = capitals.strip_prefix("RAKIT_")?;

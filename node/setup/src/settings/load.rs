@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::settings::scanner_address::ScannerAddress;
 use crate::text;
 
-/// Prefixes of the keys whose override values are parsed as integers if possible.
+/// If a key starts with one of these prefixes, an override for that key is parsed as an integer if possible.
 const INTEGER_PREFIXES: [&str; 7] =
     ["limits.", "log.", "scrub.", "attachments.", "scanner.", "bucket.keep_", "telemetry.otlp_percent"];
 const BOOLEAN_KEYS: [&str; 6] = [
@@ -25,18 +25,18 @@ const BOOLEAN_KEYS: [&str; 6] = [
     "listeners.officer.proxy_protocol",
 ];
 
-/// A value that overrides the file's, with its origin.
+/// A value that overrides a setting in the file, and the flag or variable that it came from.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Override {
     /// Dotted key.
     pub key: String,
     pub value: String,
-    /// Where it came from, to name in an error.
+    /// The flag or environment variable that set this value. Error messages show it.
     pub origin: String,
 }
 
 impl Override {
-    /// Reads `KEY=VALUE` of a flag.
+    /// Parses the `KEY=VALUE` argument of a `--set` flag.
     pub fn from_flag(flag: &str) -> Result<Self, Failure> {
         let (key, value) = flag.split_once('=').ok_or_else(|| {
             Failure::usage(text!("--set {flag}: tulis KUNCI=NILAI", "--set {flag}: write KEY=VALUE"))
@@ -98,7 +98,8 @@ pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settin
     }
     let settings = match Value::Table(table).try_into::<Settings>() {
         Ok(settings) => settings,
-        // Parse the file alone to get a line number. If the file is valid, an override is at fault.
+        // Parse the file without overrides to get the error's line number. If that succeeds, an override caused the
+        // error.
         Err(fault) => {
             if let Err(error) = toml::from_str::<Settings>(content) {
                 return Err(error_with_line(&error, content, name));
@@ -159,7 +160,7 @@ fn typed_value(Override { key, value, .. }: &Override) -> Value {
     typed.unwrap_or_else(|| Value::String(value.clone()))
 }
 
-/// Turns a parser's error into `FILE:LINE: what is wrong`, with the key that may have been meant.
+/// Formats a parser error as `FILE:LINE: what is wrong`. For an unknown key, suggests a similar known key.
 fn error_with_line(error: &toml::de::Error, content: &str, name: &str) -> Failure {
     let start = error.span().map_or(0, |span| span.start);
     let line = content.get(..start).map_or(1, |before| before.matches('\n').count() + 1);

@@ -67,7 +67,7 @@ fn every_setting_can_be_overridden() {
             leaves(&name, value, found);
         }
     }
-    // With all optional keys.
+    // Build settings in which every optional key is set.
     let tls = "crl = 'crl.pem'\ncommon_url = 'https://a.example'\ncommon_certificate = 'a'\ncommon_key = 'b'";
     let content = WHOLE.replace("server_key = ", &format!("{tls}\nserver_key = "));
     let limits = KEYS.iter().filter(|key| key.starts_with("limits.") && key.contains("_per_"));

@@ -55,10 +55,10 @@ pub struct Node {
 pub struct Listeners {
     /// For the public: read-only, and needs no account.
     pub public: ProxiedListener,
-    /// Officers, over TLS. An edge does not open this listener, even if it is configured.
+    /// The listener for officers, over TLS. An edge does not open this listener, even if it is configured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub officer: Option<ProxiedListener>,
-    /// Other nodes, over mutual TLS.
+    /// The listener for other nodes, over mutual TLS.
     pub peer: Peer,
     /// For operators: on loopback, or over mutual TLS.
     pub ops: Listener,
@@ -70,7 +70,7 @@ impl Listeners {
         self.officer.as_ref().map(|listener| listener.url.clone()).unwrap_or_default()
     }
 
-    /// The officer listener for a node's role. An edge has none; every other node must have one.
+    /// Returns the officer listener, or `None` on an edge. Fails if any other node has no officer listener configured.
     pub fn officer_of(&self, edge: bool) -> Result<Option<&ProxiedListener>, Failure> {
         match (&self.officer, edge) {
             (_, true) => Ok(None),
@@ -88,7 +88,7 @@ impl Listeners {
 #[serde(deny_unknown_fields)]
 pub struct Listener {
     pub address: SocketAddr,
-    /// URL under which others reach it.
+    /// The URL at which clients reach this listener.
     pub url: String,
 }
 
@@ -97,9 +97,10 @@ pub struct Listener {
 #[serde(deny_unknown_fields)]
 pub struct ProxiedListener {
     pub address: SocketAddr,
-    /// URL under which others reach it.
+    /// The URL at which clients reach this listener.
     pub url: String,
-    /// Comma-separated addresses and networks of the proxies in front. The client address that they report is trusted.
+    /// Comma-separated addresses and networks of the proxies in front of this listener. The node trusts the client
+    /// address that these proxies report.
     #[serde(default)]
     pub proxies: String,
     /// Whether each connection from a proxy begins with a PROXY header.
@@ -111,7 +112,7 @@ pub struct ProxiedListener {
 #[serde(deny_unknown_fields)]
 pub struct Peer {
     pub address: SocketAddr,
-    /// `host:port` under which other nodes reach it.
+    /// The `host:port` at which other nodes reach this listener.
     pub advertised: String,
 }
 
@@ -124,7 +125,8 @@ pub struct Tls {
     /// The certificate that this node presents to other nodes.
     pub peer_certificate: PathBuf,
     pub peer_key: PathBuf,
-    /// The certificate for this node's own host names, used by `officer` and by an `ops` listener outside loopback.
+    /// The certificate for this node's own host names. The `officer` listener uses it, and so does the `ops` listener
+    /// unless that is on loopback.
     pub server_certificate: PathBuf,
     pub server_key: PathBuf,
     /// Whether `public` uses TLS too, with the server certificate. For nodes without a TLS proxy in front.
@@ -136,7 +138,7 @@ pub struct Tls {
     /// The officers' URL that all nodes share.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_url: Option<String>,
-    /// A certificate with its chain for the host of `common_url`, from an authority that phones trust.
+    /// The certificate for the host of `common_url`, with its chain. It must come from an authority that phones trust.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_certificate: Option<PathBuf>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -185,8 +187,8 @@ pub struct Limits {
     pub public_threads: usize,
     /// Longest time a planned stop waits for open requests, in milliseconds.
     pub drain_ms: u64,
-    /// Limit for failed sign-ins from one address in ten minutes. New files omit this key and the next two, so that
-    /// earlier releases can read them.
+    /// Limit for failed sign-ins from one address in ten minutes. Newly written settings files omit this key and the
+    /// next two, so that earlier releases can read those files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sign_in_failures_per_address: Option<u32>,
     /// Limit for failed sign-ins to one account in ten minutes.
@@ -307,7 +309,7 @@ impl Sms {
         self.numbers.is_empty()
     }
 
-    /// Each number, without spaces and hyphens.
+    /// The gateways' phone numbers, without spaces and hyphens.
     pub fn numbers(&self) -> Vec<String> {
         let numbers = self.numbers.split([',', ';']).map(|number| number.replace([' ', '-'], ""));
         numbers.filter(|number| !number.is_empty()).collect()

@@ -21,7 +21,7 @@ fn remove(table: &mut Table, key: &str) {
 }
 
 impl Settings {
-    /// The settings of a file that has only the required sections.
+    /// Builds settings from the required sections. All other sections get their defaults.
     pub fn with_defaults(node: Node, listeners: Listeners, tls: Tls) -> Self {
         let (timers, limits, log, scrub, attachments, scanner, sms, site, bucket, telemetry) =
             Default::default();
@@ -42,7 +42,7 @@ impl Settings {
         }
     }
 
-    /// The shortest file that gives these settings.
+    /// Returns the text of the shortest settings file that loads as these settings.
     pub fn to_file(&self) -> Result<String, Failure> {
         let failed = |error: toml::ser::Error| Failure::failed(error.to_string());
         let mut table = Table::try_from(self).map_err(failed)?;

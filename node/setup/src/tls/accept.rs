@@ -20,7 +20,7 @@ pub struct TlsAccept {
     side: Side,
 }
 
-/// The clients of a listener.
+/// The kind of client that a listener serves.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Side {
     /// Officers: no client certificate; accounts control access.

@@ -8,7 +8,7 @@ use rustls::{AlertDescription, CertificateError};
 use super::validity::{date, now_s};
 use crate::text;
 
-/// What is wrong with a certificate of either side.
+/// What is wrong with our certificate or with the other side's certificate.
 #[derive(Clone, Debug, Eq, PartialEq)]
 enum Fault {
     /// The other side's certificate comes from an unknown authority.

@@ -68,7 +68,8 @@ pub(crate) fn operator_uri(cluster: [u8; 16], account: &OperatorAccount) -> Stri
     format!("{SCHEME}{}/operator/{}/{}", hex(&cluster), account.name, account.role.name())
 }
 
-/// The account that a certificate names. A role that this release does not know counts as the lowest.
+/// The operator account named in a certificate. If this release does not know the role, the account gets the lowest
+/// role, `Viewer`.
 pub fn operator_account(certificate: &CertificateDer<'_>) -> Option<OperatorAccount> {
     uris(certificate)?.iter().find_map(|uri| {
         let (name, role) = uri.strip_prefix(SCHEME)?.split_once("/operator/")?.1.split_once('/')?;

@@ -58,8 +58,8 @@ impl LiveTls {
             *checked_hash = found;
         }
         let fresh = NodeTls::load(&self.files)?;
-        // Check the peer certificate's validity period only if that period changed, so that a node whose certificate
-        // has expired can still load a new CA.
+        // Skip the date check if the peer certificate's validity period is unchanged. That way a node with an expired
+        // certificate can still load a new CA.
         let same_peer = fresh.peer_validity == self.now().peer_validity;
         if let Some(fault) =
             fresh.peer_validity.early().or(fresh.peer_validity.expired()).filter(|_| !same_peer)

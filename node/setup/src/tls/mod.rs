@@ -266,8 +266,8 @@ fn roots(path: &Path, authority: Vec<CertificateDer<'static>>) -> Result<RootCer
     for certificate in authority {
         let own = authority_cluster(&certificate).is_some();
         roots.add(certificate).map_err(|error| certificate_error(path, &error.to_string()))?;
-        // Ignore the name constraints of a cluster's authority, so that an older `ca.pem` accepts a node that was added
-        // later. The constraints exist only so that phones do not trust the authority for other sites.
+        // Ignore the name constraints in a cluster's CA certificate, so that a node with an older `ca.pem` accepts
+        // nodes that were added later. The constraints exist only so that phones do not trust this CA for other sites.
         if let Some(root) = roots.roots.last_mut().filter(|_| own) {
             root.name_constraints = None;
         }
@@ -283,7 +283,7 @@ fn client_verifier(
 ) -> Result<Arc<dyn ClientCertVerifier>, String> {
     let mut builder = WebPkiClientVerifier::builder_with_provider(roots, Arc::clone(provider));
     if !revoked.is_empty() {
-        // During a rotation, one of the two authorities may have no revocation list.
+        // While the CA is being rotated, the old or the new CA may have no revocation list.
         builder =
             builder.with_crls(revoked).only_check_end_entity_revocation().allow_unknown_revocation_status();
     }
@@ -315,8 +315,8 @@ fn verify_chain(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Res
     rustls::client::verify_server_cert_signed_by_trust_anchor(&parsed, roots, rest, begin, algorithms)
 }
 
-/// Rejects only a bad encoding or signature. An unknown issuer passes, because it may be a public authority. An expired
-/// certificate passes, so that the node's other work continues.
+/// Rejects a certificate only if its encoding or signature is bad. An unknown issuer is accepted, because it may be a
+/// public authority. An expired certificate is accepted, so that the node can continue its other work.
 fn verify_intact(chain: &[CertificateDer<'static>], roots: &RootCertStore) -> Result<(), rustls::Error> {
     use rustls::CertificateError::{BadEncoding, BadSignature};
     match verify_chain(chain, roots) {

@@ -17,7 +17,7 @@ use crate::{settings, text};
 #[derive(Debug)]
 pub(super) struct SniResolver {
     own: Arc<CertifiedKey>,
-    /// The shared certificate and its host name.
+    /// The certificate that all nodes share, and its host name.
     common: Option<(Arc<CertifiedKey>, String)>,
 }
 
@@ -27,7 +27,7 @@ fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>
 }
 
 impl SniResolver {
-    /// Reads the certificates, and adds the expiry of the shared one to `ends`.
+    /// Reads the certificates. If there is a certificate that all nodes share, adds its expiry to `ends`.
     pub(super) fn load(files: &settings::Tls, ends: &mut Vec<CertificateEnd>) -> Result<Self, Failure> {
         let own = certified(&files.server_certificate, &files.server_key)?;
         let Some((path, private_key)) = files.common_certificate.as_ref().zip(files.common_key.as_ref())

@@ -58,8 +58,8 @@ pub fn date(at_s: i64) -> String {
     shown.unwrap_or_else(|_| at_s.to_string())
 }
 
-/// Tells the operator how to renew a certificate of this `kind`. Returns a command, except for `common`, which its
-/// issuer must renew.
+/// Returns advice on renewing a certificate of this `kind`. The advice is a command for the operator, except for
+/// `common`, which only its issuer can renew.
 pub fn renewal(kind: &str, node: u64) -> String {
     match kind {
         "authority" => "rakit ca rotate --dir CA".to_owned(),

@@ -11,7 +11,8 @@ fn empty() -> Messages {
     Messages::new(State::default(), 3, false)
 }
 
-/// Receives a new message and applies a node's result with this `cause`. Returns whether an answer is queued.
+/// Passes a new message to `messages`, and simulates a node's result that has this `cause`. Returns whether an answer
+/// was queued.
 fn is_answered(messages: &mut Messages, sender: &str, cause: &str, now: u64) -> bool {
     let (id, before) = (messages.state().totals.received.to_string(), messages.state().answers.len());
     let number = messages.receive(message(&id, sender, TYPED), 0, now).unwrap();

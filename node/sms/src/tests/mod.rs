@@ -17,7 +17,7 @@ const OFFICER: &str = "+6281234567890";
 /// 14 February 2024, 15.30 WIB.
 const NOW: u64 = 1_707_899_400_000;
 const TYPED: &str = "0000 0425 2729 4880 202 38 7 6 253";
-/// The two parts of the golden correction in `docs/reference/sms.md`.
+/// The two SMS parts of the example in `docs/reference/sms.md` that corrects a form.
 const PARTS: [&str; 2] = [
     "RK112pfeDgAFSasRwHLxyBqwfReSbRKUr*JkhcaEV63-SmnClLG015XoEAAAAC*pRSbkp2QT4AABAICAQEPCFfsrfoAFwBAQDe4GfvINptcHqm6sLkwkDgwubY3txAZEDmwtjC0EDWyujS1lhA5urIwtBAyNLc85",
     "RK122pfeDG3sbe1tbC3EDIytzOwtxAhlyQwubS2ApfeDsaYxM4S016",

@@ -227,7 +227,8 @@ async fn print_code(
     client: &Client,
     call: impl Future<Output = Result<CodeIssued, Failure>>,
 ) -> Result<(), Failure> {
-    // Fetch the gateways' phone numbers first: a failure after the code is issued would lose the code.
+    // Fetch the SMS gateways' phone numbers first. If that call failed after the one-time code was issued, the code
+    // would be lost.
     let numbers = gateway_numbers(client).await?.join(", ");
     let issued = &call.await?;
     let name = &issued.account.username;

@@ -255,8 +255,8 @@ fn finish(dir: &Path, force: bool, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The officer URLs of the nodes that still serve a certificate of the old authority. The nodes are listed in the
-/// context file next to `dir`.
+/// Finds the nodes that still serve a certificate from the old authority, and returns their officer URLs. The list of
+/// nodes comes from the context file next to `dir`.
 fn not_renewed(dir: &Path) -> Option<Vec<String>> {
     let (old, new) = (Authority::predecessor(dir).ok()??, Authority::open(dir).ok()?.own_certificate_pem());
     let (old, new) = (HttpTransport::trusting(&old).ok()?, HttpTransport::trusting(new.as_bytes()).ok()?);

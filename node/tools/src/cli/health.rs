@@ -1,6 +1,7 @@
 //! `rakit health`: one line for each member, and an exit code for monitors.
 //!
-//! Invariant: a member that the command did not query is healthy only if a queried node reports it as reachable.
+//! Invariant: if the command did not query a member directly, that member counts as healthy only if a queried node
+//! reports it as reachable.
 
 use api_contract::dto::cluster::{Cluster, Member};
 use node_client::operator::{Operator, block_on};

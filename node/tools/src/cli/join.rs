@@ -1,7 +1,8 @@
 //! `rakit join`: adds this machine to a running cluster as a new node.
 //!
-//! Invariant: private keys are generated on this machine and never leave it. They are on disk before the request is
-//! sent, so a rerun resumes after a kill at any point. The new data gets the incarnation that was sent to the cluster.
+//! Invariant: private keys are generated on this machine and never leave it. They are on disk before the join request
+//! is sent, so a rerun can resume if the command is killed at any point. The new data directory gets the same
+//! incarnation number that the request sent to the cluster.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -30,7 +31,7 @@ use tally::units;
 
 /// Timeout of one request to the cluster.
 const ASK_MAX: Duration = Duration::from_secs(15);
-/// Poll interval while the operator has not answered.
+/// Interval between polls for the operator's answer to the join request.
 const ASK_PAUSE: Duration = Duration::from_millis(500);
 /// Longest wait for the operator's answer.
 const ANSWER_MAX: Duration = Duration::from_mins(10);
@@ -82,7 +83,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Begins or resumes the join. Returns the node's id and the new paths of the old directories that it moved away.
+/// Begins or resumes the join, and moves old directories out of the way. Returns the node's id and the new paths of
+/// those directories.
 fn join(
     arguments: &Arguments,
     settings: &Settings,
@@ -138,7 +140,7 @@ fn join(
     Ok((answer.id, moved_paths))
 }
 
-/// Returns those of `paths` that are not empty and so must be moved away. Fails on a non-empty directory if it is a
+/// Returns the non-empty directories among `paths`, which must be moved away. Fails on a non-empty directory if it is a
 /// mount point or if `replaces` is false.
 fn occupied(paths: [&PathBuf; 2], replaces: bool) -> Result<Vec<&PathBuf>, Failure> {
     let mut occupied = Vec::new();

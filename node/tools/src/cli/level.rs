@@ -72,7 +72,8 @@ impl Levels {
         let newest = answers.newest().ok_or_else(|| {
             Failure::unavailable(text!("tidak ada simpul yang menjawab", "no node answered"))
         })?;
-        // A node knows its own levels at once, and those of its peers after it has queried them.
+        // A node always knows which feature levels it supports. It knows a peer's levels only after it has queried that
+        // peer.
         let members = answers.members().into_iter().map(|(member, _)| MemberLevels {
             id: member.id,
             release: member.release.clone(),
@@ -88,12 +89,14 @@ impl Levels {
         newest.min().unwrap_or(self.active)
     }
 
-    /// The highest level that a raise can reach, if any. Level 0 cannot be raised: that cluster is not founded yet.
+    /// The highest level that the cluster can be raised to, if any. A cluster at level 0 is not founded yet and cannot
+    /// be raised.
     fn available(&self) -> Option<u32> {
         Some(self.possible()).filter(|possible| self.active > 0 && *possible > self.active)
     }
 
-    /// Whether the active level is the highest that this program or any member is known to support.
+    /// Whether the active level is the newest one: neither this program nor any member is known to support a higher
+    /// level.
     fn is_newest(&self) -> bool {
         let mut known = self.members.iter().filter_map(|member| member.levels);
         self.active >= tally::LEVEL_NEWEST && known.all(|levels| levels.newest <= self.active)

@@ -192,7 +192,7 @@ pub(super) fn sessions_line(ended: bool) -> String {
     )
 }
 
-/// Creates the data of all nodes, with the same rows and members but a separate identity for each node.
+/// Creates the data directory of every node. All get the same rows and members, but each gets its own identity.
 fn make(
     checked: &BackupCheck,
     name: &str,

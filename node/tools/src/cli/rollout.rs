@@ -20,8 +20,8 @@ use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, 
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// After this time, an unfinished rollout of settings or certificates continues only with `--resume`, because the
-/// operator may have a newer change in mind.
+/// If a rollout of settings or certificates has been stopped for longer than this, it continues only with `--resume`,
+/// because the operator may have a newer change in mind.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 
 #[derive(Debug, Args)]
@@ -99,7 +99,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         let mut poller = NodePoller::new(&arguments.operator)?;
         let file = StateFile(arguments.state.clone());
         let patience = Duration::from_secs(arguments.patience);
-        // Lock before reading anything: the current holder may still change nodes and the state file.
+        // Take the lock before reading anything: the process that holds it may still change the nodes and the state
+        // file.
         let lock = if arguments.plan { None } else { Some(Lock::take(&file, patience, output).await?) };
         let survey = poller.poll().await.survey();
         let Some(first) = survey.reports().next() else {
@@ -161,8 +162,9 @@ fn choose(
     }
 }
 
-/// Resumes or restarts an unfinished rollout. Prints the nodes that are skipped because they are already done: only the
-/// operator knows whether they have the intended settings or certificates. The command can verify only their release.
+/// Resumes or restarts an unfinished rollout. Nodes that are already done are skipped, and are listed for the operator
+/// to confirm: the command can verify a node's release, but not that the node has the intended settings or
+/// certificates.
 fn resume_or_restart(
     mut saved: Rollout,
     arguments: &Arguments,
@@ -170,7 +172,7 @@ fn resume_or_restart(
 ) -> Result<Rollout, Failure> {
     let is_checked = matches!(saved.goal, Goal::Release(_));
     if arguments.start_over && !is_checked {
-        // The current node keeps its turn, since it may be drained.
+        // The node that was in progress stays the current node, because it may still be drained.
         (saved.done, saved.restarting) = Default::default();
         saved.before.retain(|node, _| Some(*node) == saved.current && saved.goal == Goal::Settings);
     }
@@ -224,7 +226,7 @@ fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(),
 
 fn rollback(saved: &Rollout, level: u32) -> Result<Rollout, Failure> {
     match saved.goal {
-        // The state file describes a rollback, so going forward again needs a new rollout.
+        // The state file already describes a rollback, so the error advises a new rollout to go forward again.
         Goal::Back => saved.back(level).map_err(|(level, release)| {
             Failure::precondition(text!(
                 "tidak ada jalan kembali lagi: tingkat {level} berlaku dan rilis {release} tidak mengenalnya; maju dengan --apply dan --state lain",

@@ -1,4 +1,4 @@
-//! The arguments of `rakit serve`. The program passes in the function that serves; see [`Program`](super::Program).
+//! The arguments of `rakit serve`. The function that runs the node is supplied through [`Program`](super::Program).
 
 use std::path::PathBuf;
 

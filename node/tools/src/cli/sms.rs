@@ -98,7 +98,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
             served = Box::pin(serving) => served,
             never = stopping => never,
         };
-        // If the listener failed, the engine is still running and must be stopped.
+        // If the listener failed, the task that relays the SMS (`engine`) is still running and must be stopped.
         drop(events.send(Event::STOP).await);
         engine.await.map_err(|error| Failure::failed(error.to_string()))?.and(served)
     })

@@ -19,7 +19,8 @@ use tokio::time::Instant;
 
 /// A node that does not answer within this time is shown as silent.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
-/// Timeout for finding a common index: slightly more than two intervals between state hashes.
+/// How long to wait until the nodes have a state hash at the same index. This is slightly more than twice the interval
+/// between state hashes.
 const COMMON_MAX: Duration = Duration::from_secs(25);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 

@@ -120,7 +120,7 @@ impl Screen {
             .max_by_key(|reported| reported.at.clone())
     }
 
-    /// Committed entries that a member has not applied.
+    /// Number of committed entries that a member has not applied.
     fn lag(&self, member: &Member, own: Option<&Cluster>) -> Option<u64> {
         let committed =
             self.answers.nodes.values().map(|reported| reported.committed).max().unwrap_or_default();

@@ -110,7 +110,8 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     })
 }
 
-/// Runs rounds until the state file cannot be written.
+/// Repeats the witness's checks with a pause of `interval`. Stops only if the state file or an evidence file cannot be
+/// written.
 async fn repeat(witness: &mut Witness, interval: Duration, output: &Output) -> Result<(), Failure> {
     loop {
         let report = witness.round().await?;

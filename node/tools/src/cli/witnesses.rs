@@ -15,7 +15,7 @@ use node_verify::site::Site;
 use serde_json::json;
 use tlog::key::{KeyRole, VerifierKey};
 
-/// Request timeout. A change waits for a majority.
+/// Request timeout. A change to the list of witnesses must wait for a Raft majority.
 const CALL_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Subcommand)]

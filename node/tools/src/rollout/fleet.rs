@@ -1,7 +1,8 @@
-//! The nodes of a running cluster, as a rollout drives them.
+//! Executes the steps of a rollout on the nodes of a running cluster.
 //!
-//! Invariant: each decision is on disk before it is executed. The hook (the `--restart` command) and its children are
-//! killed at its timeout. If `rakit rollout` is killed and the hook survives, no other rollout starts until it exits.
+//! Invariant: each decision is on disk before it is executed. If the hook (the `--restart` command) times out, it is
+//! killed with its children. If `rakit rollout` is killed and the hook survives, no other rollout starts until the hook
+//! exits.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
@@ -124,7 +125,7 @@ impl Fleet for Remote {
 
     async fn notify(&mut self, rollout: &Rollout, waiting: &[NodeId], event: Event<'_>) {
         let line = messages::event(rollout, event);
-        // Do not print a halt here: it is printed as the command's error.
+        // Do not print the `Halted` event here: the command prints it as its error.
         if line != self.last_line && !matches!(event, Event::Halted(_)) {
             self.output.note(&line);
             self.last_line.clone_from(&line);
@@ -148,7 +149,7 @@ fn note(rollout: &Rollout, waiting: &[NodeId], event: Event<'_>, line: &str) -> 
         Goal::Certificates => "certificates".to_owned(),
     };
     let halted = matches!(event, Event::Halted(_));
-    // Truncate to the length that nodes accept. The advice at the end of a halt message can be long.
+    // Truncate to the length that nodes accept. The message for a halted rollout ends with advice, which can be long.
     let step = line.get(..line.floor_char_boundary(TEXT_BYTES_MAX)).unwrap_or_default().to_owned();
     Note {
         goal,

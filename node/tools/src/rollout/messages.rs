@@ -1,6 +1,6 @@
 //! Messages about a cluster's health and a rollout's progress, in the operator's language.
 //!
-//! Invariant: each reason for a halt says what to do next.
+//! Invariant: each message about a halted rollout says what to do next.
 
 use api_contract::advice;
 use api_contract::dto::cluster::Cluster;

@@ -1,7 +1,8 @@
-//! Shared by `rakit status`, `cluster check`, `level`, `rollout` and `node`: queries all nodes at their ops listeners
-//! and describes the results.
+//! Queries all nodes at their ops listeners and describes the results. Used by `rakit status`, `cluster check`,
+//! `level`, `rollout` and `node`.
 //!
-//! Invariant: a node is identified by the id that it reports. The id behind a silent address is never guessed.
+//! Invariant: a node is identified by the id that it reports. If an address does not respond, its node id is never
+//! guessed.
 
 mod fleet;
 mod lock;

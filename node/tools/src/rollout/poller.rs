@@ -34,7 +34,7 @@ pub struct NodePoller {
     endpoints: Vec<(Option<u64>, String)>,
     clients: Vec<OperatorClient>,
     notified: Vec<OperatorClient>,
-    /// Addresses by the id that each node last reported.
+    /// Each node's addresses, keyed by the id that the node last reported.
     found: BTreeMap<NodeId, NodeAddress>,
 }
 
@@ -47,7 +47,7 @@ pub struct NodeAddress {
     pub host: String,
 }
 
-/// The responses of one query of all nodes.
+/// The responses from polling every node once.
 #[derive(Debug, Default)]
 pub struct Answers {
     /// Each node's response, by id.
@@ -163,8 +163,8 @@ impl Answers {
         )
     }
 
-    /// Members that were not queried because the operator gave no address for them. Empty if an address with an unknown
-    /// node id did not answer, because that address may belong to any member.
+    /// Members that were not queried because the operator gave no address for them. The list is empty if some address
+    /// did not answer and its node id is unknown: that address may belong to any member.
     pub fn unasked(&self) -> Vec<NodeId> {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
             return Vec::new();
@@ -190,7 +190,7 @@ impl Answers {
         ))
     }
 
-    /// Explains the missing response of a member whose address is unknown.
+    /// The error text for a member that did not respond and whose address is unknown.
     fn unknown_address_error(&self) -> String {
         let silent = self.silent.iter().filter(|(node, ..)| node.is_none());
         let silent: Vec<(&str, &str)> = silent.map(|(_, url, why)| (url.as_str(), why.as_str())).collect();
@@ -212,7 +212,7 @@ impl Answers {
         self.nodes.values().max_by_key(|reported| reported.index)
     }
 
-    /// Advice for the operator about members that are unreachable both for this command and for their peers, and about
+    /// Advice for the operator on two kinds of node: members that neither this command nor their peers can reach, and
     /// nodes that are not members.
     pub fn advice(&self) -> Vec<String> {
         let Some(cluster) = self.newest() else { return Vec::new() };

@@ -1,4 +1,4 @@
-//! Safety checks: existing problems of a cluster, and what would break if one node stopped.
+//! Safety checks that find a cluster's existing problems, and predict what would break if one node stopped.
 //!
 //! Invariant: a node may stop only if all other voters are healthy and form a majority.
 

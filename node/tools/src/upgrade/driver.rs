@@ -87,11 +87,12 @@ pub enum RolloutError {
     Silent(NodeId, String),
     /// The drain failed, and the node was resumed.
     Drain(NodeId, String),
-    /// The restart hook failed. The `bool` is true if the old process still runs and its drain was ended.
+    /// The restart hook failed. The `bool` is true if the node's old process still runs and the rollout has ended the
+    /// node's drain.
     Restart(NodeId, String, bool),
     /// The node came back with the wrong release.
     Release(NodeId, String),
-    /// The node did not reach the goal in time. Holds its last observed state.
+    /// The node did not reach the rollout's goal in time. The string describes the node's last observed state.
     NotRecovered(NodeId, String),
     /// Ending the node's drain failed, so the node may still be drained.
     StillDrained(NodeId, String),
@@ -138,7 +139,8 @@ pub async fn abort<F: Fleet>(fleet: &mut F, rollout: &mut Rollout) -> RolloutErr
         };
         let error = match in_progress.and_then(|node| Some((node, survey.node(node)?))) {
             Some((node, Ok(report))) if rollout.runs_as_before(report) => {
-                // The hook was cancelled with the run, so a later restart of the node must not count as this rollout's.
+                // Aborting the rollout also cancelled the restart hook. So if the node restarts later, this rollout did
+                // not cause the restart.
                 rollout.restarting = false;
                 let kept = fleet.save(rollout).map_err(RolloutError::Save);
                 let used = fleet.resume(node).await.map_err(|why| RolloutError::StillDrained(node, why));
@@ -181,7 +183,7 @@ struct Turn<'a, F: Fleet> {
     pace: &'a RolloutTiming,
     node: NodeId,
     rest: &'a [NodeId],
-    /// Whether this turn has drained the node, or may have.
+    /// Whether this `Turn` has asked the node to drain, so that the node may be drained.
     drained: bool,
 }
 
@@ -297,7 +299,7 @@ impl<F: Fleet> Turn<'_, F> {
         self.notify(Event::Restarting(node)).await;
         let release = self.rollout.release_for(node).map(str::to_owned);
         let Err(mut why) = self.fleet.restart(node, release.as_deref()).await else { return Ok(()) };
-        // The hook failed, so a later restart of the node must not count as this rollout's.
+        // The restart hook failed. So if the node restarts later, this rollout did not cause the restart.
         self.rollout.restarting = false;
         if let Err(save_error) = self.fleet.save(self.rollout) {
             why.extend(["; ", &save_error]);
@@ -345,11 +347,11 @@ impl<F: Fleet> Turn<'_, F> {
             return Ok(Some("it has not changed".to_owned()));
         }
         if self.rollout.replaces_expired(survey) {
-            // The node may be unable to reach its peers until they have new certificates too.
+            // Count the node as done: it may be unable to reach its peers until they have new certificates too.
             return Ok(None);
         }
         if survey.leader().is_none() && self.rest.first().is_some_and(|next| survey.is_down(*next)) {
-            // Without a leader, this node cannot become ready until the next node is started too.
+            // Count this node as done: without a leader, it cannot become ready until the next node is started too.
             return Ok(None);
         }
         if report.draining && self.resume().await.is_err() {

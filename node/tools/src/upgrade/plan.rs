@@ -24,10 +24,11 @@ pub enum Goal {
     Certificates,
 }
 
-/// The state of a node at the start of its turn.
+/// The state of a node just before the rollout began to work on it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeBaseline {
-    /// Run id of the process that the restart must replace. A later attempt or a rollback updates this id.
+    /// Run id of the process that the restart must replace. The id is updated when the rollout is retried or rolled
+    /// back.
     pub run: String,
     pub release: String,
     /// Feature levels that the release supports.
@@ -56,7 +57,7 @@ fn certificates(report: &NodeReport) -> Vec<String> {
 pub struct Rollout {
     pub cluster: String,
     pub goal: Goal,
-    /// The earlier state of each node whose turn has begun.
+    /// The earlier state of each node that the rollout has begun to work on.
     pub before: BTreeMap<NodeId, NodeBaseline>,
     pub done: BTreeSet<NodeId>,
     /// The node in progress.
@@ -117,15 +118,15 @@ impl Rollout {
         }
     }
 
-    /// Whether this rollout replaces an expired certificate. With an expired certificate, members may be unable to
-    /// reach each other, so no concern blocks such a rollout. It drains no node.
+    /// Whether this rollout replaces an expired certificate. If so, health problems do not block the rollout, because
+    /// the expiry may keep members from reaching each other. Such a rollout drains no node.
     pub fn replaces_expired(&self, survey: &Survey) -> bool {
         let ended = |report: &NodeReport| report.certificates.iter().any(|certificate| certificate.days < 0);
         self.goal == Goal::Certificates && survey.reports().any(ended)
     }
 
-    /// The feature levels that `release` supports. Known only if some node ran that release before the node's turn
-    /// began.
+    /// The feature levels that `release` supports. `None` unless some node was running that release when the rollout
+    /// began to work on it.
     pub fn levels_of(&self, release: &str) -> Option<Levels> {
         self.before.values().find(|before| before.release == release).map(|before| before.levels)
     }
@@ -181,7 +182,7 @@ impl Rollout {
             return true;
         }
         if self.done.contains(&node) {
-            // A finished node needs another turn if its release has changed since.
+            // The rollout must process a finished node again if the node runs a release other than the required one.
             let running = survey
                 .report_of(node)
                 .map(|report| report.release.as_str())
@@ -195,8 +196,8 @@ impl Rollout {
         !matches!(survey.node(node), Some(Ok(report)) if self.has_reached_goal(report) && !report.draining)
     }
 
-    /// Begins or resumes a node's turn. The node's previous release, which a rollback needs, is recorded only at its
-    /// first turn. The run id of the old process is updated at each turn, until the node has reached the goal.
+    /// Begins or resumes work on a node. The first call for a node records its previous release, which a rollback
+    /// needs. Each call updates the run id of the process to replace, until the node has reached the goal.
     pub(super) fn begin(&mut self, node: NodeId, report: Option<&NodeReport>) {
         if self.current.replace(node) != Some(node) {
             self.restarting = false;

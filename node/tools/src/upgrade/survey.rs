@@ -107,8 +107,8 @@ impl Survey {
         self.node(node)?.as_ref().ok()
     }
 
-    /// Whether a node is unreachable for this command and for every responding member. So a node does not count as down
-    /// when only the operator's SSH tunnel is broken.
+    /// Whether neither this command nor any responding member can reach the node. A broken SSH tunnel on the operator's
+    /// side therefore does not make a node count as down.
     pub fn is_down(&self, node: NodeId) -> bool {
         let mut listed = self.reports().flat_map(|report| &report.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)

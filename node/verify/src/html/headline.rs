@@ -12,7 +12,8 @@ use crate::pages::Numbers;
 
 const THRESHOLD: &str = "Garis tegak: ambang batas ";
 
-/// The value of a full-length bar and the position of the reference line, in hundredths of a percent.
+/// The axis of the vote bars. `scale` is the vote share that a full-length bar represents, and `line` is the position
+/// of the reference line. Both are in hundredths of a percent.
 #[derive(Clone, Copy)]
 pub(super) struct Axis {
     pub(super) scale: u128,
@@ -46,8 +47,8 @@ impl Layout<'_> {
         self.block("ringkas", &expected)
     }
 
-    /// Compares the notes below the bars, and returns the expected axis. The parties' electoral threshold is not in the
-    /// log, so it is taken from the page.
+    /// Checks the notes below the vote bars, and returns the axis that the bars must use. The parties' electoral
+    /// threshold is not in the log, so it is taken from the page.
     pub(super) fn axis(
         &self,
         region: RegionCode,

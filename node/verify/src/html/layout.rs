@@ -1,4 +1,4 @@
-//! Pairs a page with the ballot that it must show, and formats numbers as the pages do.
+//! Combines an HTML page with the ballot that the page must show. Also formats numbers the way the site does.
 
 use api_contract::ballot::Choice;
 use api_contract::dto::text::grouped;
@@ -30,7 +30,8 @@ pub(super) fn share(part: u64, whole: u64) -> Option<u128> {
     (u128::from(part) * WHOLE * 2 + u128::from(whole)).checked_div(u128::from(whole) * 2)
 }
 
-/// The share of reported stations. It rounds to 0% only before the first form, and to 100% only after the last.
+/// The percentage of stations that have reported. It is never rounded to 0% once a station has reported, nor to 100%
+/// while a station is missing.
 pub(super) fn progress(reported: u64, stations: u64) -> Option<u128> {
     let most = if reported < stations { WHOLE - 1 } else { u128::MAX };
     share(reported, stations).map(|share| share.min(most).max((reported > 0).into()))
@@ -52,7 +53,8 @@ pub(super) fn marks<const N: usize>(counts: [(u64, &str); N]) -> impl Iterator<I
         .map(|(count, words)| format!("{} {words}", grouped(count)))
 }
 
-/// Reads the counts of stations and of flagged forms from a page's texts, because the log has neither.
+/// Reads two numbers from a page's texts: the number of stations and the number of flagged forms. The log contains
+/// neither.
 pub(super) fn unlogged_counts(texts: &[String]) -> (u64, u64) {
     let count = |text: &str| text.split(' ').next()?.replace('.', "").parse::<u64>().ok();
     let stations = texts.iter().rev().find_map(|text| count(text.split_once(" dari ")?.1));
@@ -108,7 +110,7 @@ impl List<'_> {
     }
 }
 
-/// The disqualification note of a ballot line. Empty if all of the line's votes on the forms are counted.
+/// The note that a page shows for a disqualified ballot line. Empty if all votes for that line are counted.
 pub(super) fn disqualified(on_forms: u64, counted: u64) -> String {
     let word = if counted == 0 { "Dibatalkan" } else { "Sebagian dibatalkan" };
     if counted < on_forms {
@@ -147,7 +149,7 @@ impl<'l> Layout<'l> {
         same(name, self.page.block(name), expected)
     }
 
-    /// The line's short name, or its full name on pages of release 0.3.0, which has no short names.
+    /// The short name of a ballot line. Release 0.3.0 has no short names, so for its pages this returns the full name.
     pub(super) fn name(&self, line: &Line<'_>) -> String {
         let label = self.labels.get(line.position).filter(|_| self.page.has_headline);
         label.map_or(&line.option.name, |label| &label.short_name).clone()

@@ -7,7 +7,8 @@ use crate::finding::Mismatch;
 use crate::markup::ROW;
 
 impl Layout<'_> {
-    /// Accepts the map with or without each province's leading candidate or party, because an operator can hide them.
+    /// Checks the map of provinces. The map may show or omit the leading candidate or party of each province, because
+    /// an operator can hide them.
     pub(super) fn map(&self, children: &[Child]) -> Result<(), Mismatch> {
         self.tiles(children, true).or_else(|mismatch| self.tiles(children, false).map_err(|_| mismatch))
     }

@@ -1,8 +1,8 @@
 //! Compares the HTML page of a region with the recount.
 //!
-//! Invariant: the texts of each block of the page are rebuilt from the recount, and must match in order. This module
-//! shares only names and colours with the code that renders pages. Only values that the log lacks are taken from the
-//! page, such as counts of stations.
+//! Invariant: the expected texts of each block of the page are computed from the recount, and the page must show them
+//! in the same order. This module uses none of the code that renders pages, except names and colours. It takes a value
+//! from the page only if the log lacks it, such as the number of stations.
 
 mod headline;
 mod layout;
@@ -28,8 +28,8 @@ use super::pages::{Numbers, check_rows};
 /// Maximum number of options shown in a link preview.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 
-/// Compares the page of a region above the villages. On an election's page, `election` is set and `contest` is that
-/// election's summary.
+/// Compares the HTML page of a region above village level with the recount. For an election's page, `election` is set
+/// and `contest` is that election's summary.
 pub(crate) fn compare(
     page: &PageText,
     contest: &Contest,
@@ -61,8 +61,8 @@ pub(crate) fn compare(
 }
 
 impl Layout<'_> {
-    /// Compares the vote bars, the candidates of each party, and the current vote shares in the comparison with an
-    /// earlier election.
+    /// Checks the vote bars and the candidates of each party. If the page compares this election with an earlier one,
+    /// also checks the current vote shares shown there.
     fn options(&self, numbers: &Numbers, axis: Axis) -> Result<(), Mismatch> {
         let (mut bars, mut candidates) = (Vec::new(), Vec::new());
         for list in &self.lists {
@@ -143,7 +143,8 @@ impl Layout<'_> {
 
     fn sums(&self, numbers: &Numbers) -> Result<(), Mismatch> {
         let [reported, held, _, _, valid, invalid, total, registered, turnout] = numbers.fields;
-        // Pages of release 0.3.0 do not say how many forms a share is based on. The share itself is still checked.
+        // Pages of release 0.3.0 do not say how many forms a percentage is based on. The percentage itself is still
+        // checked.
         let names_forms = self.page.block("jumlah").iter().any(|text| text.starts_with("dari "));
         let line = |name: &str, count, Ratio { forms, part, whole }| {
             let mut texts = strings![name, grouped(count)];

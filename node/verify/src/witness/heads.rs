@@ -25,17 +25,17 @@ struct SiteHead<'s> {
 
 /// The consistent checkpoints of a round.
 pub(super) struct Heads<'s> {
-    /// The signed files and tiles of the URL with the newest totals.
+    /// `best` and `tiles` hold the signed files and the tiles from the URL that serves the newest totals.
     pub(super) best: LogView,
     pub(super) tiles: Tiles<'s>,
     /// The URLs that serve this log, as positions in the list of sites.
     pub(super) positions: Vec<usize>,
-    /// The key list to pin with `best`.
+    /// The key list that the witness trusts from now on, if the checkpoint in `best` passes all checks.
     pub(super) keys: KeyList,
 }
 
-/// The key list to verify with: the pinned list. The served list is used instead if none is pinned, or if the site has
-/// a new log and the pinned list belongs to the former log.
+/// Returns the key list for verifying a site's checkpoints, normally the pinned list. Returns the site's own list if
+/// none is pinned, or if the site has a new log and the pinned list belongs to the former log.
 fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
     let witnessed = state.last().map(|last| last.statement.origin.as_str());
     let is_of_former_log =
@@ -44,14 +44,14 @@ fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
 }
 
 /// Reads the checkpoints of one URL. `None` if the URL serves a log that the witness has stopped following. Also `None`
-/// if the pinned keys cannot verify the checkpoints because these are older than a key change.
+/// if the checkpoints predate a key change, so that the pinned keys cannot verify them.
 async fn read<'s>(
     position: usize,
     site: &'s Site,
     state: &State,
 ) -> Result<Option<SiteHead<'s>>, AuditError> {
-    // Read the list of witnesses first, so that no checkpoint they cosigned is newer than the site's checkpoint, which
-    // is read below.
+    // Read the list of witnesses before the site's checkpoint, so that no cosigned checkpoint in the list is newer than
+    // the site's checkpoint.
     let witnesses = signed::witnesses(site).await?.unwrap_or_default();
     let accept = |view: LogView| {
         let is_before_key_change = state.last().is_some_and(|last| {
@@ -99,7 +99,8 @@ async fn read_all<'s>(
     failure.filter(|_| heads.is_empty()).map_or(Ok(heads), Err)
 }
 
-/// Builds the finding for a new log (one with another origin), and counts the witnessed entries that it lacks.
+/// Builds the finding for a site that serves a new log (one with another origin). Also counts the previously witnessed
+/// entries that the new log lacks.
 async fn new_log(head: &SiteHead<'_>, last: &SignedCheckpoint) -> Result<(Finding, u64), AuditError> {
     let (checkpoint, name) = (head.view.newest(), head.site.name());
     let (origin, old, witnessed) = (head.view.origin(), &last.statement.origin, last.statement.head);
@@ -176,7 +177,8 @@ fn totals_differ(one: &SignedCheckpoint, other: &SignedCheckpoint) -> bool {
     one.head == other.head && one.totals.zip(other.totals).is_some_and(|(one, other)| one != other)
 }
 
-/// Whether `other` is consistent with a URL's checkpoint; `None` if `other` is larger and the URL lacks its tiles.
+/// Whether the checkpoint `other` is consistent with a URL's checkpoint. `None` if `other` has a larger tree and the
+/// URL lacks the tiles of that tree.
 async fn is_consistent(
     head: &SiteHead<'_>,
     tiles: &Tiles<'_>,

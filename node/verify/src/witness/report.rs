@@ -31,7 +31,7 @@ pub struct RoundReport {
     size: Option<u64>,
     index: Option<u64>,
     time: Option<String>,
-    /// Whether the pinned keys derive from the list of `--keys`.
+    /// Whether the pinned key list is the one given with `--keys`, or a successor of it.
     pub(super) trusted_keys: bool,
     /// Number of JSON pages that were compared.
     pub(super) compared: usize,

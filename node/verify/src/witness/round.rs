@@ -29,10 +29,10 @@ use crate::walk::Selection;
 
 /// A report lists at most this many differences and this many faults for each URL.
 const DIFFERENCES_MAX: usize = 100;
-/// How long pages that are newer than the signed totals are kept for later rounds. The wait is limited, because a page
-/// may name an index that the log never reaches.
+/// Pages that are newer than the signed totals are kept for later rounds, but at most this long. The limit is needed
+/// because a page may claim an index that the log never reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
-/// Minimum interval between restarts of the recount that are caused by an outdated page in the random sample.
+/// An outdated page in the random sample restarts the recount, but at most once in this interval.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
 pub struct WitnessSettings {
@@ -43,7 +43,7 @@ pub struct WitnessSettings {
     pub patience: Duration,
     /// Whether to accept a log with a new origin. Cleared after the first round that passes.
     pub accept_new_log: bool,
-    /// The origin of the log that the key list of `--keys` belongs to.
+    /// The log origin named in the key list that was given with `--keys`.
     pub trusted_origin: Option<String>,
 }
 
@@ -53,7 +53,8 @@ pub struct Witness {
     /// The contests of each site.
     ballots: Vec<Ballots>,
     memory: Memory,
-    /// The seed of a sample in which faults were found. The next check draws the same sample to confirm the faults.
+    /// If a random sample of pages had faults, this is its seed. The next check draws the same sample to confirm the
+    /// faults.
     recheck: Option<RandomState>,
 }
 
@@ -64,8 +65,9 @@ struct Memory {
     replay: Replay,
     /// The top pages of the last round that passed. A cache may serve them again.
     verified: Vec<Page>,
-    /// Pages that the last round's signed totals did not cover, and their fetch time. The next round reuses them: if
-    /// totals are signed less often than `patience`, freshly fetched pages would never be covered.
+    /// Pages that were newer than the last round's signed totals, and their fetch time. The next round reuses them.
+    /// Otherwise, if the interval between signed totals exceeds `patience`, freshly fetched pages would always be too
+    /// new to check.
     uncovered: Option<(Instant, PagesByUrl)>,
     /// The last time that an outdated page caused a restart of the recount.
     restarted: Option<Instant>,
@@ -118,7 +120,8 @@ impl Witness {
         Ok(report)
     }
 
-    /// Makes every check. Returns the checkpoint to cosign and the key list to pin, unless the report has faults.
+    /// Runs all checks of a round. Returns the checkpoint to cosign and the key list to pin. The caller must not use
+    /// them if `report` has faults.
     async fn check(&mut self, report: &mut RoundReport) -> Result<(SignedCheckpoint, KeyList), AuditError> {
         let Self { settings, state, ballots, memory, recheck } = self;
         let WitnessSettings { sites, patience, accept_new_log, trusted_origin, .. } = &*settings;
@@ -193,7 +196,8 @@ fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, repor
 }
 
 impl Memory {
-    /// Restores the last round's uncovered pages into `checks`, if there are any. Returns their fetch time.
+    /// If the last round kept pages that were newer than its signed totals, puts them back into `checks` and returns
+    /// their fetch time.
     fn resume(&mut self, origin: &str, checks: &mut Vec<SiteCheck<'_>>) -> Option<Instant> {
         let is_recent =
             |(fetched, _): &(Instant, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX;
@@ -205,7 +209,7 @@ impl Memory {
         Some(fetched)
     }
 
-    /// Fails if the signed totals do not cover a page, and keeps all such pages for the next round.
+    /// Fails if any page is newer than the signed totals, and keeps all such pages for the next round.
     fn keep_uncovered(&mut self, fetched: Instant, checks: &[SiteCheck<'_>]) -> Result<(), Failure> {
         let waiting = || checks.iter().filter_map(|check| Some((check, check.awaited_index()?)));
         let Some((url, index)) = waiting().next().map(|(check, index)| (check.site.name(), index)) else {
@@ -220,8 +224,8 @@ impl Memory {
         )))
     }
 
-    /// Keeps the top pages of a round that passed. Returns a notice for each URL with a stale top page: a page that
-    /// lacks entries and whose index is below `signed_before`.
+    /// Saves the top pages (`Page::is_top`) after a round has passed. Returns a notice for each URL with a stale top
+    /// page. A page is stale if it lacks log entries and its index is below `signed_before`.
     fn keep_verified(
         &mut self,
         checks: &[SiteCheck<'_>],
@@ -248,9 +252,9 @@ impl Memory {
         notices
     }
 
-    /// Handles outdated pages (older than the recount). The recount cannot rewind, so such a page restarts it, unless
-    /// the page was verified before. Outdated pages in the random sample cause at most one restart per `RESTART_PAUSE`;
-    /// between restarts they are dropped. Returns the outdated top pages that were verified before.
+    /// Handles outdated pages (older than the recount). The recount cannot rewind, so an outdated page restarts the
+    /// recount, unless that page was verified before. Outdated pages in the random sample cause at most one restart per
+    /// `RESTART_PAUSE`, and are otherwise dropped. Returns the outdated top pages that were verified before.
     fn prepare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> PagesByUrl {
         let totals = &heads.best.totals.statement;
         if self.origin != totals.origin || self.replay.size() > totals.head.size {

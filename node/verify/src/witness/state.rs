@@ -173,7 +173,7 @@ impl State {
         self.last.as_ref()
     }
 
-    /// Whether the witness has left this log for a new one.
+    /// Whether the witness has stopped following the log with this origin and switched to a new log.
     pub(super) fn has_left(&self, origin: &str) -> bool {
         self.document.former_origins.iter().any(|former| former == origin)
     }

@@ -73,7 +73,7 @@ record! {
 }
 
 record! {
-    /// From level 9 on.
+    /// Available from feature level 9 on.
     DisqualificationV1 for Disqualification { option: String, reason: String }
 }
 

@@ -48,16 +48,16 @@ choice! {
         13 => Observed(observation: ObservationV1),
         14 => Complained { contest: String, station: u64, number: u32, kind: u8 },
         15 => ComplaintAnswered { contest: String, station: u64, number: u32, verdict: u8 },
-        // From level 2 on.
+        // Available from feature level 2 on.
         16 => NodeStarted { node: u64, release: String },
-        // From level 3 on.
+        // Available from feature level 3 on.
         17 => SeatsDefined { election: String, seats: u32, threshold_basis_points: u32 },
-        // From level 4 on.
+        // Available from feature level 4 on.
         18 => Amended { subject: SubjectV1, reason: String, changes: Vec<ValueChangeV1> },
         19 => Rehearsal { running: bool, reason: String },
-        // From level 5 on.
+        // Available from feature level 5 on.
         20 => EarlierDefined { contest: String, created: u32, changed: u32 },
-        // From level 9 on.
+        // Available from feature level 9 on.
         21 => WitnessChanged { name: String, key: Option<String> },
         22 => LogKeyChanged { node: u64, key: [u8; 32] },
         23 => StorageChanged { storage: StorageV1, url: String },

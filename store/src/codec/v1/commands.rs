@@ -20,7 +20,7 @@ choice! {
         2 => Operator,
         3 => Session { account: u64, session: [u8; 16] },
         4 => Public,
-        // From level 8 on.
+        // Available from feature level 8 on.
         5 => Sms { account: u64, sessions_after: u64 },
     }
 }
@@ -83,7 +83,7 @@ choice! {
         17 => Approve { revision: u32, reason: String },
         24 => Complain { revision: u32, complaint: NewComplaintV1 },
         25 => AnswerComplaint { number: u32, verdict: u8, text: String },
-        // From level 5 on.
+        // Available from feature level 5 on.
         29 => Attach { revision: u32, attachments: Vec<[u8; 32]>, holders: Vec<u64> },
     }
 }
@@ -114,17 +114,17 @@ choice! {
         21 => SetPassword { before: Option<String>, after: String },
         22 => SetSecondFactor(factor: Option<SecondFactorV1>),
         23 => Observe(seen: Vec<ObservationV1>),
-        // From level 2 on.
+        // Available from feature level 2 on.
         26 => NoteStart { node: u64, release: String },
-        // From level 3 on.
+        // Available from feature level 3 on.
         27 => DefineSeats(plan: SeatPlanV1),
-        // From level 4 on.
+        // Available from feature level 4 on.
         28 => Amend { amendment: AmendmentV1, reason: String },
-        // From level 5 on.
+        // Available from feature level 5 on.
         30 => DefineEarlier { contest: String, results: Vec<EarlierResultV1> },
-        // From level 7 on.
+        // Available from feature level 7 on.
         31 => Log(command: LogCommandV1),
-        // From level 9 on.
+        // Available from feature level 9 on.
         32 => SetSmsKey(key: [u8; 32]),
         33 => SetStorage { storage: StorageV1, url: String },
     }

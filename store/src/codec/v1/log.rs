@@ -1,4 +1,4 @@
-//! The rows and commands of the transparency log. From level 7 on.
+//! The rows and commands of the transparency log. Available from feature level 7 on.
 
 use tally::log::{
     CheckpointKind, Checkpoints, Cosigned, FeedPosition, LogCommand, LogName, LogNode, LogState,

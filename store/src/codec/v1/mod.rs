@@ -41,8 +41,8 @@ use tally::station::{CountKind, EventKind, StationKind, TallyState};
 
 use super::frame::{CodecError, Decode, DecodeError, Decoder, Encode, EncodeError, Encoder, Stored};
 
-/// Defines a stored record and its conversions to and from a value. A field named after the keyword `without` belongs
-/// to a later feature level: the record lacks that field, and decoding sets it to its default.
+/// Defines a stored record and its conversions to and from the in-memory type. The keyword `without` introduces a field
+/// that belongs to a later feature level. The record does not store that field, and decoding sets it to its default.
 macro_rules! record {
     ($(#[$doc:meta])* $stored:ident for $value:path { $($field:ident: $kind:ty),* $(,)? } $(without $later:ident)?) => {
         $(#[$doc])*
@@ -77,8 +77,9 @@ macro_rules! record {
 
 /// Defines a stored enum. Variant numbers are explicit and never reused.
 ///
-/// A `nested` variant wraps another stored enum and has no number of its own. Its bytes are the inner variant's number,
-/// the outer fields, then the inner fields. So variants can be grouped in the code without changing their bytes.
+/// A `nested` variant wraps another stored enum and has no number of its own. It is encoded as the inner variant's
+/// number, then the outer variant's fields, then the inner variant's fields. So variants can be grouped in the code
+/// without changing their encoding.
 macro_rules! choice {
     ($(#[$doc:meta])* $stored:ident for $value:path {
         $($number:literal => $variant:ident

@@ -60,7 +60,7 @@ choice! {
         17 => ComplaintUnknown,
         18 => ComplaintAnswered,
         19 => InvalidComplaint(problem: ComplaintProblemV1),
-        // From level 4 on.
+        // Available from feature level 4 on.
         20 => Obstructed(obstacle: ObstacleV1),
     }
 }

@@ -236,7 +236,7 @@ record! {
 }
 
 record! {
-    /// From level 2 on.
+    /// Available from feature level 2 on.
     NodeReleaseV1 for NodeRelease { release: String, since: u64 }
 }
 
@@ -245,7 +245,7 @@ record! {
 }
 
 record! {
-    /// From level 5 on.
+    /// Available from feature level 5 on.
     EarlierResultV1 for EarlierResult { region: RegionCodeV1, name: String, contestants: Vec<ContestantV1> }
 }
 
@@ -254,7 +254,7 @@ record! {
 }
 
 record! {
-    /// From level 3 on.
+    /// Available from feature level 3 on.
     SeatPlanV1 for SeatPlan { election: String, threshold_basis_points: u32, constituencies: Vec<ConstituencySeatsV1> }
 }
 
@@ -283,6 +283,6 @@ choice! {
 }
 
 record! {
-    /// From level 9 on.
+    /// Available from feature level 9 on.
     StorageChoiceV1 for StorageChoice { storage: StorageV1, url: String, index: u64 }
 }

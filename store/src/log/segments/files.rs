@@ -43,7 +43,7 @@ impl Spares {
         Ok(Self(Mutex::new(names.map(|name| format!("{DIRECTORY}/{name}")).collect())))
     }
 
-    /// Turns the segments before `first_segment` into spares, or deletes them.
+    /// Recycles the segments before `first_segment` as spare files, or deletes them.
     pub(in crate::log) fn recycle<D: Disk>(&self, disk: &D, first_segment: u64) -> io::Result<()> {
         let spares_max = if has_free_space(disk) { SPARES_MAX } else { 1 };
         for segment in segments(disk)?.into_iter().filter(|segment| *segment < first_segment) {
@@ -102,7 +102,7 @@ fn fill<D: Disk>(disk: &D, path: &str, bytes: u32) -> io::Result<()> {
 pub(in crate::log) struct SegmentWriter(Option<(u64, Box<dyn DataFile>)>);
 
 impl SegmentWriter {
-    /// Writes and flushes a group. Returns whether it opened a segment.
+    /// Writes a group of entries to its segment and flushes it. Returns whether a segment file had to be opened.
     pub(in crate::log) fn write<D: Disk>(
         &mut self,
         disk: &D,
@@ -129,7 +129,7 @@ impl SegmentWriter {
         Ok(opened)
     }
 
-    /// Whether this process has written a group.
+    /// Whether this process has written anything to a segment yet.
     pub(in crate::log) const fn has_begun(&self) -> bool {
         self.0.is_some()
     }

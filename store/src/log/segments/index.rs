@@ -1,4 +1,4 @@
-//! Where each entry lies in the segments: 24 bytes of memory for an entry.
+//! An in-memory index that locates each log entry in the segments. It takes 24 bytes per entry.
 //!
 //! Invariant: the indexed entries are contiguous. Earlier entries are in the log database or purged.
 
@@ -27,8 +27,8 @@ impl Place {
         Self { offset: self.offset + units::to_u64(bytes), ..self }
     }
 
-    /// This position, or the start of the next segment if the offset has reached `segment_bytes`. Only a group's start
-    /// is checked, so a segment's last group may extend beyond `segment_bytes`.
+    /// Returns this position, or the start of the next segment if the offset has reached `segment_bytes`. The limit
+    /// applies only to where a group of entries starts, so a segment's last group may extend beyond it.
     pub(super) const fn or_next_segment(self, segment_bytes: u64) -> Self {
         if self.offset < segment_bytes {
             self
@@ -52,17 +52,17 @@ pub(in crate::log) struct SegmentIndex {
 }
 
 impl SegmentIndex {
-    /// The first indexed entry.
+    /// The log index of the first entry in this `SegmentIndex`.
     pub(in crate::log) fn first(&self) -> Option<u64> {
         (!self.locations.is_empty()).then_some(self.first)
     }
 
-    /// The index after the last indexed entry.
+    /// The log index that follows the last entry in this `SegmentIndex`.
     pub(in crate::log) fn end(&self) -> u64 {
         self.first.saturating_add(units::to_u64(self.locations.len()))
     }
 
-    /// The number of indexed entries before an index.
+    /// The number of entries in this `SegmentIndex` with a log index below `index`.
     fn count_before(&self, index: u64) -> usize {
         usize::try_from(index.saturating_sub(self.first)).unwrap_or(usize::MAX).min(self.locations.len())
     }
@@ -71,8 +71,8 @@ impl SegmentIndex {
         self.locations.get(self.count_before(index)).filter(|_| index >= self.first).map(|found| found.place)
     }
 
-    /// Adds an entry, replacing any entries from `index` on. `group` is the position of its group, and `value` is the
-    /// byte range of its value within that group.
+    /// Adds an entry, replacing any entries from `index` on. `group` is the position of the group that contains the
+    /// entry. `value` is the byte range of the encoded entry within that group.
     pub(super) fn push(&mut self, index: u64, group: Place, value: Range<usize>) {
         self.cut_from(index);
         if self.locations.is_empty() || index != self.end() {

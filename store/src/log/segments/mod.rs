@@ -22,7 +22,7 @@ fn path(segment: u64) -> String {
     format!("{DIRECTORY}/log-{segment:010}")
 }
 
-/// A group that waits for its flush.
+/// A complete group of entries that is ready to be written and flushed.
 pub(super) struct SealedGroup {
     pub(super) place: Place,
     pub(super) bytes: Vec<u8>,

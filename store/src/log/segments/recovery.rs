@@ -1,7 +1,8 @@
 //! Reads all segments when the log opens, and distinguishes a torn last write from lost data.
 //!
-//! Invariant: only the last group can be torn, because each was flushed before the next was written. So an unreadable
-//! group before another group means lost data, as does a missing segment. `SYNCED` reveals groups lost at the end.
+//! Invariant: only the last group of entries can be torn, because each group was flushed before the next was written.
+//! So data was lost if a segment is missing, or if an unreadable group is followed by another group. If groups are lost
+//! at the end of the log, the `SYNCED` file reveals it.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
 
 use std::io;
@@ -24,12 +25,12 @@ pub(in crate::log) struct RecoveredSegments {
     last_group: (Place, usize),
     /// Where the last intact group ends.
     pub(super) end: Place,
-    /// The segment of the first group found.
+    /// The number of the segment that holds the oldest recovered group.
     first_segment: u64,
 }
 
 impl RecoveredSegments {
-    /// The file of the last group.
+    /// The path of the segment file that holds the last group.
     pub(in crate::log) fn last_file(&self) -> String {
         path(self.end.segment)
     }

@@ -39,7 +39,7 @@ impl Buffer {
         Self { parts: Vec::new(), table_keys, seed }
     }
 
-    /// Adds changes. Only the newest clone may do that.
+    /// Adds a chunk of changed rows. Call it only on the newest clone of the buffer.
     pub(super) fn push(&mut self, chunk: Chunk) -> Result<(), EngineError> {
         if chunk.rows == 0 {
             return Ok(());
@@ -63,7 +63,8 @@ impl Buffer {
         self.parts.iter_mut().for_each(|part| part.is_closed = true);
     }
 
-    /// Drops the tables of `stored`, a closed clone of this buffer. Call it once the database has their rows.
+    /// Drops the tables that this buffer shares with `stored`, an earlier clone on which `close` was called. Call it
+    /// once the rows of those tables are in the database.
     pub(super) fn forget(&mut self, stored: &Self) {
         self.parts.retain(|part| !stored.parts.iter().any(|old| Arc::ptr_eq(&old.table, &part.table)));
     }

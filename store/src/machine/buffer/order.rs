@@ -1,8 +1,8 @@
-//! Keeps a table's keys in sorted runs. A round's keys are sorted lazily, by the first scan or flush after that round.
+//! Keeps a table's keys in sorted runs. The keys added by an apply round are sorted lazily, by the next scan or flush.
 //! Applying a form needs no scan.
 //!
-//! Invariant: each key of the sorted chunks is in exactly one run. No reader waits for another: if two readers need the
-//! same unsorted keys, both sort them.
+//! Invariant: once a chunk is sorted, each of its keys is in exactly one run. No reader waits for another: if two
+//! readers need the same unsorted keys, both sort them.
 
 use std::sync::Arc;
 
@@ -41,8 +41,8 @@ impl Table {
         sorted
     }
 
-    /// The keys from `lower` (included) to `upper` (excluded), as one sequence for each run. They may include keys of
-    /// later chunks.
+    /// The keys from `lower` (included) to `upper` (excluded), as one iterator per sorted run. The result covers the
+    /// first `chunks` chunks, and may include keys of later chunks too.
     pub(super) fn keys<'a>(
         &'a self,
         chunks: usize,

@@ -9,7 +9,8 @@ use std::sync::{Arc, OnceLock};
 use arc_swap::ArcSwap;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The header before each key: the place of the key's previous version, the key's length, and the value's length.
+/// Size of the header before each key. The header holds the `Place` of the row's previous version, the key length, and
+/// the value length.
 const HEADER_BYTES: usize = 16;
 /// The value length that marks a deleted row.
 const DELETED: u32 = u32::MAX;
@@ -21,7 +22,7 @@ const CHUNKS_MAX: usize = 0xffff;
 /// them.
 const TAG: u64 = 0xffff << 48;
 
-/// Changed rows, each key at most once.
+/// A batch of changed rows. Each key occurs at most once.
 pub(in crate::machine) struct Chunk {
     bytes: Vec<u8>,
     pub(super) rows: usize,
@@ -50,7 +51,7 @@ impl Chunk {
     }
 }
 
-/// The location of a row version: the number of its chunk, from 1, and its offset in that chunk.
+/// The location of a row version: its chunk number (starting at 1) and its offset in that chunk.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(super) struct Place(u64);
 
@@ -92,7 +93,7 @@ impl<'a> Version<'a> {
         Some(Self { previous: Place(u64::from_le_bytes(*previous)), key, value, end })
     }
 
-    /// The versions in a chunk, with their offsets.
+    /// The row versions in a chunk, with their offsets.
     fn all(chunk: &'a [u8]) -> impl Iterator<Item = (usize, Self)> {
         let at = |offset| Some((offset, Self::at(chunk, offset)?));
         std::iter::successors(at(0), move |(_, version)| at(version.end))
@@ -113,7 +114,7 @@ pub(super) struct Runs {
 }
 
 pub(super) struct Table {
-    /// Open addressing. A slot holds the place of a key's newest version.
+    /// The hash table's slots, with open addressing. A slot holds the `Place` of a row's newest version.
     slots: Box<[AtomicU64]>,
     chunks: Box<[OnceLock<Box<[u8]>>]>,
     seed: u64,
@@ -153,7 +154,8 @@ impl Table {
         self.slots.split_at((hash & 0xffff_ffff) as usize & (self.slots.len() - 1))
     }
 
-    /// The key's slot and the place of its newest version. For an absent key: a free slot and `Place::NONE`.
+    /// Returns the key's slot and the `Place` of its newest version. For an absent key, returns a free slot and
+    /// `Place::NONE`.
     fn probe(&self, key: &[u8], hash: u64) -> Option<(&AtomicU64, Place)> {
         let (before, from) = self.split(hash);
         from.iter().chain(before).find_map(|slot| {
@@ -188,18 +190,20 @@ impl Table {
             *bytes.get_mut(*offset..)?.first_chunk_mut()? = previous.0.to_le_bytes();
             *own_slot = (previous != Place::NONE).then_some(slot);
         }
-        // Publish the chunk before the slots, so that a reader that finds a place also finds its chunk.
+        // Publish the chunk before updating the slots, so that a reader never finds a slot that points to a missing
+        // chunk.
         self.chunks.get(number)?.set(bytes.into()).ok()?;
         for &(offset, hash, own_slot) in &keys {
             let place = Place::new(number, offset);
-            // An earlier key of this chunk may have taken the slot that was free above.
+            // Probe again for a new key: another key of this chunk may have taken the free slot that the loop above
+            // found.
             let slot = own_slot.or_else(|| Some(self.probe(self.key(place), hash)?.0))?;
             slot.store(hash & TAG | place.0, Ordering::Release);
         }
         Some(keys.iter().filter(|(_, _, own_slot)| own_slot.is_none()).count())
     }
 
-    /// The keys of a chunk that no earlier chunk has.
+    /// The keys that first appear in this chunk.
     pub(super) fn new_keys(&self, chunk: usize) -> impl Iterator<Item = (Place, &[u8])> {
         let versions =
             self.chunks.get(chunk).and_then(OnceLock::get).into_iter().flat_map(|bytes| Version::all(bytes));

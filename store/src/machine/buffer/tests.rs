@@ -26,7 +26,7 @@ fn key(number: u8) -> Vec<u8> {
 #[derive(Clone, Debug)]
 enum Step {
     Change(BTreeMap<u8, Option<Vec<u8>>>),
-    /// Begins a flush, or ends the one that has begun.
+    /// Begins a flush, or finishes the flush in progress.
     Flush,
     Scan(u8, u8, usize),
 }

@@ -9,8 +9,8 @@ use crate::machine::Machine;
 use crate::snapshot::{Manifest, STATE, SnapshotHandle, UNFINISHED, digest, is_info_log_or_lock, path};
 
 impl<E: Engine> Machine<E> {
-    /// Builds a snapshot, or returns the newest if it is current. Applying continues meanwhile. Reads all files once:
-    /// call it from a thread that may block.
+    /// Builds a snapshot, unless the newest snapshot is up to date and can be returned instead. Applying continues
+    /// meanwhile. Building reads all files once, so call it from a thread that may block.
     pub fn build_snapshot(&self) -> Result<SnapshotHandle<E>, StoreError> {
         self.build_unless(|newest| newest == self.applied().id)
     }
@@ -20,7 +20,8 @@ impl<E: Engine> Machine<E> {
     pub fn snapshot_through(&self, entry: LogId) -> Result<SnapshotHandle<E>, StoreError> {
         let reaches = |newest: Option<LogId>| newest >= Some(entry);
         let newest = self.current_snapshot().filter(|newest| reaches(newest.manifest().meta.applied));
-        // Checked again under the build lock: another thread may have built one meanwhile.
+        // `build_unless` repeats the check under the build lock, because another thread may have built a snapshot
+        // meanwhile.
         newest.map_or_else(|| self.build_unless(reaches), Ok)
     }
 

@@ -19,8 +19,8 @@ use crate::snapshot::{
 };
 use crate::{codec, keys};
 
-/// A received file is flushed in steps of this size. Otherwise the kernel would write gigabytes at once, and every
-/// flush of a log on that disk would wait for them.
+/// A received file is flushed in steps of this size. Otherwise the kernel would write gigabytes at once, and that would
+/// delay every log flush on the same disk.
 const FLUSH_STEP_BYTES: u64 = 4 * 1024 * 1024;
 
 /// A snapshot transfer in progress. Dropping it keeps the received bytes, so the next attempt can resume.
@@ -60,7 +60,7 @@ impl<E: Engine> Machine<E> {
             return refused("it belongs to another cluster or epoch");
         }
         check_level(self.levels(), manifest.meta.level, || "the received snapshot".to_owned())?;
-        // Validate the manifest like one from the wire, so that no file name can escape the directory.
+        // Validate the manifest as if it came from the network, so that no file name can escape the directory.
         let encoded = manifest.encode();
         if let Err(error) = Manifest::decode(&encoded) {
             return refused(format!("its manifest: {error}"));
@@ -211,7 +211,8 @@ impl<E: Engine> IncomingSnapshot<E> {
         self.machine.snapshots().finish(&self.manifest)
     }
 
-    /// Replaces the sender's identity with this node's. Durable before anything points to the database.
+    /// Replaces the sender's identity in the received database with this node's identity. The change is durable before
+    /// the node switches to that database.
     fn take_ownership(&self) -> Result<(), StoreError> {
         let disk = self.machine.disk();
         // Opening the database changes its files. Remove the manifest first, so that a crash does not leave a transfer

@@ -1,7 +1,9 @@
-//! Accepts a form. Shared by report and correction, after the station, rights and revision are checked.
+//! Validates and stores a form. Reports and corrections both use this code, after they have checked the station, the
+//! caller's rights and the revision.
 //!
 //! Invariant: a form is accepted or refused as a whole. An accepted form is within bounds and has a confirmation and a
-//! reason for every broken rule that requires one. A broken rule of severity `Hold` keeps it out of the sums.
+//! reason for every broken rule that requires one. A form that breaks a rule of severity `Hold` is left out of the
+//! sums.
 
 use alloc::vec::Vec;
 
@@ -32,7 +34,7 @@ const ATTACHMENT_HOLD_LEVEL: u32 = 2;
 /// From this feature level on, photos may be sent later than their form.
 pub(super) const PHOTOS_FOLLOW_LEVEL: u32 = 5;
 
-/// The flag of a form that waits for its photos.
+/// The flag that marks a form whose photos have not arrived yet.
 pub(super) const fn photos_follow_flag() -> Flag {
     Flag { rule: PHOTOS_FOLLOW, severity: Severity::Note, fields: Vec::new() }
 }
@@ -87,7 +89,8 @@ pub(super) fn accept(
     store(case, draft, found, by, before, accepted)
 }
 
-/// A second reading of a form that a third reading has confirmed.
+/// Input of `accept_reading`: a reviewer's reading that differs from the stored form and that another reviewer has
+/// confirmed.
 pub(super) struct Acceptance<'a> {
     pub(super) before: &'a Tally,
     pub(super) second: &'a Reading,
@@ -95,8 +98,8 @@ pub(super) struct Acceptance<'a> {
     pub(super) differences: Vec<Field>,
 }
 
-/// Replaces the form with a reading that two accounts agree on. Their agreement counts as the confirmation for any
-/// broken rules.
+/// Replaces the stored form with the numbers that two reviewers both read. If these numbers break a rule, the
+/// reviewers' agreement counts as the confirmation.
 pub(super) fn accept_reading(
     case: &Case<'_>,
     draft: &mut Draft,
@@ -177,8 +180,8 @@ fn store(
     Ok(write(case, draft, target, step)?)
 }
 
-/// Whether a correction inherits the hold for using another station's photo (R26). It does so if the correction has no
-/// photo of its own.
+/// Whether a correction stays held because the previous revision used another station's photo (R26). It stays held if
+/// it has no photo of its own.
 fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
     let held = |flag: &Flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold;
     level >= ATTACHMENT_HOLD_LEVEL
@@ -218,7 +221,7 @@ fn check_submission(
     submission: &Submission,
     level: u32,
 ) -> Result<(), Refusal> {
-    // A typed SMS holds only the votes, so it may omit the other parts.
+    // An SMS typed by hand contains only the votes, so the other parts of the form may be missing.
     let by_sms = matches!(case.header.principal, Principal::Sms { .. });
     let mut problems = form_problems(found, needs_whole_form(found, by) && !by_sms, &submission.form);
     if submission.reason.as_ref().is_some_and(|reason| reason.len() > REASON_BYTES_MAX) {
@@ -230,7 +233,7 @@ fn check_submission(
     refuse_if_any(problems)
 }
 
-/// Refuses a reading with impossible values.
+/// Refuses a reviewer's reading of a form if it contains impossible values.
 pub(super) fn check_reading(found: &TargetRows<'_>, by: &Account, form: &Form) -> Result<(), Refusal> {
     refuse_if_any(form_problems(found, needs_whole_form(found, by), form))
 }

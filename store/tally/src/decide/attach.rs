@@ -1,7 +1,7 @@
-//! Attach: photos arrive after the form that announced them (R31).
+//! `Attach`: adds photos to a form that was submitted with its photos still to follow (R31).
 //!
-//! Invariant: only a form that waits for photos accepts them, and only once. The form's numbers, revision and readings
-//! do not change.
+//! Invariant: a form accepts photos only while it waits for them, and only once. The form's numbers, revision and
+//! readings do not change.
 
 use alloc::vec::Vec;
 
@@ -40,8 +40,8 @@ pub(super) fn decide(
     }
     let flags = flags_with_attachments(case, &found, before, attachments)?;
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    // A certified form stays counted even if its photo belongs to another station (R26). The same exception applies
-    // when a change to the register makes a certified form break R16.
+    // A certified form stays counted even if its photo belongs to another station (R26). Likewise, it stays counted if
+    // a later change to the station's number of registered voters makes it break R16.
     let newly_held =
         before.certified.is_none() && flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && holds(flag));
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
@@ -51,8 +51,9 @@ pub(super) fn decide(
     Ok(restate(case, draft, seen.target, by, change)?)
 }
 
-/// The form's flags once its photos have arrived: R31 is dropped. R26 is evaluated again if a new photo belongs to
-/// another station, or if the form has a `Hold` flag for R26.
+/// Returns the form's flags after its photos have arrived. The R31 flag (photos to follow) is dropped. R26 (duplicate
+/// of another station) is evaluated again if a new photo belongs to another station, or if the form has a `Hold` flag
+/// for R26.
 fn flags_with_attachments(
     case: &Case<'_>,
     found: &TargetRows<'_>,

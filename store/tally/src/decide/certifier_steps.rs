@@ -16,7 +16,8 @@ type Transition = fn(before: &Tally, by: &Account) -> Result<(EventKind, Tally),
 
 /// Takes a counted form out of the sums until it is released.
 pub(super) fn hold(before: &Tally, _: &Account) -> Result<(EventKind, Tally), Stop> {
-    // A form held by a rule must be released before it can be held by hand. The history then shows both holds.
+    // A certifier cannot hold a form that a rule already holds, and must release it first. The form's history then
+    // shows both holds.
     if !before.state.counted() {
         return Err(invalid_state(before));
     }
@@ -31,7 +32,7 @@ pub(super) fn release(before: &Tally, _: &Account) -> Result<(EventKind, Tally),
     Ok((EventKind::Release, Tally { held_by_hand: false, held_by_rule: false, ..before.clone() }))
 }
 
-/// Approves a large correction as the second person (R27).
+/// Approves a large correction (R27). The approver must not be the correction's author.
 pub(super) fn approve(before: &Tally, by: &Account) -> Result<(EventKind, Tally), Stop> {
     if !before.approval_pending {
         return Err(invalid_state(before));

@@ -1,7 +1,8 @@
-//! Certify: a committee certifies the form, level by level (PPK, then KPU of the regency, province and nation).
+//! `Certify`: election committees certify a form level by level: first the district committee (PPK), then the KPU of
+//! the regency, province and nation.
 //!
-//! Invariant: a certified form is not disputed, not held, has its required photo and has no unapproved large
-//! correction. No level certifies twice, and a lower level cannot follow a higher one.
+//! Invariant: a certified form is neither disputed nor held. It has its photo if one is required, and it has no
+//! unapproved large correction. No level certifies twice, and a lower level cannot certify after a higher one.
 
 use crate::account::{Account, Role, Scope};
 use crate::flag::Severity;
@@ -30,7 +31,7 @@ pub(super) fn decide(
     let before = current(case, seen)?;
     let higher = match before.state {
         TallyState::Reported | TallyState::Reviewed => true,
-        // A higher region level compares as smaller: the nation is the smallest.
+        // `<` means higher in the hierarchy: `Level::Nation` is the smallest value.
         TallyState::Certified => before.certified.is_some_and(|certified| level < certified),
         TallyState::Disputed | TallyState::Held => false,
     };

@@ -24,7 +24,8 @@ pub(super) fn decide(
 ) -> CommandResult {
     let found = find(case, seen.target)?;
     caller.complains()?;
-    // A reporter who saw an older revision must check the current one first: it may be fixed already.
+    // Refuse a complaint about an older revision: the error may already be fixed, so the complainant must check the
+    // current revision first.
     current(case, seen)?;
     let (contest, station) = (seen.target.contest, seen.target.station);
     let before = case.rows.complaints(station, contest)?.copied().unwrap_or_default();
@@ -59,7 +60,7 @@ pub(super) fn decide(
     }))
 }
 
-/// Checks that the complaint fits a form of that contest at that station.
+/// Checks the complaint's text, and that its box and number are possible for this contest and station.
 fn check_complaint(found: &TargetRows<'_>, new_complaint: &NewComplaint) -> Result<(), Refusal> {
     let silent = new_complaint.kind == ComplaintKind::Other && new_complaint.text.trim().is_empty();
     let problem = if silent || !text_allowed(&new_complaint.text, COMPLAINT_BYTES_MAX) {

@@ -21,7 +21,7 @@ use super::rights::Caller;
 /// Longest password hash in PHC form, in bytes.
 pub(super) const PASSWORD_HASH_BYTES_MAX: usize = 512;
 
-/// The system itself is also an allowed caller, because it creates the first super admin.
+/// Creates or changes the accounts. `Caller::System` may do this too, because it creates the first super admin.
 pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,

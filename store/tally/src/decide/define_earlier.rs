@@ -1,4 +1,5 @@
-//! `DefineEarlier`: replaces or removes the earlier results of some regions. It changes no vote.
+//! `DefineEarlier`: replaces or removes the results of an earlier election for some regions. It changes no current
+//! vote.
 
 use crate::audit::AuditEvent;
 use crate::earlier::{CONTESTANTS_MAX, EarlierResult, REGIONS_MAX, is_name};

@@ -22,7 +22,8 @@ use super::error::{CommandResult, Stop};
 /// Default name of the nation.
 const NATION_NAME: &str = "INDONESIA";
 
-/// If the nation is created implicitly, the answer does not count it as a created region.
+/// Defines or renames the regions. If the nation's row is created implicitly, the outcome does not count it as a
+/// created region.
 pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDefinition]) -> CommandResult {
     let Edit { case, caller, .. } = edit;
     caller.master_data(|scope| definitions.iter().all(|definition| scope.covers_region(definition.code)))?;
@@ -68,7 +69,7 @@ pub(super) fn decide(edit: Edit<'_>, draft: &mut Draft, definitions: &[RegionDef
     Ok(count.outcome())
 }
 
-/// A view of the stored regions with the definitions processed so far applied.
+/// A view of the stored regions that includes the changes this command has made so far.
 struct Regions<'a, 'case> {
     case: &'a Case<'case>,
     changed: BTreeMap<RegionCode, Region>,

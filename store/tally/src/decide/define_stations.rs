@@ -96,7 +96,7 @@ fn propagate_change(
     Ok(())
 }
 
-/// Whether the name is within its length limits, and a station of this kind can have this station code.
+/// Whether the definition is valid: the name's length is within limits, and the station code suits the station's kind.
 fn well_formed(definition: &StationDefinition) -> bool {
     let named = definition.name.as_ref().is_none_or(|name| !name.is_empty() && name.len() <= NAME_BYTES_MAX);
     named && definition.kind.fits(definition.code)

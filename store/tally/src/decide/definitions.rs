@@ -1,4 +1,5 @@
-//! Shared by the commands that define master data: list bounds, list positions and row counts.
+//! Helpers for the commands that define master data. They check a list's length, number its items and count the
+//! affected rows.
 
 use crate::command::DEFINITIONS_MAX;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};

@@ -17,11 +17,11 @@ use super::error::DecideError;
 use super::read::Rows;
 use super::sums::SumsChange;
 
-/// Highest item number that an amendment may give to one of its events. Higher numbers are reserved for later items of
-/// the same log entry.
+/// Each event of an amendment gets its own `ItemPosition::item`, up to this value. Higher values are reserved for the
+/// later commands in the same log entry.
 const EVENT_ITEM_MAX: u16 = 32_767;
 
-/// Initial capacity of a draft: the number of rows that a form without photos writes.
+/// Initial capacity of a draft: the number of rows written when a form without photos is stored.
 const FORM_ROWS: usize = 7;
 
 /// The position of an item in the log.
@@ -31,8 +31,8 @@ pub struct ItemPosition {
     pub index: u64,
     /// Raft term of the entry.
     pub term: u64,
-    /// Position of the item in the entry, from 0. If an earlier item is an amendment, each of its events also takes up
-    /// a position.
+    /// Position of the item within the log entry, from 0. Each event written by an earlier amendment in the entry also
+    /// uses one position.
     pub item: u16,
 }
 

@@ -1,4 +1,5 @@
-//! The two ways in which a decision ends early: a refusal, which is replicated, and an error, which stops the node.
+//! The two ways in which deciding a command can end early. A refusal is a normal, replicated outcome. An error stops
+//! the node.
 
 use crate::amendment::Obstacle;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};
@@ -42,7 +43,7 @@ pub enum Contradiction {
     /// The queue of idempotency records has a gap.
     #[error("the queue of remembered requests has a gap")]
     RequestQueueGap,
-    /// The transparency log has fewer subtrees than its size needs.
+    /// The stored Merkle tree of the transparency log has too few subtree hashes for its number of leaves.
     #[error("a subtree of the transparency log is missing")]
     Subtree,
 }

@@ -1,7 +1,7 @@
 //! `OpenSession`: opens a session after the gateway has verified a password or computed the digest of a one-time code.
 //!
-//! Invariant: a code opens one session. For a limited time, a retry of the same attempt (after a lost answer) replaces
-//! that session with a new one. Any other attempt is refused.
+//! Invariant: a one-time code opens only one session. If the response is lost, the client can retry with the same
+//! idempotency key for a limited time, and a new session replaces the first one. Any other use of the code is refused.
 #![warn(clippy::arithmetic_side_effects)]
 
 use crate::account::{Account, CodeUse, SecondFactor, Session};
@@ -15,7 +15,8 @@ use super::draft::{Case, Draft};
 use super::error::CommandResult;
 use super::rights::Caller;
 
-/// How long after its first use a code can be used again by the same attempt, in milliseconds.
+/// A sign-in can be retried with the same one-time code and idempotency key for this many milliseconds after the code's
+/// first use.
 const CODE_RETRY_MS: u64 = 10 * 60 * 1_000;
 
 pub(super) struct OpenArguments<'a> {
@@ -49,7 +50,8 @@ pub(super) fn decide(
     }
     let mut after = account.clone();
     after.second_factor = use_second_factor(account.second_factor.as_ref(), opening.second_factor_step)?;
-    // A session opened in the same millisecond as a password change, but after it, must stay valid.
+    // Keep `opened_at` above `sessions_after`. Otherwise a session opened just after a password change, in the same
+    // millisecond, would be invalid.
     let opened_at = case.now.max(account.sessions_after.plus_ms(1));
     let expires_at = opened_at.plus_ms(opening.lifetime_ms);
     if let (Proof::Code { attempt, .. }, Some(code)) = (opening.proof, &mut after.code) {

@@ -34,7 +34,7 @@ pub(super) struct Reader<'s> {
     village: RefCell<Option<(RegionCode, Vec<Arc<Contest>>)>>,
 }
 
-/// Hides the lifetime of a [`Reader`].
+/// A `dyn` interface to a [`Reader`] that hides its lifetime parameter.
 trait Source {
     fn get(&self, key: &RowKey) -> Result<Option<&Row>, RowError>;
     fn contests_at(&self, village: RegionCode) -> Vec<Arc<Contest>>;

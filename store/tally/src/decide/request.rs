@@ -1,8 +1,8 @@
 //! Request deduplication: a request and its retries have one effect and one answer (promise P2).
 //!
-//! Invariant: an idempotency key is kept from its first decision until it is past both the age limit
-//! (`REQUEST_AGE_MS_MIN`) and the count limit (`REQUESTS_KEPT_MIN`). The queue holds exactly the kept keys, in arrival
-//! order, without gaps.
+//! Invariant: an idempotency key is stored when its request is first decided. It is kept until it is
+//! `REQUEST_AGE_MS_MIN` old and `REQUESTS_KEPT_MIN` newer keys exist. The expiry queue contains exactly the stored
+//! keys, in arrival order, without gaps.
 
 use core::ops::Range;
 
@@ -23,8 +23,8 @@ pub const REQUESTS_KEPT_MIN: u64 = 1_000_000;
 /// burst.
 pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
-/// The sequence numbers of the oldest idempotency records that are past the count limit, `REQUESTS_KEPT_MIN`. The
-/// caller checks their age.
+/// The sequence numbers of the next idempotency records to expire. The newest `REQUESTS_KEPT_MIN` records are never
+/// included. The caller must still check each record's age.
 fn expirable(ledger: &Ledger) -> Range<u64> {
     // Keep the newest `REQUESTS_KEPT_MIN` requests. The last of them has sequence `requests_next - 1`.
     let end = ledger.requests_next.saturating_sub(REQUESTS_KEPT_MIN);
@@ -57,7 +57,7 @@ pub(super) fn known_answer(case: &Case<'_>, item: &Item) -> Result<Option<Answer
     Ok(Some(Answer { outcome, replay: true }))
 }
 
-/// Rebuilds the outcome of an event from the event alone.
+/// Rebuilds a command's outcome from the event that the command wrote, without reading other rows.
 pub(super) fn tallied(
     contest: crate::ids::ContestId,
     station: crate::region::StationCode,

@@ -1,8 +1,8 @@
-//! Review: another account reads the form a second time (R18). If the readings differ, the form is disputed. A third
-//! reading settles the dispute if it equals the first or the second. If it equals the second, it is stored as a
-//! correction.
+//! `Review`: a second account enters its own reading of the form (R18). If it differs from the stored form, the form is
+//! disputed. A third reading settles the dispute if it equals the stored form or the second reading. In the latter
+//! case, it is stored as a correction.
 //!
-//! Invariant: no account is counted as two readers of one form.
+//! Invariant: an account counts at most once among the readers of a form.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -24,8 +24,8 @@ use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, fin
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
 const READ_ONCE_LEVEL: u32 = 2;
-/// Maximum number of events scanned to find a revision's earlier reviewers. It exceeds the number of readings, holds
-/// and releases of one revision.
+/// Maximum number of events scanned to find a revision's earlier reviewers. The limit is higher than the number of
+/// events (readings, holds and releases) expected for one revision.
 const EVENTS_MAX: u32 = 256;
 /// Maximum number of boxes listed as differences between two readings.
 const DIFFERENCES_MAX: usize = 200;
@@ -80,7 +80,7 @@ pub(super) fn decide(
     let agrees = digest == before.digest;
     let differences = if agrees { Vec::new() } else { differences(&before.form, form) };
     // If the form is already disputed, keep the reading that began the dispute. The dispute ends only when a later
-    // reading equals that one or the stored form.
+    // reading equals either the kept reading or the stored form.
     let reading = Reading { account: by.id, form: form.clone(), digest };
     let readings = match (agrees, &before.readings) {
         (true, _) => Readings::Agreed,

@@ -15,7 +15,7 @@ use super::error::Stop;
 /// An authenticated caller.
 pub(super) enum Caller<'a> {
     System,
-    /// An operator at the ops listener.
+    /// An operator who sent the request to the `ops` listener.
     Operator,
     /// An active account. `session` is its valid session, or `None` for an SMS.
     Account {
@@ -63,7 +63,8 @@ pub(super) fn touch_session(case: &Case<'_>, caller: &Caller<'_>, draft: &mut Dr
 }
 
 impl<'a> Caller<'a> {
-    /// The right to run housekeeping commands, such as `Mark`, `Found` or `OpenSession`: only the system and operators.
+    /// Checks that the caller may run housekeeping commands, such as `Mark`, `Found` or `OpenSession`. Only the system
+    /// and operators may.
     pub(super) const fn housekeeping(&self) -> Result<(), Refusal> {
         match self {
             Self::System | Self::Operator => Ok(()),
@@ -71,8 +72,8 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// The right to manage accounts of a role and scope: the system, operators, and accounts that govern the role and
-    /// cover the scope.
+    /// Checks that the caller may manage accounts with this role and scope. The system and operators always may. An
+    /// account may if its own role governs `role` and its own scope contains `scope`.
     pub(super) fn governs(&self, role: Role, scope: Scope) -> Result<(), Refusal> {
         match self {
             Self::System | Self::Operator => Ok(()),
@@ -85,7 +86,8 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// The right to define master data: an operator, or a super admin whose scope passes `covers`.
+    /// Checks that the caller may define master data. The caller must be an operator, or a super admin for whose scope
+    /// `covers` returns true.
     pub(super) fn master_data(&self, covers: impl Fn(Scope) -> bool) -> Result<(), Refusal> {
         match self {
             Self::Operator => Ok(()),
@@ -96,7 +98,8 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// The right to act on a station's form: an account whose role allows the step and whose scope covers the station.
+    /// Checks that the caller may act on a station's form. The caller must be an account whose role allows the action
+    /// and whose scope contains the station.
     pub(super) fn station_step(
         &self,
         takes: impl Fn(Role) -> bool,

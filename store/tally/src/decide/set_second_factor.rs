@@ -1,5 +1,5 @@
-//! `SetSecondFactor`: sets or removes the caller's second factor. Before a factor is set, the gateway has checked a
-//! code made with it.
+//! `SetSecondFactor`: sets or removes the caller's second factor. Before proposing a new factor, the gateway verifies a
+//! code generated from its secret.
 
 use crate::account::{Account, SECRET_BYTES_MAX, SECRET_BYTES_MIN, SecondFactor};
 use crate::audit::AuditEvent;

@@ -21,11 +21,13 @@ pub(super) struct Target {
     pub(super) station: StationCode,
 }
 
-/// A change to the sums of the regions above a station, or to its village's summary.
+/// A change to the sums of the regions that contain a station, or to the summary of its village's forms
+/// (`Neighbourhood`).
 pub(super) enum SumsChange {
     /// Subtracts `before` from the sums and adds `after`. `events` counts the new events in the station's history.
     Replace { target: Target, before: Option<Aggregate>, after: Option<Aggregate>, events: u32 },
-    /// Subtracts a rehearsal form and its events. A row of sums with no events left is deleted.
+    /// Subtracts a rehearsal form from the sums, and `events` from their event count. A region's row is deleted when
+    /// its event count reaches zero.
     Forget { target: Target, counted: Option<Aggregate>, events: u32 },
     /// Sets or removes the station's entry in its village's summary.
     Neighbour(Target, Option<NeighbourForm>),

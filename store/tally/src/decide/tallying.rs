@@ -23,7 +23,7 @@ use super::request;
 use super::sums::SumsChange;
 pub(super) use super::sums::Target;
 
-/// A target with the revision that the caller saw.
+/// A `Target` (station and contest) with the form revision that the caller saw.
 #[derive(Clone, Copy)]
 pub(super) struct TargetRevision {
     pub(super) target: Target,
@@ -42,7 +42,7 @@ pub(super) struct TargetRows<'a> {
     pub(super) station: &'a Station,
 }
 
-/// The rows of a target. Refuses retired contests and withdrawn stations.
+/// Reads the contest and station rows of `target`. Refuses retired contests and withdrawn stations.
 pub(super) fn find<'a>(case: &Case<'a>, target: Target) -> Result<TargetRows<'a>, Stop> {
     let found = find_including_closed(case, target)?;
     if found.contest.status.retired {
@@ -95,7 +95,7 @@ pub(super) fn check_reason_text(reason: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The details that are stored only in a step's event.
+/// Details of an action on a form that are stored only in its event, not in the form's row.
 #[derive(Default)]
 pub(super) struct Remarks {
     pub(super) confirm: RuleSet,
@@ -108,7 +108,7 @@ pub(super) struct Remarks {
     pub(super) level: Option<Level>,
 }
 
-/// A step that was allowed: the form before it and the form after it.
+/// A permitted action on a form, with the form's state before and after the action.
 ///
 /// `after` is complete except for `events`, `index` and `at`, which [`write`] fills in.
 pub(super) struct Step<'a> {
@@ -162,7 +162,8 @@ pub(super) fn write(
     let outcome = request::tallied(contest, station, &event);
     let change = Change { contest, station, event: sequence };
     for attachment in &event.attachments {
-        // Keep an existing attachment row: it must point to the first event that named the attachment.
+        // Do not overwrite an existing attachment row: it must point to the first event that referred to the
+        // attachment.
         if case.rows.attachment(*attachment)?.is_none() {
             draft.put(RowKey::Attachment(*attachment), Row::Attachment(change));
         }

@@ -1,6 +1,6 @@
-//! An index of all contests by region, grouped into elections.
+//! An index of all contests by region. It also groups the contests into elections.
 //!
-//! Invariant: every contest that is not retired is either a constituency of one election or stands alone.
+//! Invariant: unless it is retired, a contest is either a constituency of exactly one election or a standalone contest.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;

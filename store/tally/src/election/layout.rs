@@ -19,7 +19,7 @@ use crate::region::RegionCode;
 pub struct Constituency {
     pub contest: Arc<Contest>,
     parties: Vec<usize>,
-    /// The number of parties in the election right after this contest joined it.
+    /// The number of parties that the election had right after this contest was added to it.
     party_count: usize,
 }
 
@@ -53,7 +53,7 @@ pub(super) struct Layout {
     pub(super) constituencies: BTreeMap<ContestId, Arc<Constituency>>,
     /// The constituency of each area (a region that a contest is defined for).
     pub(super) areas: BTreeMap<RegionCode, Arc<Constituency>>,
-    /// For each region above an area, the constituencies in that region, sorted by identifier.
+    /// Maps each ancestor of the regions in `areas` to the constituencies within it, sorted by identifier.
     above: BTreeMap<RegionCode, Vec<Arc<Constituency>>>,
 }
 

@@ -45,14 +45,16 @@ impl Coverage {
     }
 }
 
-/// Addition or subtraction. A sum of stored counts cannot overflow, because each box on a form has at most five digits.
+/// A function that adds or subtracts two counts. A sum of stored counts cannot overflow, because each box on a form has
+/// at most five digits.
 pub(super) type Step<'a> = &'a dyn Fn(u64, u64) -> u64;
 
 /// One election at one log index. Cheap to clone.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Election {
     pub(super) layout: Arc<Layout>,
-    /// The counts of participating stations, for each region that lies above a constituency's areas.
+    /// The counts of participating stations, by region. Only ancestors of the constituencies' own regions have an
+    /// entry.
     pub(super) coverage: Arc<BTreeMap<RegionCode, Coverage>>,
     /// The sums of regions, grouped by province so that a change copies only one province's map.
     pub(super) sums: Arc<BTreeMap<RegionCode, Arc<RegionSums>>>,

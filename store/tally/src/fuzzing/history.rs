@@ -1,7 +1,8 @@
-//! Generates command histories for one feature level. The store's tests compare answers and hashes with recorded ones.
+//! Generates command histories for one feature level. The store's tests apply them, and compare the answers and hashes
+//! with recorded ones.
 //!
-//! Invariant: the same input bytes give the same history. A command that a new feature level adds may occur only in the
-//! histories of that level and later ones.
+//! Invariant: the same input bytes give the same history. If a feature level adds a command, histories for lower levels
+//! must not contain that command.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -23,7 +24,7 @@ use crate::station::Submission;
 use super::script::Script;
 use super::{steps, world};
 
-/// Codes that have no station at first.
+/// Station codes that are unused at the start of a history.
 const FREE_CODES: [&str; 2] = ["1101012002002", "1201012001002"];
 
 const EMPTY_VILLAGE: &str = "1101012003";
@@ -48,7 +49,8 @@ impl Recorder {
         if choice < 0x50 {
             let rare = rare_command(&self.world).filter(|_| choice < 0x10);
             let (principal, command) = rare.or_else(|| later_command(script, &self.world))?;
-            // Put a report in the same entry: the command's events must shift the report's position in the feed.
+            // Add a report to the same entry, to test that the command's events shift the report's position in the
+            // change feed.
             self.entry(principal, [item(command), item(report(script, ppwp())?)].into());
             return Some(());
         }

@@ -1,6 +1,6 @@
 //! Fuzz targets for the rules. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
-//! Invariant: a panic here means a broken promise, whatever the input. No node calls this module.
+//! Invariant: no input may cause a panic. A panic means that a guarantee is violated. Nodes never call this module.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 mod history;
@@ -28,7 +28,7 @@ use script::Script;
 const UNAUTHENTICATED: Outcome = Outcome::Refused(Refusal::Unauthenticated);
 /// Maximum steps per history: enough to reach every state, few enough for many runs a second.
 const STEPS_MAX: usize = 60;
-/// Steps between two checks of all invariants.
+/// All invariants are checked once in this many steps.
 const STEPS_UNCHECKED: usize = 8;
 
 /// Runs a history of commands in the sample country and checks the model's invariants, including a recount of the sums.
@@ -73,7 +73,7 @@ fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &
     // If the caller's session has ended, a retry gets `Unauthenticated` instead of the stored outcome.
     let same = |outcome: &Outcome, expected: &Outcome| outcome == expected || *outcome == UNAUTHENTICATED;
     assert!(again.iter().all(|answer| same(&answer.outcome, first)), "{item:?}: {first:?}, then {again:?}");
-    // A fingerprint that no step can have.
+    // Reuse the key with a fingerprint that no generated step has.
     let other = RequestIdentity { fingerprint: Fingerprint(*b"another request!"), ..request };
     let other = world.entry(principal, Vec::from([Item { request: Some(other), ..item.clone() }]));
     let mismatch = Outcome::Refused(Refusal::IdempotencyMismatch);
@@ -81,8 +81,8 @@ fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &
     assert!(world.rows_but_ledger() == before, "a retry has no effect: {item:?}");
 }
 
-/// Runs rules, repairs and digest on an arbitrary form. Flags must be sorted and name existing boxes, and a repair must
-/// fix the rules it lists.
+/// Computes the flags, repairs and digest of an arbitrary form. Flags must be sorted and refer to existing boxes. Each
+/// repair must list at least one box and one rule.
 pub fn forms(data: &[u8]) {
     let mut script = Script::of(data);
     let (contest, station) = (sample::contest(), world::station_of(&mut script));

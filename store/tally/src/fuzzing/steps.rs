@@ -153,7 +153,8 @@ fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command>
     Some(FormStep::AnswerComplaint { number, verdict, text }.on(contest, station))
 }
 
-/// A second reading. It often equals the stored form, because random numbers would almost never agree.
+/// Generates a second reading of a form. It is often a copy of the stored form, because random numbers would almost
+/// never match that form.
 fn reading(script: &mut Script<'_>, world: &World, station: StationCode) -> Option<crate::form::Form> {
     let same = script.byte()? < 0xa0;
     match world.model.tally(ppwp(), station).filter(|_| same) {

@@ -11,7 +11,8 @@ use crate::station::{Station, StationKind};
 
 use super::script::Script;
 
-/// The sample accounts, changed so that every role occurs and a second certifier can act anywhere.
+/// The sample accounts, changed so that every role occurs. One account becomes a second certifier with nationwide
+/// scope.
 pub(super) const ACCOUNTS: [(&str, Role, &str); 9] = {
     let mut accounts = sample::ACCOUNTS;
     accounts[5].1 = Role::Admin;

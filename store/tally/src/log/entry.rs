@@ -12,14 +12,14 @@ use crate::region::StationCode;
 use crate::station::{EventKind, TallyState};
 
 const VERSION: u8 = 1;
-/// Maximum length of an encoded entry: one with the longest contest identifier and a photo hash.
+/// Maximum length of an encoded entry. An entry reaches it if it has the longest contest identifier and a photo hash.
 const BYTES_MAX: usize = 132;
 
 /// One leaf of the log.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Entry {
     pub kind: EventKind,
-    /// The form's state afterwards.
+    /// The form's state after the event.
     pub state: TallyState,
     pub contest: ContestId,
     pub station: StationCode,
@@ -50,7 +50,7 @@ impl Entry {
         (!photos.is_empty()).then(hash)
     }
 
-    /// Whether the event gives the station a new form: a report, a correction or a move.
+    /// Whether the event gives the station a new form. Reports, corrections and station moves do.
     pub const fn has_form(&self) -> bool {
         matches!(self.kind, EventKind::Report | EventKind::Correction | EventKind::Move)
     }

@@ -1,4 +1,5 @@
-//! The transparency log in the state: a Merkle tree over the change feed, and the signatures of its checkpoints.
+//! The transparency log as stored in the state. It consists of a Merkle tree over the change feed, and signed
+//! checkpoints.
 //!
 //! Invariant: the tree has one leaf for each event of the feed, in order. Leaves are computed from the stored events.
 //! Only the tree's right edge and one hash for every 256 leaves are stored. `docs/reference/log.md` has the formats.
@@ -18,9 +19,9 @@ pub use self::signatures::{
 };
 use crate::ids::hex;
 
-/// The feature level from which the log is kept.
+/// The transparency log exists from this feature level on.
 pub const LOG_LEVEL: u32 = 7;
-/// The feature level from which changes of witnesses and keys enter the audit log.
+/// From this feature level on, the audit log records changes to witnesses and keys.
 pub const AUDITED_LEVEL: u32 = 9;
 /// Maximum number of old events that one command backfills into the log. A larger batch would delay other writes.
 pub const BACKFILL_EVENTS_MAX: usize = 1_000;
@@ -28,7 +29,7 @@ pub const BACKFILL_EVENTS_MAX: usize = 1_000;
 pub const WITNESSES_MAX: usize = 32;
 /// Longest name of a witness, in bytes.
 pub const WITNESS_NAME_BYTES_MAX: usize = 100;
-/// Longest checkpoint, key list or key in a command, in bytes.
+/// Maximum size in bytes of each checkpoint, key list or key in a command.
 pub const TEXT_BYTES_MAX: usize = 4_096;
 
 /// A position in the change feed.
@@ -72,7 +73,7 @@ impl LogName {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct PreviousLog {
     pub name: LogName,
-    /// The number of its entries that the new log keeps.
+    /// How many entries of the previous log the new log keeps.
     pub size: u64,
     pub root: Hash,
 }
@@ -90,10 +91,10 @@ pub struct LogState {
     pub size: u64,
     /// The roots of the complete subtrees: one for each set bit of `size`, the largest first.
     pub subtrees: Vec<Hash>,
-    /// The event of the last leaf.
+    /// The position of the last leaf's event in the change feed.
     pub last: FeedPosition,
-    /// Whether the log has caught up with the change feed. If so, each new event is appended to the log by the decision
-    /// that writes the event.
+    /// Whether the log has caught up with the change feed. If so, a decision that writes an event also appends that
+    /// event to the log.
     pub complete: bool,
 }
 
@@ -104,12 +105,12 @@ impl LogState {
     }
 }
 
-/// The root of a complete subtree with 256 leaves, or with a higher power of 256. It is one of the hashes in a tile
-/// above level 0.
+/// The root of a complete subtree with 256, 256^2, 256^3, ... leaves. The log's tiles above level 0 consist of these
+/// hashes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct LogNode {
     /// Its root.
     pub hash: Hash,
-    /// The event of its last leaf.
+    /// The position in the change feed of the subtree's last event.
     pub last: FeedPosition,
 }

@@ -11,9 +11,10 @@ use crate::ids::{LogTime, NodeId};
 /// What a checkpoint covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointKind {
-    /// Only the tree. Such a checkpoint is cheap, so the event of a new receipt is in a checkpoint within seconds.
+    /// Covers only the Merkle tree. Such a checkpoint is cheap, so one covers the event of a new receipt within
+    /// seconds.
     Tree,
-    /// The tree and the totals of its entries. Witnesses cosign these.
+    /// Covers the Merkle tree and the vote totals of its entries. Witnesses cosign checkpoints of this kind.
     Totals,
 }
 
@@ -72,7 +73,7 @@ pub struct Checkpoints {
 pub struct Cosigned {
     /// The Raft log index that the checkpoint covers.
     pub index: u64,
-    /// The log time at that index.
+    /// The log time at the checkpoint's Raft log index.
     pub at: LogTime,
     /// The number of transparency log entries that the checkpoint covers.
     pub size: u64,
@@ -91,12 +92,13 @@ pub struct Witness {
     pub cosigned: Option<Cosigned>,
 }
 
-/// Who signs the log, and what they have signed.
+/// The signers and witnesses of the transparency log, and the checkpoints that they have signed.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Signatures {
-    /// Rises when a new log starts, or when the voters or their keys change. Signatures for an older value are ignored.
+    /// Increases when a new log starts, or when the voters or their keys change. Signatures made for an older
+    /// generation are ignored.
     pub generation: u64,
-    /// The voters, by node.
+    /// The Raft voters, sorted by node number.
     pub signers: Vec<Signer>,
     /// See [`CheckpointKind::Tree`].
     pub tree: Checkpoints,
@@ -123,9 +125,10 @@ impl Signatures {
 /// A command about the log. Only nodes and operators send these. An outdated command changes nothing.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum LogCommand {
-    /// Starts a log if the current epoch or rehearsal has none, and appends the oldest events that the log lacks.
+    /// Starts a log if the current epoch or rehearsal has none. Then appends events that are missing from the log,
+    /// oldest first.
     Extend,
-    /// Sets the list of voters.
+    /// Sets the list of Raft voters, which sign the checkpoints.
     SetSigners(Vec<NodeId>),
     /// Announces or replaces a voter's key.
     SetKey { node: NodeId, key: [u8; 32] },

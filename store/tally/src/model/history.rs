@@ -16,15 +16,16 @@ pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCo
     Some((tally.revision, tally.events))
 }
 
-/// Whether `event` is a copy of the one that `in_feed` points to. Moving a station copies its history to the new code.
+/// Whether `event` is a copy of the event that `in_feed` points to. Such copies arise when a station moves to a new
+/// code, because its history is copied.
 pub(super) fn is_copy<S: Source>(rows: &S, own: Change, event: &Event, in_feed: Change) -> bool {
     let original = rows.row(&RowKey::Event(own.contest, in_feed.station, own.event));
     in_feed == Change { station: in_feed.station, ..own }
         && matches!(original.as_deref(), Some(Row::Event(original)) if original == event)
 }
 
-/// Walks the history. `None` if an event does not follow from the previous one, or the last event does not match the
-/// current row.
+/// Checks a form's events in order. Returns `None` if an event does not follow from the previous one, or if the last
+/// event does not match `tally`.
 pub(super) fn walk<S: Source>(
     rows: &S,
     contest: ContestId,
@@ -60,7 +61,7 @@ pub(super) fn walk<S: Source>(
     (tally.events > 0).then_some(())
 }
 
-/// Whether an event of this kind accepts a form, which gives the form a new revision and a leaf index.
+/// Whether an event of this kind stores a submitted form. Such an event gives the form a new revision and a leaf index.
 pub(super) const fn accepts_form(kind: EventKind) -> bool {
     matches!(kind, EventKind::Report | EventKind::Correction)
 }

@@ -1,7 +1,7 @@
 //! Invariants of the whole state, checked over all rows.
 //!
-//! Invariant: there is one [`Violation`] for each promise that the rows can break. A state without violations keeps all
-//! these promises: sums hold at every level (P5), history is complete (P7), and no request has more than one
+//! Invariant: each guarantee that the rows can violate has its own [`Violation`] variant. In a state without
+//! violations, the sums are correct at every level (P5), history is complete (P7), and no request has more than one
 //! idempotency record (P2).
 
 use alloc::collections::BTreeMap;
@@ -49,7 +49,7 @@ pub struct Check<'a, S: Source> {
     accounts: u64,
     super_admins: u64,
     requests: u64,
-    /// The number of forms, minus the number of entries in the village summaries.
+    /// The number of forms, minus the number of forms that the village summaries list. Must be 0 at the end.
     unlisted_forms: isize,
     /// The next expected sequence number of the request queue; `None` once a gap was found.
     queue_next: Option<u64>,
@@ -90,7 +90,7 @@ impl<'a, S: Source> Check<'a, S> {
         core::mem::take(&mut self.found)
     }
 
-    /// Runs the checks that need all rows, and returns the violations not taken yet.
+    /// Runs the checks that need all rows. Returns the violations that `take_violations` has not returned yet.
     pub fn finish(mut self) -> Vec<Violation> {
         for (contest, region) in core::mem::take(&mut self.recount.aggregates).into_keys() {
             self.found.push(Violation::Sums(contest, region));
@@ -107,7 +107,7 @@ impl<'a, S: Source> Check<'a, S> {
         for code in counted.keys() {
             self.require(kept.contains_key(code), Violation::RegionMissing(*code));
         }
-        // Accepted revisions are numbered without a gap, each number once.
+        // The leaf indexes of the accepted revisions must have no gaps and no duplicates.
         self.leaves.sort_unstable();
         let numbered = self.leaves.iter().copied().eq(0..self.ledger.leaves);
         self.require(numbered || self.ledger.master_data.clearing(), Violation::Ledger("leaves"));
@@ -126,14 +126,15 @@ impl<'a, S: Source> Check<'a, S> {
         self.rows.row(key).is_some()
     }
 
-    /// Whether two aggregates are equal. While a rehearsal is being cleared, their log index and time are ignored,
-    /// because these may refer to a removed event.
+    /// Whether two aggregates are equal. While a rehearsal's forms are being removed, `index` and `updated_at` are
+    /// ignored, because they may refer to a removed event.
     fn same_sums(&self, one: &Aggregate, other: &Aggregate) -> bool {
         let untimed = |sums: &Aggregate| Aggregate { index: 0, updated_at: LogTime(0), ..sums.clone() };
         one == other || (self.ledger.master_data.clearing() && untimed(one) == untimed(other))
     }
 
-    /// Checks stored sums against the recount, and collects them for the check of parents against children (P5).
+    /// Checks a region's stored sums against the recount. Also records them, so that `finish` can compare each parent
+    /// with its children (P5).
     fn sums(&mut self, contest: ContestId, region: RegionCode, aggregate: &Aggregate) {
         let counted = self.recount.aggregates.remove(&(contest, region));
         self.require(
@@ -256,11 +257,12 @@ impl<'a, S: Source> Check<'a, S> {
         self.super_admins += u64::from(counts);
     }
 
-    /// Checks that the change feed lists an event at its log position, and that the form's event count includes it.
+    /// Checks that the change feed lists the event at the event's log position. Also checks that the event's number is
+    /// within the form's event count.
     fn event(&mut self, listed: Change, event: &Event) {
         let Change { contest, station, event: sequence } = listed;
-        // A rehearsal's forms are removed one by one. Removing another form may have deleted a feed entry or photo that
-        // this form shares.
+        // A rehearsal's forms are removed one by one. A feed entry or photo of this form may already be deleted, if a
+        // removed form shared it.
         let clearing = self.ledger.master_data.clearing();
         let change = self.rows.row(&RowKey::Change(event.index, event.item));
         let in_feed = if let Some(Row::Change(change)) = change.as_deref() { Some(*change) } else { None };
@@ -279,7 +281,8 @@ impl<'a, S: Source> Check<'a, S> {
         }
     }
 
-    /// Checks that an idempotency record is in the expiry queue, and that any event that its answer refers to exists.
+    /// Checks that an idempotency record is in the expiry queue. If the stored answer refers to an event, checks that
+    /// the event exists.
     fn request(&mut self, account: AccountId, key: RequestKey, record: &RequestRecord) {
         self.requests += 1;
         let queued = self.rows.row(&RowKey::RequestQueue(record.sequence));
@@ -295,8 +298,8 @@ impl<'a, S: Source> Check<'a, S> {
         self.require(placed && answered, Violation::Request(record.sequence));
     }
 
-    /// Checks that each entry of a village's summary matches a form. Counts the entries, so that `finish` notices
-    /// unlisted forms.
+    /// Checks that each entry of a village's summary matches a form. Also counts the entries, so that `finish` can
+    /// detect forms that no summary lists.
     fn neighbourhood(&mut self, contest: ContestId, village: RegionCode, kept: &Neighbourhood) {
         let first = village.stations().map_or(0, |(first, _)| first.number());
         let same = |form: &NeighbourForm| {

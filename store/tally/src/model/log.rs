@@ -11,7 +11,7 @@ pub(super) struct LogCheck {
     stored: Option<LogState>,
     current: bool,
     tree: Frontier,
-    /// Whether the feed has more events than the log.
+    /// Whether the change feed has more events than the transparency log.
     longer: bool,
 }
 

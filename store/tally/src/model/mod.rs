@@ -1,7 +1,7 @@
-//! The whole state as one sorted map in memory: the oracle of tests, of chaos and of `rakit fsck`.
+//! The whole state as one sorted map in memory. Tests, the `chaos` tool and `rakit fsck` use it as their oracle.
 //!
-//! Invariant: the model decides nothing itself. Like the store, it only provides its rows to `decide`.
-//! [`invariants`] checks a state, and [`recount`] recomputes its sums independently.
+//! Invariant: the model decides nothing itself. Like the store, it only provides its rows to `decide`. [`invariants`]
+//! checks a state, and [`recount`] recomputes its sums independently.
 
 mod complaints;
 mod history;

@@ -71,7 +71,7 @@ impl Recount {
     }
 }
 
-/// The five regions above a station. The codes below the nation's are prefixes of the station's thirteen digits.
+/// The five regions above a station. Except for the nation, their codes are prefixes of the station's 13-digit code.
 fn regions_above(station: StationCode) -> Vec<RegionCode> {
     let digits = station.to_string();
     let cuts = [2, 4, 6, 10].into_iter().filter_map(|cut| RegionCode::parse(digits.get(..cut)?));

@@ -10,7 +10,8 @@ pub type Rows = BTreeMap<RowKey, Row>;
 
 /// Row lookup by key, from any storage.
 pub trait Source {
-    /// The row under a key. Also `None` for an unreadable row, which the caller's full scan reports.
+    /// The row with this key. Returns `None` if it is missing or unreadable. The caller reports unreadable rows during
+    /// its full scan.
     fn row(&self, key: &RowKey) -> Option<Cow<'_, Row>>;
 }
 

@@ -1,6 +1,7 @@
 //! The invariant violations that a state can have.
 //!
-//! Invariant: each promise that rows can break has one variant here, and only `invariants` makes them.
+//! Invariant: each guarantee that rows can violate has one variant here. Only the `invariants` module creates
+//! violations.
 
 use crate::ids::{AccountId, AttachmentId, ContestId, SessionId};
 use crate::region::{RegionCode, StationCode};
@@ -20,10 +21,10 @@ pub enum Violation {
     /// A region's parent or a station's village is not defined.
     #[error("region {0} is needed but not defined")]
     RegionMissing(RegionCode),
-    /// A form has no matching contest or station.
+    /// A form's contest is undefined or not held at its station, or the station is undefined or withdrawn.
     #[error("{0} at {1} has a form but is not held there")]
     NotHeld(ContestId, StationCode),
-    /// A form and its history differ, or history has a gap.
+    /// A form does not match its history of events, or that history has a gap.
     #[error("history of {0} at {1} does not lead to its form")]
     History(ContestId, StationCode),
     /// A form's stored digest differs from the digest computed from the form.

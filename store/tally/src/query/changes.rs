@@ -31,7 +31,7 @@ pub struct ChangeEntry {
 pub struct ChangePage {
     /// In log order.
     pub changes: Vec<ChangeEntry>,
-    /// Last log index checked. The next page starts after it.
+    /// The last log index that was scanned for this page. The next page starts after it.
     pub next_after: u64,
 }
 
@@ -78,7 +78,8 @@ fn entry<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<ChangeEn
     Ok(ChangeEntry { contest, station, sequence, event, form: form.unwrap_or_default() })
 }
 
-/// If the page exceeds the limit, drops the events of its last log index, unless that index is the only one.
+/// If the page has more than `limit` events, drops those with the last log index. Drops nothing if all events have the
+/// same index.
 fn drop_overflow(found: &mut Vec<(u64, Change)>, limit: usize, cut: &mut Option<u64>) {
     if found.len() <= limit {
         return;

@@ -14,7 +14,8 @@ use crate::region::{RegionCode, StationCode};
 use crate::row::{Row, RowKey};
 use crate::units::to_u64;
 
-/// Most forms scanned per page. Forms whose complaints are all answered are scanned too, and count towards this limit.
+/// Maximum number of forms scanned per page. Forms whose complaints are all answered are scanned too, and count towards
+/// this limit.
 const FORMS_MAX: usize = 10_000;
 
 /// The position of a form in the list of open complaints.
@@ -41,7 +42,7 @@ impl fmt::Display for ComplaintPosition {
 /// One page of unanswered complaints.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct OpenComplaints {
-    /// Each complaint with its form and its number on that form.
+    /// Each element holds the form's position, the complaint's number on that form, and the complaint.
     pub complaints: Vec<(ComplaintPosition, u32, Complaint)>,
     /// Next-page cursor; `None` at the end. More pages may follow a short or empty page.
     pub next: Option<ComplaintPosition>,

@@ -34,7 +34,7 @@ pub type RowVisitor<'a> = dyn FnMut(RowKey, Row) -> ControlFlow<()> + 'a;
 
 const NO_LIMIT: usize = usize::MAX;
 
-/// Unwraps a row's variant. A key always holds the same kind of row.
+/// Extracts the value from a `Row` of the given variant. A key always holds the same kind of row.
 macro_rules! of_kind {
     ($row:expr, $kind:ident) => {
         match $row {
@@ -74,12 +74,12 @@ pub trait StateQueries {
     fn row(&self, key: &RowKey) -> Result<Option<Row>, Self::Error>;
     /// Visits the rows from one key to another, both included.
     fn rows(&self, first: &RowKey, last: &RowKey, visit: &mut RowVisitor<'_>) -> Result<(), Self::Error>;
-    /// The error for a change whose event is missing, which means that the state is damaged.
+    /// Builds the error for a change feed entry whose event is missing. Such an entry means that the state is damaged.
     fn missing_event(&self, change: Change) -> Self::Error;
     /// All contests that are not retired, by id.
     fn contests(&self) -> Result<Vec<Arc<Contest>>, Self::Error>;
     fn contest(&self, contest: &ContestId) -> Result<Option<Arc<Contest>>, Self::Error>;
-    /// The catalog, which indexes the contests by place and holds the sums of each election.
+    /// The catalog, which indexes the contests by region and holds the sums of each election.
     fn catalog(&self) -> &Catalog;
 
     /// Like [`Self::rows`] for many ranges, which must be in order and must not overlap.
@@ -146,12 +146,12 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Signatures)?, Signatures).unwrap_or_default())
     }
 
-    /// The release that a node runs, if recorded; from level 2 on.
+    /// The release that a node runs, if recorded. Releases are recorded from feature level 2 on.
     fn node_release(&self, node: NodeId) -> Result<Option<NodeRelease>, Self::Error> {
         Ok(of_kind!(self.row(&RowKey::Node(node))?, Node))
     }
 
-    /// The origin of each epoch after the first, by epoch.
+    /// The records of how each epoch began, sorted by epoch. The first epoch has no record.
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, Self::Error> {
         collect(self, &RowKey::Epoch(0), &RowKey::Epoch(u64::MAX), NO_LIMIT, |key, row| match (key, row) {
             (RowKey::Epoch(epoch), Row::Epoch(record)) => Some((epoch, record)),
@@ -300,8 +300,8 @@ pub trait StateQueries {
         changes::changes(self, after, limit)
     }
 
-    /// Open complaints of a region after a cursor, by station and contest. The page ends once it has at least `limit`
-    /// complaints. A form's complaints are never split across pages.
+    /// A page of a region's open complaints, starting after a cursor and sorted by station and contest. The page ends
+    /// once it has at least `limit` complaints. A form's complaints are never split across pages.
     fn open_complaints(
         &self,
         region: RegionCode,

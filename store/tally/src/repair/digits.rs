@@ -1,7 +1,7 @@
 //! How often each digit was misread as each other digit.
 //!
-//! The counts come from the presidential election of February 2024. They cover 625 numbers that differed in one digit
-//! from the value shown for the same box some weeks later.
+//! The counts come from 625 boxes of the presidential election of February 2024. For each box, the value shown some
+//! weeks later differed from the earlier value in one digit.
 
 /// Indexed first by the digit that was read, then by the digit on paper.
 const READ_FOR: [[u8; 10]; 10] = [

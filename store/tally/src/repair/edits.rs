@@ -11,19 +11,19 @@ use alloc::vec::Vec;
 use super::digits;
 use crate::form::{Field, Form, People};
 
-/// A kind of error in copying the paper into the form.
+/// A kind of error made when the numbers on paper are entered into the system.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Slip {
     /// One digit was misread as another.
     Misread {
-        /// The digit on the form.
+        /// The digit that was entered.
         read: u8,
         /// The digit on paper.
         written: u8,
     },
-    /// A digit is on the form that is not on paper.
+    /// The entered number has a digit that the number on paper lacks.
     ExtraDigit,
-    /// A digit is on paper that is not on the form.
+    /// The entered number lacks a digit of the number on paper.
     DroppedDigit,
     /// Two boxes have each other's numbers.
     Swapped,
@@ -39,8 +39,8 @@ pub(super) struct Edit {
     pub(super) weight: u32,
 }
 
-/// The weight of an extra leading digit. Of 933 wrong numbers, 358 had such a digit, which is about 40 for each of the
-/// digits 1 to 9.
+/// The weight (relative frequency) of an extra leading digit. Of 933 wrong numbers, 358 had such a digit, which is
+/// about 40 for each of the digits 1 to 9.
 const EXTRA_FIRST_DIGIT: u32 = 40;
 /// The next three weights are estimates: these errors were seen occasionally but not counted.
 const EXTRA_DIGIT: u32 = 5;
@@ -48,7 +48,7 @@ const SWAPPED: u32 = 8;
 const DROPPED_DIGIT: u32 = 2;
 
 impl Edit {
-    /// The form with this edit applied; `None` if the form lacks a box.
+    /// The form with this edit applied; `None` if the edit refers to a box that the form lacks.
     pub(super) fn apply(&self, form: &Form) -> Option<Form> {
         let mut changed = form.clone();
         for (field, count) in &self.boxes {
@@ -91,7 +91,7 @@ fn place(form: &mut Form, field: Field) -> Option<&mut u32> {
     }
 }
 
-/// The sum of the votes, and what it must be for R07 to hold.
+/// The sum of the options' votes, and the number of valid votes. R07 requires them to be equal.
 struct Votes {
     sum: u64,
     valid: Option<u64>,
@@ -105,13 +105,13 @@ impl Votes {
     }
 }
 
-/// One edit for each copying error in the `named` boxes that could explain the form's numbers. Digit edits that exceed
-/// `count_max` are left out.
+/// Generates candidate edits for the boxes in `named`. Each edit undoes one possible copying error. Digit edits that
+/// give a value above `count_max` are left out.
 pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec<Edit> {
     let votes = Votes { sum: form.votes_sum(), valid: form.valid.map(u64::from) };
     let one_digit = form.boxes().filter(|(field, _)| named.contains(field)).flat_map(|(field, count)| {
         let mut edits = one_digit(field, count);
-        // An option's votes appear only in R07, so an edit of them must make R07 hold.
+        // R07 is the only sum that includes an option's votes, so an edit of those votes must satisfy R07.
         let may_hold = |after: u32| field.option_position().is_none() || votes.fit(count, after);
         edits.retain(|edit| edit.boxes.iter().all(|(_, after)| *after <= count_max && may_hold(*after)));
         edits
@@ -153,7 +153,7 @@ fn one_digit(field: Field, count: u32) -> Vec<Edit> {
         changed.insert(position, digit);
         add(&changed, Slip::DroppedDigit, DROPPED_DIGIT);
     }
-    // Removing either of two equal digits gives the same edit. Keep the likelier one.
+    // Removing either of two adjacent equal digits gives the same number. Keep only the edit with the higher weight.
     found.sort_by(|one, other| (&one.boxes, other.weight).cmp(&(&other.boxes, one.weight)));
     found.dedup_by(|later, first| later.boxes == first.boxes);
     found
@@ -163,7 +163,8 @@ fn swapped(one: (Field, u32), other: (Field, u32)) -> Edit {
     Edit { boxes: vec![(one.0, other.1), (other.0, one.1)], slip: Slip::Swapped, weight: SWAPPED }
 }
 
-/// Edits that swap two boxes within a row of male, female and total. At least one of the two must be in `named`.
+/// Edits that swap two of the three boxes (male, female, total) in a row. At least one of the swapped boxes must be in
+/// `named`.
 fn swapped_columns(form: &Form, named: &BTreeSet<Field>) -> Vec<Edit> {
     let pairs = form.people_rows().flat_map(|(first, People { male, female, total })| {
         let at = |place: u16| Field(first.0 + place);
@@ -206,7 +207,7 @@ mod tests {
     fn edits_replace_remove_or_insert_one_digit() {
         let counts: Vec<u32> = one_digit(Field::VALID, 41).iter().map(|edit| edit.boxes[0].1).collect();
         assert!([91, 40, 4, 1, 141, 401, 410].iter().all(|count| counts.contains(count)), "{counts:?}");
-        // "01" has a leading zero, so it is not proposed.
+        // The value 1 is proposed only once. Changing 41 to "01" is skipped, because of the leading zero.
         assert_eq!(counts.iter().filter(|count| **count == 1).count(), 1);
         let zero: Vec<u32> = one_digit(Field::VALID, 0).iter().map(|edit| edit.boxes[0].1).collect();
         assert!(zero.contains(&7) && zero.contains(&10));

@@ -1,8 +1,8 @@
-//! Proposes likely repairs for a form that breaks its sums: R19 (misread) and R20 (swapped).
+//! Proposes likely repairs for a form whose sums do not add up: R19 (misread) and R20 (swapped).
 //!
 //! Invariant: a repair undoes one reading or typing error, fixes at least one broken sum and breaks none. It is only
-//! proposed, never applied, because it may be wrong: in February 2024, the paper differed from the repair for 9 % of
-//! the forms that had exactly one possible one-digit repair.
+//! proposed, never applied, because it may be wrong. Among the forms of February 2024 with exactly one possible
+//! one-digit repair, that repair contradicted the paper in 9 % of cases.
 
 mod digits;
 mod edits;
@@ -36,7 +36,7 @@ pub struct Repair {
 }
 
 /// At most [`REPAIRS_MAX`] repairs of a form, likeliest first. They are sorted by the number of sums fixed, then by the
-/// frequency of the error, then by box. For a misread digit, the frequency is that of its pair of digits.
+/// frequency of the error, then by box. For a misread digit, the frequency depends on which digit was read as which.
 pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair> {
     // A flag with severity `Note` is no reason to doubt the numbers.
     let is_serious = |flag: &&Flag| flag.severity > Severity::Note;
@@ -120,7 +120,7 @@ mod tests {
 
     #[test]
     fn top_ranked_repair_fixes_the_most_sums() {
-        // The valid votes were misread. That breaks R07 and R08, and only this box fixes both.
+        // The number of valid votes was misread, which breaks R07 and R08. Only a repair of that box fixes both.
         let form = Form { valid: Some(241), ..whole_form() };
         let found = repairs(&form, &contest(), &station());
         let numbers: Vec<u8> = found[0].rules.iter().map(|rule| rule.number()).collect();
@@ -145,7 +145,8 @@ mod tests {
 
     #[test]
     fn misread_turnout_is_repaired_despite_an_unrelated_wrong_sum() {
-        // The row of disabled voters is wrong on paper. A turnout box is misread too, which breaks a row and a column.
+        // The sum for disabled voters is wrong on paper. In addition, a turnout box is misread, which breaks one row
+        // sum and one column sum.
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;
         let male = &mut form.turnout.as_mut().unwrap().dpt.male;

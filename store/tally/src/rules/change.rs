@@ -8,7 +8,7 @@ use crate::form::Field;
 use super::identities::vote_fields;
 use super::input::{Finding, RuleInput, finding};
 
-/// A change of an option's votes by more than this needs approval.
+/// A correction needs approval if it changes an option's votes by more than this number.
 const VOTES_CHANGE_MAX: u32 = 50;
 
 /// R27: a correction is large if it changes which option has the most votes, or changes an option by over fifty votes.

@@ -1,4 +1,5 @@
-//! R07 to R13: sums that must be equal. The officer must fix a broken one, or confirm that the paper says so.
+//! R07 to R13: the sums on a form must add up. If one does not, the officer must fix it, or confirm that the paper has
+//! the same numbers.
 
 use crate::flag::Severity;
 use crate::form::{Field, Form, People};
@@ -14,12 +15,12 @@ pub(super) fn vote_fields(form: &Form) -> impl Iterator<Item = Field> {
     (0..form.votes.len()).filter_map(Field::votes)
 }
 
-/// Male, female and total of a row, in the order of their boxes.
+/// A row's counts as `[male, female, total]`, which is the order of their boxes.
 pub(super) const fn columns(people: People) -> [u32; 3] {
     [people.male, people.female, people.total]
 }
 
-/// R07: the sum of all options = valid.
+/// R07: the votes of all options add up to the number of valid votes.
 pub(super) fn votes_sum_to_valid(input: &RuleInput<'_>) -> Option<Finding> {
     let difference = input.form.votes_sum().abs_diff(u64::from(input.form.valid?));
     if difference == 0 {
@@ -37,13 +38,13 @@ pub(super) fn valid_and_invalid_are_total(input: &RuleInput<'_>) -> Option<Findi
     if broken { finding(Severity::Confirm, [Field::VALID, Field::INVALID, Field::TOTAL]) } else { None }
 }
 
-/// R09: as many votes as voters who voted.
+/// R09: the total of votes equals the number of voters who voted.
 pub(super) fn total_is_turnout(input: &RuleInput<'_>) -> Option<Finding> {
     let broken = input.form.total? != input.form.turnout?.total.total;
     if broken { finding(Severity::Confirm, [Field::TURNOUT_TOTAL, Field::TOTAL]) } else { None }
 }
 
-/// R10: as many votes as ballot papers used.
+/// R10: the total of votes equals the number of ballot papers used.
 pub(super) fn total_is_ballots_used(input: &RuleInput<'_>) -> Option<Finding> {
     let broken = input.form.total? != input.form.ballots?.used;
     if broken { finding(Severity::Confirm, [Field::BALLOTS_USED, Field::TOTAL]) } else { None }
@@ -93,7 +94,8 @@ mod tests {
         // Station 1101022018003: the votes add up to 210, but the form has 220 valid votes.
         let row = [203, 4, 3, 231, 107, 124, 222, 103, 119, 0, 0, 0, 2, 1, 1, 224, 104, 120, 220, 4, 224];
         assert_eq!(serious_flags(row), [(7, Confirm, [22, 256, 257, 258].into())]);
-        // Station 1101032006002: the votes add up to 131, not 191. The form is held without a confirmation.
+        // Station 1101032006002: the votes add up to 131, not 191. The form is put on hold, and no confirmation is
+        // requested.
         let row = [25, 55, 51, 203, 101, 102, 192, 94, 98, 0, 0, 0, 2, 1, 1, 194, 95, 99, 191, 3, 194];
         assert_eq!(serious_flags(row), [(7, Hold, [22, 256, 257, 258].into())]);
     }
@@ -124,7 +126,8 @@ mod tests {
 
     #[test]
     fn r10_flags_total_differing_from_used_ballots() {
-        // Station 1101012001003 breaks no rule. Part II was never published, so the test adds one that satisfies R13.
+        // Station 1101012001003 breaks no rule. Part II of its form (ballot papers) was never published, so the test
+        // adds one that satisfies R13.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         assert_eq!(serious_flags(row), []);
         let mut form = published(row);

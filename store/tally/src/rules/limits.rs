@@ -7,7 +7,8 @@ use crate::station::StationKind;
 use super::identities::{columns, vote_fields};
 use super::input::{Finding, RuleInput, finding};
 
-/// R14: in each column, the number of listed voters who voted does not exceed the number on the voter list.
+/// R14: turnout among listed voters must not exceed the number on the voter list. Men, women and the total are each
+/// checked.
 pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding> {
     let voted = columns(input.form.turnout?.dpt);
     let voter_list = columns(input.form.registered?);
@@ -18,8 +19,8 @@ pub(super) fn turnout_within_voter_list(input: &RuleInput<'_>) -> Option<Finding
     finding(Severity::Confirm, fields.map(Field))
 }
 
-/// R15: no more votes than ballot papers received. If part II is unknown, the limit is the papers that should have been
-/// sent: the voter list plus 2 % spares, rounded up.
+/// R15: the total of votes must not exceed the ballot papers received. If part II (ballot papers) is unknown, the limit
+/// is the number that should have been sent: the voter list total plus 2 % spares, rounded up.
 pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
     let total = u64::from(input.form.total?);
     let (limit, field) = if let Some(ballots) = input.form.ballots {
@@ -59,7 +60,8 @@ pub(super) fn station_size(input: &RuleInput<'_>) -> Option<Finding> {
     finding(Severity::Hold, registered.into_iter().chain(excess_vote_fields(form, size)))
 }
 
-/// The boxes of all options if their sum is too large; otherwise the boxes of the options with too many votes.
+/// The vote boxes to flag. If the sum of the votes is too large, returns all of them. Otherwise returns those above the
+/// limit for one option.
 fn excess_vote_fields<'a>(form: &'a Form, size: &'a StationSize) -> impl Iterator<Item = Field> + 'a {
     let all = form.votes_sum() > size.votes_max;
     vote_fields(form)
@@ -89,7 +91,8 @@ mod tests {
         // Station 1101022011006: 260 votes, but only 259 papers (253 listed voters and 6 spares).
         let row = [228, 28, 3, 253, 134, 119, 253, 134, 119, 0, 0, 0, 7, 3, 4, 260, 137, 123, 259, 1, 260];
         assert_eq!(serious_flags(row), [(15, Hold, [2, 24].into())]);
-        // If part II is known, its papers are the limit, not the voter list.
+        // If part II of the form is known, the limit is the number of ballot papers received. The voter list is then
+        // ignored.
         let mut form = published(row);
         form.ballots = Some(Ballots { received: 260, used: 260, returned: 0, unused: 0 });
         assert_eq!(serious_flags_of(&form), []);
@@ -102,7 +105,7 @@ mod tests {
 
     #[test]
     fn r15_rounds_spare_ballots_up() {
-        // 251 listed voters: 5.02 spare papers round up to 6.
+        // With 251 listed voters, the 2 % of spare ballot papers come to 5.02, which rounds up to 6.
         let votes = |total: u32| {
             let mut form = published([0; 21]);
             form.registered.as_mut().unwrap().total = 251;

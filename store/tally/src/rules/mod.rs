@@ -1,7 +1,8 @@
-//! The rules of the form (`docs/running/rules.md`), as data: a number, a name, a severity, a function.
+//! The rules that check a form (`docs/running/rules.md`), as a table. Each rule has a number, a name, a severity and a
+//! function.
 //!
-//! Invariant: a rule reads one form, its contest, its station and earlier log state. It computes in integers and gives
-//! the same result on every node. A rule that needs an unknown part of the form is skipped.
+//! Invariant: a rule reads one form, its contest, its station and the state left by earlier log entries. It computes in
+//! integers and gives the same result on every node. A rule that needs an unknown part of the form is skipped.
 
 pub mod bounds;
 mod change;
@@ -84,8 +85,8 @@ pub fn check(form: &Form, contest: &Contest, station: &Station) -> Vec<Flag> {
     check_in(form, contest, station, Circumstances::default())
 }
 
-/// Returns one flag per broken rule, in rule order, with its highest severity and all affected boxes. Skips rules that
-/// the contest exempts in the station's region.
+/// Returns one flag per broken rule, in rule order, with its highest severity and all affected boxes. Skips a rule if
+/// the contest exempts the station's region from it.
 pub fn check_in(
     form: &Form,
     contest: &Contest,

@@ -9,13 +9,15 @@ use super::input::{Finding, RuleInput, finding};
 
 /// R25 checks a form only if its village has at least this many other forms.
 const OTHERS_MIN: usize = 8;
-/// Minimum number of votes that a form needs for its vote shares to be compared.
+/// A form's vote shares are compared only if it has at least this many votes.
 const VOTES_MIN: u64 = 20;
 /// Shares are counted in millionths.
 const WHOLE: u64 = 1_000_000;
-/// Lower bound for the spread of shares, 1 %. Without it, one vote would be an outlier where all stations vote alike.
+/// Lower bound (1 %) for the median absolute deviation of vote shares. Without it, a difference of one vote would be an
+/// outlier in a village whose stations all vote alike.
 const SPREAD_MIN: u64 = 10_000;
-/// A share is an outlier above this robust z-score: 0.6745 * |share - median| / median absolute deviation.
+/// A vote share is an outlier if its robust z-score exceeds this value. The score is 0.6745 * |share - median| / median
+/// absolute deviation.
 const Z_MAX: u64 = 6;
 
 /// R25: an option's share is an outlier among the other stations of the village.
@@ -39,14 +41,14 @@ pub(super) fn shares_match_village(input: &RuleInput<'_>) -> Option<Finding> {
     finding(Severity::Note, rare.map(|((_, field), _)| field))
 }
 
-/// The sum of the votes; `None` if there are too few.
+/// The sum of the votes; `None` if it is below `VOTES_MIN`.
 fn sum(votes: &[u32]) -> Option<u64> {
     let sum = votes.iter().copied().map(u64::from).sum::<u64>();
     (sum >= VOTES_MIN).then_some(sum)
 }
 
-/// The share of `votes` in `sum`, in millionths. The result is at most [`WHOLE`], because `sum` includes `votes`. `sum`
-/// is at least [`VOTES_MIN`].
+/// `votes / sum`, in millionths. The result is at most [`WHOLE`], because `sum` includes `votes`. The divisor is at
+/// least [`VOTES_MIN`].
 fn share(votes: u32, sum: u64) -> u64 {
     u64::from(votes) * WHOLE / sum
 }
@@ -71,7 +73,7 @@ fn median(numbers: &mut [u64]) -> Option<u64> {
 /// R26: another station submitted the same photo, or another station in the village submitted the same numbers.
 pub(super) fn same_elsewhere(input: &RuleInput<'_>) -> Option<Finding> {
     if input.circumstances.attachment_elsewhere {
-        // No box is wrong here, but a flag needs at least one. The vote boxes stand for the whole form.
+        // No single box is wrong, but `finding` needs at least one box. The vote boxes represent the whole form.
         return finding(Severity::Hold, vote_fields(input.form));
     }
     let likeness = input.circumstances.likeness?;
@@ -132,7 +134,7 @@ mod tests {
         let misread = votes([30, 40, 184]);
         assert_eq!(found(&misread, &village(&usual), false), [(25, Severity::Note)]);
         assert_eq!(found(&votes([110, 95, 21]), &village(&usual), false), []);
-        // R25 is skipped with only seven other forms, or with only nineteen votes.
+        // R25 is skipped if the village has only seven other forms, or if the form has only nineteen votes.
         assert_eq!(found(&misread, &village(&usual[1..]), false), []);
         assert_eq!(found(&votes([1, 2, 16]), &village(&usual), false), []);
     }
@@ -151,7 +153,8 @@ mod tests {
         let mut another = form.clone();
         another.disabled = None;
         assert_eq!(found(&another, &village(&[form]), false), []);
-        // R26 skips forms that may be equal by chance: those with at most fifty votes, or with only the votes known.
+        // R26 skips forms that may be equal by chance. These have at most fifty votes, or no known boxes other than the
+        // options' votes.
         let few = published([1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 3, 0, 3]);
         assert!(!found(&few, &village(slice::from_ref(&few)), false).contains(&(26, Severity::Note)));
         let bare = votes([100, 60, 40]);

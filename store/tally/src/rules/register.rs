@@ -7,7 +7,7 @@ use crate::form::Field;
 
 use super::input::{Finding, RuleInput, finding};
 
-/// R16: the form is held if its voter list total is above 150 % or below 67 % of the register's.
+/// R16: the form is put on hold if its voter list total is above 150 % or below 67 % of the total in the register.
 pub(super) fn voter_list_matches_register(input: &RuleInput<'_>) -> Option<Finding> {
     let form = u64::from(input.form.registered?.total);
     let register = u64::from(input.station.registered?);
@@ -43,9 +43,9 @@ mod tests {
     fn r16_severity_depends_on_the_difference_from_the_register() {
         assert_eq!(found(293), None);
         assert_eq!(found(294), Some(Note));
-        // 293 is 1.503 times 195, and 1.495 times 196.
+        // The form's 293 listed voters are 150.3 % of a register total of 195, and 149.5 % of 196.
         assert_eq!((found(196), found(195)), (Some(Note), Some(Hold)));
-        // 293 is 0.6705 times 437, and 0.669 times 438.
+        // The form's 293 listed voters are 67.05 % of a register total of 437, and 66.9 % of 438.
         assert_eq!((found(437), found(438)), (Some(Note), Some(Hold)));
         assert_eq!(found(0), Some(Hold));
     }

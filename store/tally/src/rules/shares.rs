@@ -1,4 +1,5 @@
-//! R22, R23, R24: unusual shares that deserve a check. None of them means that a form is wrong.
+//! R22, R23, R24: unusual percentages of votes or turnout that deserve a check. These flags do not mean that a form is
+//! wrong.
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::flag::Severity;
@@ -10,7 +11,7 @@ use super::input::{Finding, RuleInput, finding};
 /// R22 flags a unanimous result only if the form has at least this many votes.
 const VOTES_MIN: u64 = 50;
 
-/// R22: all votes, at least fifty of them, are for one option.
+/// R22: one option has all the votes, and there are at least fifty votes.
 pub(super) fn one_option_has_all(input: &RuleInput<'_>) -> Option<Finding> {
     let sum = input.form.votes_sum();
     if sum < VOTES_MIN || input.form.votes.len() < 2 {
@@ -25,7 +26,7 @@ pub(super) fn turnout_is_usual(input: &RuleInput<'_>) -> Option<Finding> {
     let voted = u64::from(input.form.turnout?.total.total);
     let voter_list = u64::from(input.form.registered?.total);
     let rare = voted >= voter_list || voted * 10 < voter_list * 3;
-    // An empty voter list says nothing about turnout. R21 covers empty forms.
+    // With an empty voter list, the turnout percentage is undefined. R21 covers forms with only zeros.
     let rare = rare && voter_list > 0 && (voted > 0 || input.circumstances.level >= AMENDMENTS_LEVEL);
     if rare { finding(Severity::Note, [Field::REGISTERED_TOTAL, Field::TURNOUT_TOTAL]) } else { None }
 }

@@ -32,7 +32,8 @@ pub const ACCOUNTS: [(&str, Role, &str); 9] = [
     ("pembaca-ketiga", Role::Reviewer, "0"),
 ];
 
-/// Regions or stations per command, so that a command of a large country fits a log entry.
+/// Maximum number of regions or stations per command. It keeps each command small enough for a log entry, even in a
+/// large country.
 const DEFINITIONS_PER_COMMAND: usize = 500;
 
 /// The definition of a country. The default has [`STATIONS`], [`ACCOUNTS`] and the presidential contest.
@@ -79,7 +80,7 @@ impl Country {
         Self { stations, contest, accounts: [admin].into(), session_ms: HOUR_MS }
     }
 
-    /// The operator's commands: found the cluster, then define regions, stations and the contest.
+    /// The commands that the operator sends to found the cluster and then define regions, stations and the contest.
     pub fn master_data(&self) -> Vec<Command> {
         let above = self.stations.iter().flat_map(|station| station.code.village().ancestry());
         // Sorted as text, a parent comes before its children.
@@ -95,7 +96,8 @@ impl Country {
         commands
     }
 
-    /// The system's commands: define the accounts, and open a session for each one that has a password.
+    /// The commands that `Principal::System` sends to define the accounts and to open a session for each account with a
+    /// password.
     pub fn sign_in(&self) -> Vec<Command> {
         let mut commands = Vec::from([Command::DefineAccounts(self.accounts.clone())]);
         for (number, account) in (1..=u8::MAX).zip(&self.accounts) {

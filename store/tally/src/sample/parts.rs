@@ -74,7 +74,7 @@ pub fn contest() -> Contest {
     }
 }
 
-/// Founds [`CLUSTER`] under a name.
+/// The command that founds [`CLUSTER`] with the given name.
 pub fn found(name: &str) -> Command {
     Command::Found { cluster: CLUSTER, name: name.into(), epoch: 1, next_node: NodeId(4) }
 }
@@ -106,7 +106,7 @@ pub fn account_definition(username: &str, role: Role, scope: &str) -> AccountDef
     }
 }
 
-/// Opens session `number` for 12 hours, for an account made by [`account_definition`].
+/// The command that opens session `number` for 12 hours. The account must have been made by [`account_definition`].
 pub fn open_session(number: u8, account: u64, username: &str) -> Command {
     session_with(number, account, password_hash(username), SESSION_MS)
 }

@@ -1,7 +1,7 @@
 //! The kinds of vote count, such as a regular count, a recount or a repeated vote.
 //!
-//! Invariant: only events store a count kind. A form is marked with the kind of its last irregular count, so an
-//! ordinary correction keeps that mark.
+//! Invariant: only a form's events store a count kind. The form is labelled with the kind of its last irregular count,
+//! so an ordinary correction keeps that label.
 
 /// The feature level from which [`CountKind::Unmarked`] is accepted.
 pub const UNMARKED_LEVEL: u32 = 9;
@@ -24,7 +24,8 @@ pub enum CountKind {
     ContinuedVote,
     /// A practice count (latihan), accepted only while a rehearsal runs. From level 4 on.
     Rehearsal,
-    /// A regular count that clears the irregular kind of an earlier revision. From level 9 on.
+    /// A regular count that removes the form's irregular label, such as "recount", left by an earlier revision. From
+    /// feature level 9 on.
     Unmarked,
 }
 
@@ -82,7 +83,8 @@ impl CountKind {
         !matches!(self, Self::Regular | Self::Rehearsal | Self::Unmarked)
     }
 
-    /// The irregular kind that a form is marked with after an event of this kind. `before` is its earlier mark.
+    /// The form's irregular count kind, if any, after an event of this kind. `before` is its irregular kind before the
+    /// event.
     pub const fn mark_after(self, before: Option<Self>) -> Option<Self> {
         if self.is_irregular() {
             Some(self)

@@ -22,15 +22,16 @@ pub enum EventKind {
     Correction,
     /// A second reading.
     Review,
-    /// Taken out of the sums by hand.
+    /// The form was manually taken out of the sums.
     Hold,
-    /// Put back into the sums.
+    /// The form was put back into the sums.
     Release,
     /// Certified at a region level.
     Certification,
     /// A correction approved by a second person.
     Approval,
-    /// Taken out of the count, because the station was withdrawn or moved. This and later kinds need feature level 4.
+    /// The form was taken out of the count, because the station was withdrawn or moved. This variant and those below
+    /// need feature level 4.
     Withdrawal,
     /// Put back into the count, because the station was restored.
     Restoration,
@@ -116,7 +117,8 @@ pub struct Event {
     pub index: u64,
     /// Raft term.
     pub term: u64,
-    /// Position within the log entry, from 0. Each item takes one position; an amendment's events can take more.
+    /// The event's position within its Raft log entry, from 0. Each command takes one position, but an amendment with
+    /// several events can take more.
     pub item: u16,
     /// The node that proposed the event, as shown on the receipt.
     pub node: NodeId,
@@ -126,9 +128,9 @@ pub struct Event {
     pub digest: FormDigest,
     /// The form. Set for a report or a correction.
     pub form: Option<Form>,
-    /// The broken rules. Set for a report, a correction, late photos or an amendment.
+    /// The rules that the form breaks. Set for a report, a correction, late photos or an amendment.
     pub flags: Vec<Flag>,
-    /// Rules the officer confirmed.
+    /// The broken rules for which the officer confirmed that the numbers match the paper form.
     pub confirm: RuleSet,
     pub reason: Option<String>,
     /// The photos submitted with the event.

@@ -1,4 +1,4 @@
-//! Stations, the form a station has in a contest, and the history of that form.
+//! Polling stations, their forms (one for each contest), and each form's history.
 //!
 //! Invariant: a form's history only grows. Its current `Tally` matches its last event, and only a report or a
 //! correction raises the revision.
@@ -98,7 +98,7 @@ impl StationKind {
     }
 }
 
-/// A station as the register has it.
+/// A station's entry in the register.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Station {
     pub code: StationCode,
@@ -117,14 +117,14 @@ pub struct Station {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Submission {
     pub form: Form,
-    /// The broken rules for which the officer confirms that the paper shows these numbers.
+    /// The broken rules that the officer confirms: the paper form really shows these numbers.
     pub confirm: RuleSet,
     /// The officer's reason for a confirmation or a correction.
     pub reason: Option<String>,
     /// Photos of the form.
     pub attachments: Vec<AttachmentId>,
-    /// The nodes that had all photos on disk before the submission was proposed. Admission checks this list; the rules
-    /// ignore it.
+    /// The nodes that had all photos on disk before the submission was proposed. This list is checked before proposing;
+    /// the tally rules ignore it.
     pub holders: Vec<NodeId>,
     /// When the form was read, by the officer's device clock.
     pub observed_at: Option<LogTime>,
@@ -210,7 +210,7 @@ impl Tally {
         self.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW)
     }
 
-    /// Derives the state. Order of precedence: held, disputed, certified, reviewed.
+    /// Derives the form's state from its other fields. Order of precedence: held, disputed, certified, reviewed.
     pub const fn state_of_facts(&self) -> TallyState {
         if self.held_by_hand || self.held_by_rule {
             return TallyState::Held;

@@ -12,7 +12,7 @@ pub enum TallyState {
     Disputed,
     /// Left out of the sums, by a rule or by hand.
     Held,
-    /// Certified. A correction is refused unless an official first holds the form.
+    /// Certified. A correction is refused unless an official first puts the form on hold.
     Certified,
 }
 

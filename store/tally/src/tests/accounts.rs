@@ -72,9 +72,9 @@ fn activation_code_gives_one_session_even_if_retried() {
     world.accept(ADMIN, define(with_code("kpps-1", HERE)));
     world.accept(Principal::System, activate(50, 1));
     assert!(matches!(last_event(&world), AuditEvent::SignedIn { by_code: true, account: NEW, .. }));
-    // A different attempt with the same code is refused, because it may come from another person.
+    // A second activation attempt with the same code is refused, because it may come from another person.
     assert_eq!(world.refusal(Principal::System, activate(51, 2)), Refusal::Unauthenticated);
-    // A retry of the same attempt replaces the session whose token was lost.
+    // A retry of the first activation attempt succeeds. It replaces the session whose token was lost.
     world.accept(Principal::System, activate(52, 1));
     assert_eq!(world.refusal(in_session(50), report_of(HERE, whole())), Refusal::Unauthenticated);
     world.accept(in_session(52), report_of(HERE, whole()));

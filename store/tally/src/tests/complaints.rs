@@ -190,7 +190,7 @@ fn complaint_retry_replays_first_receipt() {
     assert_eq!(counts(&world).all, 1);
     let other = world.submit(PUBLIC, Some(request(1, 2)), complaint_of(HERE, 1));
     assert_eq!(other.outcome, Outcome::Refused(Refusal::IdempotencyMismatch));
-    // The system can use the same key: its keys are separate from the public's.
+    // `Principal::System` can use the same idempotency key, because its keys are separate from those of public callers.
     let system = world.submit(Principal::System, Some(request(1, 3)), Command::Mark);
     assert_eq!((system.outcome, system.replay), (Outcome::Done, false));
     let answered = world.submit(ADMIN, Some(request(1, 4)), answer_of(HERE, 1));

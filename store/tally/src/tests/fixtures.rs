@@ -12,7 +12,7 @@ use crate::station::{Readings, Station, StationKind, Tally, TallyState};
 
 pub(crate) use crate::sample::contest;
 
-/// A flag as tests compare it: number of the rule, severity, numbers of the boxes.
+/// A flag reduced to the fields that tests compare: (rule number, severity, box numbers).
 pub(crate) type FlagSummary = (u8, Severity, Vec<u16>);
 
 /// A domestic station whose number of registered voters is not known.
@@ -21,9 +21,10 @@ pub(crate) fn station() -> Station {
     Station { code, kind: StationKind::Home, name: None, registered: None, index: 0, withdrawal: None }
 }
 
-/// Builds a form from a station's published result. Parts II and III were never published. `row` holds, in order:
+/// Builds a form from a station's published result. Parts II and III of the form were never published. `row` holds, in
+/// order:
 /// - three vote counts
-/// - total, male and female for the voter list, then for each of the four turnout lines
+/// - the voter list and the four turnout lines, each as total, male and female
 /// - valid, invalid and total votes
 pub(crate) fn published(row: [u32; 21]) -> Form {
     let [registered, dpt, dptb, dpk, total] = [3, 6, 9, 12, 15].map(|first| {
@@ -59,7 +60,7 @@ pub(crate) fn flags_of(form: &Form) -> Vec<FlagSummary> {
     found.iter().map(|flag| (flag.rule.number(), flag.severity, numbers(&flag.fields))).collect()
 }
 
-/// The flags of a published row.
+/// The flags of the form that `published` builds from `row`.
 pub(crate) fn flags(row: [u32; 21]) -> Vec<FlagSummary> {
     flags_of(&published(row))
 }
@@ -89,7 +90,7 @@ pub(crate) fn serious_flags_of(form: &Form) -> Vec<FlagSummary> {
     flags_of(form).into_iter().filter(|(_, severity, _)| *severity > Severity::Note).collect()
 }
 
-/// The flags of a published row that are more severe than a note.
+/// The flags of `published(row)` that are more severe than a note.
 pub(crate) fn serious_flags(row: [u32; 21]) -> Vec<FlagSummary> {
     serious_flags_of(&published(row))
 }

@@ -1,4 +1,4 @@
-//! Photos that follow their form (R31).
+//! Photos that arrive after their form (rule R31).
 
 use alloc::vec::Vec;
 

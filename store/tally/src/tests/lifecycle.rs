@@ -96,7 +96,7 @@ fn dispute_stays_open_if_third_reading_matches_neither() {
     let mut world = reported();
     review(&mut world, 0, 207);
     assert_eq!(review(&mut world, 1, 203).0, TallyState::Disputed);
-    // The second reading is still 207, so a reading of 207 settles the dispute.
+    // The third reading (203) did not replace the second (207), so another reading of 207 settles the dispute.
     assert_eq!(review(&mut world, 2, 207).0, TallyState::Reviewed);
     assert_eq!(world.votes("0"), 207);
 }
@@ -132,7 +132,7 @@ fn feature_level_2_bars_earlier_reviewers_from_settling_disputes() {
         assert_eq!(world.refusal(READERS[0], review_of(HERE, 1, read(202))), Refusal::SamePerson);
         assert_eq!(review(&mut world, 2, 207).0, TallyState::Reviewed);
         assert_eq!(world.refusal(READERS[2], review_of(HERE, 2, read(207))), Refusal::SamePerson);
-        // An earlier reader may read the new revision.
+        // A reviewer of the previous revision may also review the new revision.
         assert_eq!(review(&mut world, 0, 207).0, TallyState::Reviewed);
     }
 }
@@ -255,7 +255,7 @@ fn photo_reused_from_another_station_puts_form_on_hold() {
     assert_eq!(other.state, TallyState::Held);
     assert!(other.flags.iter().any(|flag| flag.rule.number() == 26));
 
-    // A correction without the photo lifts the hold at feature level 1, but not from level 2 on.
+    // A correction that drops the reused photo lifts the hold at feature level 1, but not from level 2 on.
     let station = "1101012001001";
     world.accept(OFFICER, correction_of(station, 1, submission_of(204)));
     assert_eq!(world.tally(station).state, TallyState::Reported);

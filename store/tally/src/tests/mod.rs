@@ -1,4 +1,4 @@
-//! Scenarios and properties over the model. After every command the state is checked as a whole.
+//! Scenario and property tests on the in-memory model. The whole state is checked after every command.
 #![expect(clippy::wildcard_enum_match_arm, reason = "a test that meets another variant fails, as it should")]
 
 mod accounts;

@@ -1,4 +1,4 @@
-//! Properties that hold for all histories.
+//! Properties that hold for every sequence of commands.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -68,7 +68,7 @@ fn play(steps: &[Step]) -> (World, Vec<PlayedStep>) {
     (world, asked)
 }
 
-/// Reports the forms in order. The number with each form is its station's position in `STATIONS`.
+/// Reports the forms in order. Each pair holds an index into `STATIONS` and that station's form.
 fn reported(forms: &[(usize, Form)]) -> World {
     let mut world = World::new();
     for (place, form) in forms {
@@ -119,7 +119,7 @@ proptest! {
             let before = without_log_time(&world.model);
             let again = world.submit(principal, Some(first_request), command.clone());
             prop_assert_eq!(&again.outcome, &first.outcome);
-            // This refusal is not stored under the key, so that a retry can succeed after the level is raised.
+            // `LevelTooLow` gets no idempotency record, so that a retry can succeed after the feature level is raised.
             let is_too_early = matches!(first.outcome, Outcome::Refused(Refusal::LevelTooLow { .. }));
             prop_assert_eq!(again.replay, first.outcome != mismatch && !is_too_early);
             let other = RequestIdentity { fingerprint: Fingerprint([200; 16]), ..first_request };
@@ -201,7 +201,8 @@ proptest! {
 
     #[test]
     fn idempotency_key_expires_only_past_both_age_and_count_limits(
-        // With a larger `since`, expiry would read request queue rows that this test never wrote.
+        // `since` is the number of simulated later requests. With more, expiry would read request queue rows that this
+        // test never wrote.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
         marks in 0_usize..6,
@@ -219,13 +220,14 @@ proptest! {
             let key = RowKey::Request(AccountId::SYSTEM, RequestKey([place + 1; 16]));
             let kept = world.model.rows().contains_key(&key);
             prop_assert!(kept || may_go);
-            // Each `Mark` removes up to four expired requests, so four marks are enough for all ten requests.
+            // Each `Command::Mark` removes up to four expired idempotency records, so four such commands are enough for
+            // all ten.
             prop_assert!(marks < 4 || !kept || !may_go);
         }
     }
 }
 
-/// The log time at which the operator's request with this key got its idempotency record.
+/// The log time at which the operator's idempotency record for `key` was stored.
 fn queued_at(world: &World, key: u8) -> u64 {
     let Some(Row::Request(record)) =
         world.model.rows().get(&RowKey::Request(AccountId::SYSTEM, RequestKey([key; 16])))

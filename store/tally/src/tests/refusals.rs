@@ -23,7 +23,7 @@ fn rules(numbers: &[u8]) -> RuleSet {
     numbers.iter().filter_map(|number| RuleId::new(*number)).collect()
 }
 
-/// A form that breaks R07: its options' votes fall short of its valid votes by `missing`.
+/// A form that breaks R07: the options' votes add up to `missing` fewer than the number of valid votes.
 fn missing(missing: u32) -> Submission {
     let mut form = fixtures::whole_form();
     form.votes[0] -= missing;

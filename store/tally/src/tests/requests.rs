@@ -114,8 +114,8 @@ fn duplicate_request_in_one_log_entry_is_applied_once() {
     assert_eq!(world.model.violations(), []);
 }
 
-/// A world with ten stored requests, and a ledger as if `requests_since` more had followed. Those later requests have
-/// no rows, so callers must not check the state's invariants.
+/// A world with ten idempotency records. Its `Ledger` pretends that `requests_since` more requests followed. Those
+/// later requests have no rows, so callers must not check the state's invariants.
 pub(super) fn aged(requests_since: u64, age_ms: u64) -> World {
     let mut world = World::new();
     for key in 1..=10 {
@@ -157,7 +157,7 @@ fn old_idempotency_keys_expire_in_small_batches() {
 
 #[test]
 fn recent_idempotency_keys_are_kept_despite_count_limit() {
-    // The mark advances log time by 1 ms. Even then the oldest request is not past the 48-hour limit.
+    // `mark` advances log time by 1 ms. Even then the oldest idempotency record is not past the 48-hour limit.
     let mut world = aged(REQUESTS_KEPT_MIN * 2, REQUEST_AGE_MS_MIN - 10);
     mark(&mut world);
     assert_eq!(remembered(&world), 10);

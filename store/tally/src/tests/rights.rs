@@ -20,8 +20,8 @@ use super::world::{
 const IN_SCOPE: &str = "1101012001003";
 const OUT_OF_SCOPE: &str = "1201012001001";
 
-/// The callers: one of each role with province 11 as scope, an operator, the system, an unknown session, and the
-/// public.
+/// The callers to test: one account per role (scoped to province 11), an operator, the system, an unknown session, and
+/// the public.
 fn callers(world: &mut World) -> Vec<(String, Principal)> {
     let mut callers = Vec::new();
     // The SMS gateway role needs a higher feature level, so `sms.rs` tests it.
@@ -120,8 +120,8 @@ fn table() -> String {
     table
 }
 
-/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public.
-/// The command "set password" is forbidden because its old password is wrong. No account may send "open session".
+/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public. The
+/// command "set password" is forbidden because the test sends a wrong old password. No account may send "open session".
 const TABLE: &str = "\
 mark                               - - - - - - x x ! -
 found                              - - - - - - x x ! -

@@ -55,7 +55,8 @@ fn form_of(count: BoxedStrategy<u32>, votes: impl Strategy<Value = Vec<u32>>) ->
     )
 }
 
-/// A form within bounds. In most forms the sums add up or nearly do; the other forms have random numbers.
+/// A form whose numbers are within the limit of rule R03. In most forms the sums add up or nearly do; the other forms
+/// have random numbers.
 pub(super) fn form() -> impl Strategy<Value = Form> {
     let votes = [(); 3].map(|()| 0_u32..90);
     let off = prop_oneof![3 => Just(0_u32), 1 => 0_u32..70];
@@ -83,7 +84,7 @@ pub(super) fn wild_form() -> impl Strategy<Value = Form> {
     form_of(prop_oneof![any::<u32>(), count()].boxed(), vec(any::<u32>(), 0..6))
 }
 
-/// A submission with every rule confirmed, so that it is accepted if the form is within bounds.
+/// A submission with every rule confirmed, so that it is accepted unless the form is out of bounds (rule R03).
 pub(super) fn confirmed(form: Form) -> Submission {
     Submission { form, confirm: RuleSet(!1), reason: Some("sesuai formulir".into()), ..Submission::default() }
 }
@@ -104,7 +105,8 @@ fn station() -> impl Strategy<Value = &'static str> {
     proptest::sample::select(STATIONS.to_vec())
 }
 
-/// A step on a form. Its revision is an offset from the current revision (see `World::with_revision`).
+/// A command that acts on a form. The revision in the command is an offset from the form's current revision (see
+/// `World::with_revision`).
 fn on_forms() -> impl Strategy<Value = Command> {
     let report = (station(), submission()).prop_map(|(code, submission)| report_of(code, submission));
     let ahead = || prop_oneof![12 => Just(0_u32), 1 => Just(1_u32)];
@@ -156,7 +158,7 @@ fn master_data() -> impl Strategy<Value = Command> {
 /// form's current revision.
 pub(super) type Step = (Principal, Option<u8>, Command);
 
-/// Any step. Steps on forms mostly come from a caller who has the right.
+/// Any test step. Commands on forms mostly come from a caller who is permitted to send them.
 pub(super) fn step() -> impl Strategy<Value = Step> {
     let others = [OFFICER, CERTIFIER, AUDITOR, Principal::Operator, Principal::System];
     let readers = proptest::sample::select(READERS.to_vec());

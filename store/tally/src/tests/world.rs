@@ -100,12 +100,12 @@ impl World {
         world
     }
 
-    /// One command without a request key, in an entry of its own.
+    /// Applies one command without an idempotency key, in its own log entry.
     pub(super) fn ask(&mut self, principal: Principal, command: Command) -> Outcome {
         self.submit(principal, None, command).outcome
     }
 
-    /// One command with a request key, in an entry of its own.
+    /// Applies one command with an optional idempotency key, in its own log entry.
     pub(super) fn submit(
         &mut self,
         principal: Principal,

@@ -9,8 +9,8 @@ use crate::note::{Note, NoteError, SIGNATURES_MAX};
 
 const TEXT: &str = "hasil.example/log\n70000\nGkzfy2Y3SgwNy+9JrL1JdtE+6GT7PLJB/JQ8rQTwL34=\n";
 const LOG_KEY: &str = "node-1+f4b2cb48+AYqI4910CfGV/VLbLTy6XXLKZwm/HZQSG/N0iAG0D29c";
-/// Go's `note` package has no cosignatures. The second line was signed with Go's `crypto/ed25519`, over the message
-/// that the specification defines.
+/// Go's `note` package does not support cosignatures. So the second line was made with Go's `crypto/ed25519`, by
+/// signing the message that the specification defines.
 const SIGNATURES: &str = concat!(
     "\u{2014} node-1 9LLLSOKy6s35/Y1FnuJd4kUyRkdXJJEN4j+X98v4INhcN7N0Qj5icAVJcD3BT6FzefUPumHZkIOZHpBZkVI6kDLb3QI=\n",
     "\u{2014} saksi 2H690wAAAABlzAKAF6g4apyL6tStTlBARILjnvdbfCG/1IFBfDk5vOmoxhWK2Mf3EJn65UUSAg9ogLoad8/1a/aa/8KIzassF8uOAA==\n",

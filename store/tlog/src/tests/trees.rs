@@ -55,7 +55,7 @@ impl Log {
     }
 }
 
-/// The proof with one hash changed, removed or added, in every possible place.
+/// Damaged copies of the proof: each hash in turn is changed or removed, and one copy has an extra hash at the end.
 fn damaged(proof: &[Hash]) -> Vec<Vec<Hash>> {
     let mut all = std::vec![[proof, &[[0; 32]]].concat()];
     for place in 0..proof.len() {

@@ -43,7 +43,7 @@ fn tree_at(world: &World, from: (&TotalsTree, u64), index: u64) -> TotalsTree {
     }
 }
 
-/// Checks a past checkpoint from a later state. `past` is the state at the checkpoint.
+/// Checks that the later state `world` can still prove an old checkpoint. `past` is the state at that checkpoint.
 fn check(world: &mut World, past: &World, tree: TotalsTree) {
     let statement = Statement { totals: Some(tree.root()), ..past.statement() };
     assert!(has_history(world, &statement).unwrap());
@@ -97,7 +97,8 @@ proptest! {
 #[test]
 fn backfill_adds_older_forms_in_log_order() {
     let mut world = World::new(1_400);
-    // These forms share one Raft entry, and the first backfill step ends in the middle of it.
+    // These forms share one Raft entry. The first step of the transparency log's backfill ends in the middle of that
+    // entry.
     world.report(0..1_200);
     world.raise();
     world.command(LogCommand::Extend);

@@ -91,7 +91,7 @@ pub(super) fn key(origin: &str, seed: u8) -> SigningKey {
 }
 
 impl World {
-    /// A world at the last feature level without a transparency log.
+    /// A world at feature level `LOG_LEVEL - 1`, so it has no transparency log yet.
     pub(super) fn new(stations: u64) -> Self {
         let world = sample::World::founded(&Country::with_stations((0..stations).map(station)));
         let catalog = tally::model::catalog(world.model.rows());
@@ -132,7 +132,7 @@ impl World {
         });
     }
 
-    /// Extends the log until it is complete. Returns the number of `Extend` commands.
+    /// Extends the transparency log until it includes all past events. Returns the number of `Extend` commands.
     pub(super) fn complete(&mut self) -> usize {
         let mut steps = 0;
         while self.log().unwrap().is_none() {
@@ -155,8 +155,8 @@ impl World {
         )
     }
 
-    /// The command that submits a node's signature of `statement`. The key is seeded with the node's number, and node 1
-    /// is the leader.
+    /// Builds the command that submits a node's signature of `statement`. The signing key is seeded with the node's
+    /// number. Node 1 acts as the leader.
     pub(super) fn signature(&self, statement: &Statement, node: u8) -> LogCommand {
         let (text, keys) = (statement.to_string(), self.keys().to_string());
         let line = key(&statement.origin, node).sign(&text, 0).to_string();

@@ -69,7 +69,8 @@ impl TotalsProof {
         })
     }
 
-    /// Checks every commitment and sum up to the checkpoint. [`crate::keys::KeyList::verify`] checks the signatures.
+    /// Checks every commitment and sum, from the station up to the checkpoint's totals root.
+    /// [`crate::keys::KeyList::verify`] checks the signatures.
     pub fn verify(&self) -> Result<ProvenTotals, ProofError> {
         let statement = Statement::unverified(&self.note)?;
         let root = statement.totals.ok_or(ProofError::Malformed("checkpoint"))?;

@@ -20,7 +20,7 @@ const HEADER: &[u8] = b"rakit/totals-tree@v1\n";
 pub struct SavedTree {
     /// The log's identifier.
     pub log: [u8; 16],
-    /// The Raft log index up to which the tree includes the forms.
+    /// The tree reflects the forms as of this Raft log index.
     pub index: u64,
     pub tree: TotalsTree,
 }

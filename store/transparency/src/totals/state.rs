@@ -1,6 +1,7 @@
-//! Builds the sum tree of a past log index from a node's current state.
+//! Builds the sum tree as it was at an earlier log index, using only a node's current state.
 //!
-//! Invariant: a form's history is append-only, so any later state gives the same tree and no old view must stay open.
+//! Invariant: a form's history is append-only, so any later state gives the same tree. There is no need to keep an old
+//! view of the state open.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -54,7 +55,8 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
         Ok(Self { forms, changed, tree: tree.clone() })
     }
 
-    /// Takes steps while `should_continue` returns true. Returns `None` if it has paused; a later call resumes.
+    /// Recomputes the changed villages step by step while `should_continue` returns true. Returns `None` if it stops
+    /// early; a later call resumes.
     pub fn run(&mut self, should_continue: &mut dyn FnMut() -> bool) -> Result<Option<TotalsTree>, Q::Error> {
         while !self.changed.is_empty() {
             if !should_continue() {
@@ -121,7 +123,7 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
         )
     }
 
-    /// The table of each given village that had a form at `self.index`. `villages` must be sorted.
+    /// Builds a table for each of `villages` that had a form at `self.index`. `villages` must be sorted.
     fn tables(&self, villages: &[Village]) -> Result<BTreeMap<Village, Vec<TableRow>>, Q::Error> {
         let (mut ranges, mut changed) = (Vec::new(), Vec::new());
         for &(contest, village) in villages {
@@ -163,8 +165,8 @@ fn earlier_row<Q: StateQueries + ?Sized>(
         if event.index > index {
             continue;
         }
-        // After a move, the history also holds the events from the station's former code. Those events did not count
-        // under the new code.
+        // After a station moves to a new code, its history also holds the events recorded under its former code. Those
+        // events did not count under the new code.
         let own = state.row(&RowKey::Change(event.index, event.item))? == Some(Row::Change(change));
         if !own || event.kind == EventKind::Withdrawal {
             return Ok(None);

@@ -66,7 +66,7 @@ impl From<&Aggregate> for Sums {
 pub struct TableRow {
     /// The child's code.
     pub code: u64,
-    /// A region's commitment, or the digest of a station's form.
+    /// If the child is a region, its commitment (the hash of its table). If it is a station, the digest of its form.
     pub hash: Hash,
     pub sums: Sums,
 }

@@ -1,7 +1,7 @@
-//! The sum tree from the villages to the root.
+//! The tree of summed results, from the villages up to the root.
 //!
-//! Invariant: the rows of stations are not kept, because they would take ten times the memory. The caller reads the
-//! forms of a village when they are needed.
+//! Invariant: the tree keeps no rows for stations, because they would take ten times the memory. When a village's
+//! station rows are needed, the caller reads that village's forms.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ type Place = (ContestId, RegionCode);
 /// The tables of all districts and the regions above them. Clones share the tables.
 #[derive(Clone, Debug, Default)]
 pub struct TotalsTree {
-    /// The tables are kept encoded. With long ballots, that takes a sixth of the memory.
+    /// The tables are kept encoded. For long ballots, an encoded table takes a sixth of the memory of a decoded one.
     tables: Arc<BTreeMap<Place, Arc<[u8]>>>,
     leaves: BTreeMap<ContestId, Hash>,
 }
@@ -66,7 +66,8 @@ impl TotalsTree {
         Ok(())
     }
 
-    /// Recomputes a region's table. Returns the region's new row for its parent's table; `None` if it has no form.
+    /// Recomputes a region's table. Returns the row that represents the region in its parent's table, or `None` if the
+    /// region has no form.
     fn recompute<E>(
         &mut self,
         (contest, region): Place,
@@ -95,7 +96,7 @@ impl TotalsTree {
         Ok(Some(row))
     }
 
-    /// The table of a district or a region above.
+    /// The table of a district or of a higher-level region.
     pub(super) fn table(&self, contest: ContestId, region: RegionCode) -> Vec<TableRow> {
         self.tables.get(&(contest, region)).and_then(|bytes| table::decode(bytes)).unwrap_or_default()
     }
@@ -106,7 +107,7 @@ impl TotalsTree {
         districts.map(|(&(contest, district), table)| (contest, district, &**table))
     }
 
-    /// The sums of a district or a region above; `None` if it has no form.
+    /// The sums of a district or of a higher-level region; `None` if the region has no form.
     pub fn sums(&self, contest: ContestId, region: RegionCode) -> Option<Sums> {
         Some(Sums::of_rows(&self.table(contest, region))).filter(|sums| sums.reported > 0)
     }
@@ -121,7 +122,8 @@ impl TotalsTree {
         self.leaves.values().copied().collect::<Frontier>().head().root
     }
 
-    /// A contest's position, the number of contests, and its inclusion proof.
+    /// Returns the contest's position among all contests, the number of contests, and the contest's Merkle inclusion
+    /// proof.
     pub(super) fn contest_path(&self, contest: ContestId) -> Option<(u64, u64, Vec<Hash>)> {
         let (position, count) =
             (to_u64(self.contests().position(|id| id == contest)?), to_u64(self.leaves.len()));

@@ -14,10 +14,11 @@ use tally::units;
 
 use tokens::{Token, Tokens, name_at};
 
-/// Maximum tokens outside streams. Each becomes an object in memory.
+/// Maximum number of PDF tokens. Each token becomes an object in memory. Stream data is not counted, except in object
+/// streams.
 const TOKENS_MAX: usize = 200_000;
 const OBJECTS_MAX: usize = 20_000;
-/// Maximum pages: all forms of a station, with a margin.
+/// Maximum number of pages in a PDF. It is enough for all forms of a station, with a margin.
 const PAGES_MAX: usize = 100;
 /// Maximum decompressed size of all object streams together.
 const PACKED_OBJECTS_BYTES_MAX: u64 = 8 * 1024 * 1024;
@@ -28,7 +29,7 @@ const FILTERS_MAX: usize = 2;
 /// Maximum nesting depth of objects.
 const DEPTH_MAX: usize = 64;
 
-/// Names of active content that are too long to occur by chance in compressed data.
+/// PDF names that indicate active content. These names are too long to occur by chance in compressed data.
 const ACTIVE: [&[u8]; 11] = [
     b"JavaScript",
     b"Launch",
@@ -42,7 +43,8 @@ const ACTIVE: [&[u8]; 11] = [
     b"GoToE",
     b"Rendition",
 ];
-/// Names of active content that are short enough to occur by chance in compressed data. The raw scan ignores them.
+/// Short PDF names that indicate active content. They can occur by chance in compressed data, so `scan_raw_names`
+/// ignores them.
 const ACTIVE_SHORT: [&[u8]; 6] = [b"JS", b"AA", b"XFA", b"Movie", b"Sound", b"EF"];
 const ENCRYPTED: &[u8] = b"Encrypt";
 const PACKED: &[u8] = b"ObjStm";
@@ -54,7 +56,7 @@ pub(super) enum DocumentFault {
     Unreadable,
     /// It is encrypted or has content that cannot be inspected.
     Opaque,
-    /// It has active content with this name.
+    /// The PDF has active content. The field is the PDF name that indicates it, such as `JavaScript`.
     Active(String),
     /// It exceeds a size or count limit.
     Excessive,
@@ -76,7 +78,7 @@ fn active(name: &[u8]) -> DocumentFault {
     DocumentFault::Active(String::from_utf8_lossy(name).into_owned())
 }
 
-/// Checks a PDF with both passes.
+/// Checks a PDF: first scans its bytes and tokens, then checks its parsed objects.
 pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
     let packed = scan_raw_names(bytes)?;
     let mut scan = TokenScan::default();
@@ -89,7 +91,8 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
     objects(bytes)
 }
 
-/// Checks the name after every slash against `ACTIVE`, ignoring PDF syntax. Returns the number of `/ObjStm` markers.
+/// Fails if any slash in the file is followed by a name in `ACTIVE`. Ignores PDF syntax. Returns the number of
+/// `/ObjStm` markers.
 fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     let mut packed = 0_usize;
     for (offset, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {
@@ -126,7 +129,8 @@ impl TokenScan {
 
     fn document(&mut self, bytes: &[u8]) -> Result<(), DocumentFault> {
         let mut tokens = Tokens::of(bytes);
-        // The PDF names seen so far in the current object. When a stream starts, they include the stream's filters.
+        // The PDF names seen so far in the current object. When a stream starts, this list includes the stream's filter
+        // names.
         let mut names: Vec<Vec<u8>> = Vec::new();
         while let Some(token) = tokens.next() {
             self.token(&token)?;

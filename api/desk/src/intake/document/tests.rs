@@ -82,8 +82,8 @@ fn pdf_with_active_content_is_refused() {
 
 #[test]
 fn script_in_an_object_stream_is_refused() {
-    // The script is padded so that Flate compresses it. Flate stores short input verbatim, so the raw scan would find
-    // an unpadded script.
+    // Pad the script so that Flate compresses it. Flate stores short input verbatim, and `scan_raw_names` would then
+    // find the script without decompressing it.
     let script = [&b"9 0 <</S /J#61vaScript /JS (app.alert(1))>>"[..], &[b' '; 500]].concat();
     let object = |dictionary: &str, data: &[u8]| with("", &[stream(dictionary, data)]);
     for (dictionary, data) in [

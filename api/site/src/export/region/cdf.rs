@@ -1,8 +1,8 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Vote counts equal those of `/results` for the same view. The numerator and denominator of a ratio, such as turnout
-//! and registered voters, are either summed over the same forms or omitted. Facts for which the format has no field,
-//! such as held forms, go into `Notes`.
+//! Vote counts equal those of `/results` for the same view. Some pairs of figures make a ratio, such as turnout and
+//! registered voters. Both figures are summed over the same forms, or else omitted. Facts for which the format has no
+//! field, such as held forms, go into `Notes`.
 
 use std::collections::BTreeMap;
 
@@ -21,15 +21,16 @@ const NEVER: &str = "1970-01-01T00:00:00Z";
 struct Unit<'a> {
     code: &'a str,
     name: &'a str,
-    /// The unit's type in the NIST format, plus Rakit's own name for it if the format has no matching type.
+    /// The reporting unit's type in the NIST format. If NIST defines no suitable type, the second value is Rakit's own
+    /// name for the type.
     kind: (&'static str, Option<&'static str>),
     progress: Option<&'a Progress>,
     totals: Option<&'a Totals>,
     shares: Option<Shares>,
 }
 
-/// The turnout and invalid-vote ratios of a region and of each child, by code. Stations without a counted form are
-/// omitted.
+/// The turnout and invalid-vote ratios, keyed by region or station code. Covers the region and its direct children,
+/// except stations that have no counted form.
 pub(super) fn shares(
     view: &dyn StateView,
     page: &ResultsPage,
@@ -123,7 +124,7 @@ pub(super) fn report(
     report
 }
 
-/// Whether the contest is an election's summary contest and all its options are parties.
+/// Whether the contest represents a whole election, summed over its constituencies, and all its options are parties.
 fn is_by_party(contest: &Contest) -> bool {
     contest.id.as_str() == contest.kind
         && !contest.options.is_empty()

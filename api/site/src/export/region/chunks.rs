@@ -20,8 +20,8 @@ pub(super) struct Source {
     pub(super) region: RegionCode,
 }
 
-/// The notes about disqualifications. A general note, that the figures predate the disqualifications, comes first
-/// because a PDF page shows only the first few notes.
+/// The footnotes about disqualifications. The first one says that the figures are those before any disqualification. It
+/// comes first because a PDF page shows only the first few footnotes.
 fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut notes = crate::web::disqualifications(view, contest, region);
     if !notes.is_empty() {

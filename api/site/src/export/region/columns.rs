@@ -1,7 +1,7 @@
 //! The columns of a station's row: its location, the state of its form, and every box of the form.
 //!
-//! The columns depend only on the contest. The last two columns hold the contest and the kind of count, so that an
-//! import can check both for each row. An unknown value is empty, never zero.
+//! The columns depend only on the contest. The last two columns hold the contest and the kind of count (such as a
+//! recount), so that an import can check both for each row. An unknown value is an empty cell, never zero.
 
 use api_contract::dto::text::station_name;
 use api_contract::loading::boxes;
@@ -13,7 +13,8 @@ use tally::station::{CountKind, Station, Tally};
 use crate::export::sheet::Value;
 use crate::web::state_words;
 
-/// Headings of the columns that precede the form's boxes in a human-readable file, with their widths in characters.
+/// The heading and the width (in characters) of each leading column in a human-readable file. The columns for the
+/// form's boxes come after these.
 const PLACE_HEADINGS: [(&str, u16); 8] = [
     ("Kode TPS", 18),
     ("Provinsi", 22),

@@ -1,7 +1,7 @@
 //! Generates one export file.
 //!
-//! The file shows the state at the start of its generation. Its size counts against the disk budget until it has left
-//! the cache and its last download has ended. If generation is abandoned, the partial file is deleted.
+//! The file shows the state as it was when generation started. The file's size counts against the disk budget until the
+//! file has left the cache and its last download has ended. If generation is abandoned, the partial file is deleted.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -18,11 +18,11 @@ pub enum Format {
     PeopleXlsx,
     /// The station register: each station's kind, name and number of registered voters.
     Register,
-    /// The region's direct children, for printing.
+    /// A printable table of results for the region's direct children.
     Pdf,
     /// An entry per station, as JSON.
     Json,
-    /// The region and its direct children, NIST SP 1500-100 version 2.
+    /// Results of the region and its direct children, in the format of NIST SP 1500-100 version 2.
     Cdf,
 }
 

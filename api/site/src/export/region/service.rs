@@ -25,7 +25,8 @@ const CACHE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 const BYTES_MAX: u64 = 2 * CACHE_BYTES_MAX;
 /// Age at which a file is regenerated even if its sums are unchanged, because region names may have changed.
 const RENEWED_AFTER: Duration = Duration::from_mins(5);
-/// Timeouts for queueing and for generation. `GENERATION_MAX` also bounds how long an export holds a state view open.
+/// Timeouts for waiting in the queue and for generating a file. `GENERATION_MAX` also limits how long an export keeps a
+/// state view open.
 const QUEUE_MAX: Duration = Duration::from_mins(5);
 const GENERATION_MAX: Duration = Duration::from_mins(1);
 /// How long a file stays cached: long enough for its replacement to be generated in the worst case.
@@ -33,7 +34,7 @@ const LIFETIME: Duration = RENEWED_AFTER.saturating_add(QUEUE_MAX).saturating_ad
 /// How long a request waits. Generation continues afterwards.
 const WAIT_MAX: Duration = Duration::from_secs(25);
 
-/// A pending generation. It holds its resources until it finishes or is dropped.
+/// A future that generates one export file. It holds its resources until it finishes or is dropped.
 type ExportJob = BoxFuture<'static, Outcome>;
 
 #[derive(Clone, Copy, Debug)]
@@ -66,7 +67,7 @@ impl CachedExport {
     }
 }
 
-/// Receives the outcome of a running generation.
+/// Receives the outcome of a running export job.
 type JobReceiver = watch::Receiver<Option<Result<CachedExport, Failure>>>;
 
 /// The cache entry for one contest, region and format.
@@ -76,7 +77,7 @@ struct Entry {
     used: u64,
     /// The newest finished file.
     finished: Option<CachedExport>,
-    /// The generation in progress, if any.
+    /// The job that is generating the next file, if any.
     next: Option<JobReceiver>,
 }
 
@@ -90,7 +91,7 @@ enum ExportLookup {
 }
 
 impl Entry {
-    /// Stores the result of a generation that has finished, and drops the cached file if it has expired.
+    /// Stores the result of the export job if the job has finished. Drops the cached file if it has expired.
     fn settle(&mut self, now: Instant) {
         if let Some(next) = &self.next {
             // Check whether the task has ended before reading its result. In the opposite order, a result sent between
@@ -109,7 +110,7 @@ impl Entry {
         }
     }
 
-    /// Returns a suitable cached file, or else the generation to wait for. Starts a generation if needed.
+    /// Returns a suitable cached file, or else the export job to wait for. Starts a job if needed.
     fn find(
         &mut self,
         wanted: ExportFreshness,
@@ -201,8 +202,9 @@ impl Default for Exports {
 }
 
 impl Exports {
-    /// Returns a current file if one is ready in time. Otherwise returns the newest file, if its log index is at least
-    /// `wanted.index`. `begin` is called once per generated file, not once per waiting request.
+    /// Returns an up-to-date file if one is ready in time. Otherwise returns the newest cached file, if its log index
+    /// is at least `wanted.index`. `begin` creates the export job; it is called once per generated file, not once per
+    /// waiting request.
     pub async fn get(
         &self,
         requested: Order,
@@ -245,7 +247,7 @@ impl Exports {
         lookup
     }
 
-    /// Spawns a generation, which runs even if no request waits for it.
+    /// Spawns an export job, which runs even if no request waits for it.
     fn spawn(&self, job: ExportJob) -> JobReceiver {
         let (sender, next) = watch::channel(None);
         let (own, began) = (self.clone(), Instant::now());
@@ -271,7 +273,7 @@ impl Exports {
     }
 }
 
-/// Waits for a generation's outcome until the deadline.
+/// Waits until the export job finishes or the deadline passes.
 async fn outcome_of(mut next: JobReceiver, until: Instant) -> Outcome {
     let ready = tokio::time::timeout_at(until, next.wait_for(Option::is_some)).await;
     match ready {

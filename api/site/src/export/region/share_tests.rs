@@ -17,11 +17,12 @@ use super::Format;
 use super::tests::file;
 use crate::web::{Conditions, Target, render};
 
-/// Number of stations that the test uses. They are in three villages: two in one district, and one in another province.
+/// Number of stations that the test uses. The stations are in three villages. Two villages share a district, and the
+/// third is in another province.
 const STATIONS: usize = 9;
 
-/// A form whose missing parts are chosen by the bits of `parts`. If `parts` is 248 or more, the form has only 40
-/// registered voters, so its turnout can exceed 100 %.
+/// Builds an incomplete form. The bits of `parts` choose which fields are missing. If `parts` is 248 or more, the form
+/// has only 40 registered voters, so its turnout can exceed 100 %.
 fn partial_form(votes: [u32; 3], parts: u8) -> Form {
     let (whole, has) = (form(votes), |bit: u8| parts & (1 << bit) == 0);
     let registered =
@@ -63,7 +64,7 @@ fn command(view: &dyn StateView, (kind, place, votes, parts): (u8, usize, [u32; 
     step.on(ppwp(), station)
 }
 
-/// The turnout and the number of registered voters of each counted form that gives both.
+/// Returns (turnout, registered voters) for each counted form that has both figures.
 fn pairs(view: &dyn StateView, region: RegionCode) -> Vec<(u64, u64)> {
     let pair = |station: StationCode| {
         let form = view.tally(&ppwp(), station).unwrap().filter(|tally| tally.state.counted())?.form;

@@ -103,7 +103,7 @@ fn row(
     stations: u64,
 ) -> Vec<Value> {
     let votes = |choice: &BallotOption<'_>| totals?.votes.0.get(choice.position).map(|(_, votes)| *votes);
-    // If options have votes but the sums `valid` and `total` are both 0, the forms omitted those sums. Show the sums as
+    // If the options have votes but `valid` and `total` are both 0, the forms omitted those two figures. Show them as
     // unknown.
     let summed = totals.filter(|totals| {
         totals.total > 0 || totals.valid > 0 || totals.votes.0.iter().all(|(_, votes)| *votes == 0)

@@ -15,7 +15,7 @@ use tally::contest::Contest;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::{CountKind, Station, Tally};
 
-/// A walk over all villages of a region in which a contest is held.
+/// Iterates over a region's villages, skipping those where the contest does not take place.
 pub(super) struct Villages {
     view: Arc<dyn StateView>,
     contest: Arc<Contest>,
@@ -28,7 +28,7 @@ pub(super) struct Village {
     pub(super) names: Vec<String>,
     /// Its stations with their forms, by code.
     pub(super) stations: Vec<(Station, Option<Tally>)>,
-    /// The kind of the last irregular count, for each station that had one.
+    /// For each station that had an irregular count, such as a recount, the kind of its last one.
     pub(super) kinds: BTreeMap<StationCode, CountKind>,
 }
 

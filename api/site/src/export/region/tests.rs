@@ -176,7 +176,8 @@ fn pdf_has_every_option_of_a_long_ballot() {
         color: None,
         party: Some(party.clone()),
     };
-    // As in real master data: a party's own line, then its candidates, numbered from 1 in each party.
+    // As in real master data, each party has one option for itself, followed by its candidates. Candidate numbers start
+    // at 1 in each party.
     contest.options = (1..=PARTIES)
         .flat_map(|party| {
             let name = format!("Partai {party}");

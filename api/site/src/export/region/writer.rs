@@ -65,7 +65,7 @@ impl From<ReadError> for ExportError {
 }
 
 impl StationsWriter {
-    /// Starts a file for the villages, optionally gzipped.
+    /// Starts a file that lists the stations of `villages`. The file is gzipped if `packed` is true.
     pub(super) fn new(
         villages: Villages,
         page: &ResultsPage,
@@ -181,7 +181,7 @@ impl StationsWriter {
     }
 
     fn end(&mut self, out: &mut Vec<u8>) -> Result<(), ExportError> {
-        // Move the body out of `self`. The CSV body left in its place is never used.
+        // Move the body out of `self`. The `Body::Csv` that replaces it is only a placeholder and is never used.
         match std::mem::replace(&mut self.body, Body::Csv(Columns::Programs)) {
             Body::Csv(_) => {}
             Body::Json { .. } => out.extend_from_slice(b"\n]}\n"),

@@ -21,7 +21,7 @@ const HEAD_ROWS: u32 = 3;
 /// Width of columns, in characters.
 const TEXT_WIDTH: u16 = 28;
 const COUNT_WIDTH: u16 = 14;
-/// Larger counts are written as text, because spreadsheets keep only 15 digits of a number.
+/// The largest count written as a number. Larger counts are written as text, because spreadsheets keep only 15 digits.
 const COUNT_MAX: u64 = 999_999_999_999_999;
 
 const SHEET: &str = "xl/worksheets/sheet1.xml";

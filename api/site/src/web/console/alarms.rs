@@ -12,7 +12,7 @@ pub(super) const LAG_ENTRIES_MAX: u64 = 1_000;
 
 pub(super) struct Alarm {
     pub(super) tone: Tone,
-    /// The message, split into parts that alternate between plain text and a command.
+    /// The message, split at backticks. The parts alternate between plain text and commands for the operator.
     pub(super) parts: Vec<String>,
     /// A message from another program, shown untranslated.
     pub(super) quoted: Option<String>,
@@ -101,7 +101,8 @@ fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation)
     let causes =
         cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
     for (line, cause) in cluster.not_ready.iter().zip(causes).filter(|_| !memory.is_planned(id, *now)) {
-        // Skip a cause that is already shown, either by `of_members` or in the sentence at the top of the console.
+        // Skip a reason for not being ready if the console already shows it, either as an alarm from `of_members` or in
+        // the sentence at the top.
         if ["draining:", "disk:"].iter().any(|check| line.starts_with(check))
             || line.starts_with("leader:") && !advice::has_majority(cluster)
         {

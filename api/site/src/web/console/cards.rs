@@ -25,7 +25,7 @@ pub(super) struct Card {
 /// A rollout, running or ended.
 pub(super) struct Progress {
     pub(super) heading: String,
-    /// Each node's name, tone and step.
+    /// For each node: its name, the CSS class of its `Tone`, and its status in the rollout, such as "restarting".
     pub(super) steps: Vec<(String, &'static str, &'static str)>,
     pub(super) note: String,
 }
@@ -87,8 +87,8 @@ fn state(
     (tone, locale.pick(indonesian, english))
 }
 
-/// A link to a member's console, or to its public status page if its console URL is not unique. On separate machines,
-/// all consoles have the same loopback URL.
+/// Returns a link to a member's console. If several members have the same console URL, links to the member's public
+/// status page instead. That happens on separate machines, where all consoles use the same loopback URL.
 fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Option<(String, String)> {
     let is_web = |url: &&String| url.starts_with("http://") || url.starts_with("https://");
     let own =
@@ -103,7 +103,8 @@ fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Optio
     Some((format!("{url}/status"), say!(locale, "Status menurut simpul {id}", "Status as node {id} sees it")))
 }
 
-/// The steps of the last rollout. The report's own text is not used, because it may be in another language.
+/// Describes each node's progress in the last rollout. Does not use the text of the rollout's report, which may be in a
+/// different language than the console.
 pub(super) fn progress(Situation { locale, now, cluster, memory, .. }: &Situation) -> Option<Progress> {
     let rollout = memory.rollout.as_ref()?;
     let report = &rollout.report;

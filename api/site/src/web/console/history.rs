@@ -12,11 +12,13 @@ use tally::ids::LogTime;
 use super::standing::{Standing, lag};
 use crate::web::datetime::elapsed_ms;
 
-/// The interval between samples and the time span of the charts, in milliseconds.
+/// `SAMPLE_MS` is the interval between samples, and `WINDOW_MS` is the time span of the charts. Both are in
+/// milliseconds.
 const SAMPLE_MS: u64 = 5_000;
 pub(super) const WINDOW_MS: u64 = 300_000;
 const EVENTS_MAX: usize = 30;
-/// After this many milliseconds without a report, a rollout may have died, so a node outage counts as unplanned.
+/// A rollout that sends no report for this many milliseconds may have died. From then on, a node outage counts as
+/// unplanned.
 const ROLLOUT_SILENCE_MS_MAX: u64 = 300_000;
 
 /// Counters that only grow.
@@ -30,7 +32,7 @@ pub struct Counters {
     pub write_us: u64,
 }
 
-/// The figures of one interval.
+/// The measurements of one sampling interval.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sample {
     pub(super) at: LogTime,
@@ -89,7 +91,8 @@ impl Memory {
             .is_some_and(|rollout| rollout.is_running(now) && rollout.report.current == Some(node))
     }
 
-    /// Like `is_planned`, but also true for the rollout's next node. That node may stop before the browser polls again.
+    /// Like `is_planned`, but also true for the node that the rollout will restart next, because that node may stop
+    /// before the browser polls again.
     pub(super) fn is_due(&self, node: u64, now: LogTime) -> bool {
         let is_next = |rollout: &RolloutRecord| {
             rollout.is_running(now) && rollout.report.waiting.first() == Some(&node)
@@ -174,7 +177,7 @@ impl History {
         memory.last = Some((cluster, accepts));
     }
 
-    /// Keeps a rollout's report. `None` means that the rollout has ended.
+    /// Stores the latest progress report of a rollout. A `report` of `None` means that the rollout has ended.
     pub fn note_rollout(&self, now: LogTime, report: Option<Rollout>) {
         let mut memory = self.0.lock();
         let open = memory.rollout.take_if(|known| !known.has_ended);

@@ -80,7 +80,8 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let (name, here) = (cluster.name.clone(), locale.node(cluster.node));
     let (alarms, (tone, sentence)) =
         (alarms::alarms(&situation), verdict(&situation, freshness.leader_age_ms));
-    // While a red alarm is shown, the verdict is at least a warning: a green verdict would distract from the alarm.
+    // While a red alarm is shown, never show the summary sentence in green, which would distract from the alarm. Show
+    // it at least as a warning.
     let tone =
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
     let title = say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}");

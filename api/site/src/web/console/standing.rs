@@ -1,4 +1,4 @@
-//! Derives from one node's status whether the cluster accepts forms and how far each member lags.
+//! Uses one node's status to work out whether the cluster accepts forms, and how far each member lags.
 //!
 //! Invariant: the cluster counts as accepting forms only if this node recently heard from a leader that has a majority.
 
@@ -55,9 +55,9 @@ impl Standing {
     }
 }
 
-/// The number of log entries that a reachable member lacks. Another member's index is compared with the leader's
-/// reported index, because a follower receives those two indexes together, every two seconds. This node's own index is
-/// more recent, so it is not comparable.
+/// Returns how many log entries a reachable member is behind. For a member other than this node, compares its index
+/// with the index that the leader reported. A follower receives both indexes together, every two seconds. This node's
+/// own index is fresher than those reports, so it cannot serve as the reference.
 pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
     if member.id == cluster.node {
         return Some(cluster.committed.saturating_sub(cluster.index));

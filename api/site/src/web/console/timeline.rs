@@ -66,7 +66,7 @@ fn chart(
     }
 }
 
-/// The time, tone and words of each recent event, the newest first.
+/// The time, severity and description of each recent event, newest first.
 pub(super) fn events(
     Situation { locale, now, summary, memory, .. }: &Situation,
 ) -> Vec<(String, Tone, String)> {

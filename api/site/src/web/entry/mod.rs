@@ -23,7 +23,7 @@ mod tests;
 
 /// The content security policy: only the app's own files and host, and no markup built from strings.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types entri";
-/// The app uses only the camera, to scan activation codes.
+/// The permissions policy: allows only the camera, which the app uses to scan activation codes.
 const PERMISSIONS: &str = "camera=(self), microphone=(), geolocation=()";
 
 const PAGE: &str = include_str!("index.html");
@@ -85,7 +85,8 @@ struct EntryBundle {
 }
 
 impl EntryBundle {
-    /// Adds the Brotli variants. The page is compressed last, so once it is served in Brotli, all other files are too.
+    /// Adds a Brotli variant of each file. The HTML page is compressed last, so once it is served in Brotli, all other
+    /// files are too.
     fn compress(&self) {
         for (_, file) in &self.files {
             file.compress();
@@ -103,7 +104,7 @@ fn version() -> String {
     embedded::version(fixed.into_iter().chain(SOURCES.iter().map(|source| (source.name, source.bytes))))
 }
 
-/// The bytes to serve for a file. Scripts are stripped of comment lines and indentation, which are a seventh of the
+/// The bytes to serve for a file. Comment lines and indentation are removed from scripts, which saves a seventh of the
 /// download. Line numbers do not change. The third-party library is served unchanged, so that it keeps its licence.
 fn body(source: &Source) -> Bytes {
     let is_own_script = source.media_type == SCRIPT && source.name != "lean-qr.mjs";
@@ -184,8 +185,8 @@ pub fn prepare() {
     LazyLock::force(&BUNDLE);
 }
 
-/// The app's responses. The first call starts Brotli in the background: it takes a second of processor time, which a
-/// node should spend only if it has visitors. Responses use gzip in the meantime.
+/// Returns the app's prepared responses. The first call starts Brotli compression in the background; until that ends,
+/// responses use gzip. Compression takes a second of processor time, so a node without visitors should not run it.
 fn bundle() -> &'static EntryBundle {
     static BROTLI: Once = Once::new();
     // If the thread cannot start, responses keep using gzip.

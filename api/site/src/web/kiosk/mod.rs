@@ -111,7 +111,7 @@ async fn file(Path(name): Path<String>, request: Request) -> Response {
     asset.map_or_else(not_found, |(_, page)| answer(page, &request))
 }
 
-/// The page and its files, GET and HEAD.
+/// GET and HEAD routes for the kiosk's page and files.
 pub(super) fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
         .route("/kios", get(page))

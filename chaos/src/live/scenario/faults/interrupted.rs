@@ -23,8 +23,8 @@ const UNHEALTHY: i32 = 3;
 const PRECONDITION: i32 = 5;
 /// Maximum reruns of the command after a failure.
 const ATTEMPTS: usize = 5;
-/// Values for `--patience`, in seconds: the short one if the injected failure keeps a node from starting, otherwise the
-/// long one.
+/// The two values for `--patience`, in seconds. The short value is used if the injected failure keeps a node from
+/// starting, otherwise the long value is used.
 const PATIENCE_S: [&str; 2] = ["8", "120"];
 /// How long a disk stays full: enough for the node to check its disk, and to exit if it cannot continue.
 const FULL: Duration = Duration::from_secs(5);
@@ -76,7 +76,8 @@ impl RolloutFailure {
     }
 }
 
-/// Runs a rollout with an injected failure. It rolls out the other release if there is one, otherwise new settings.
+/// Runs a rollout with an injected failure. The rollout switches to a second release if one is available; otherwise it
+/// applies new settings. `CutRollOut` always applies new settings.
 pub(super) async fn interrupted(
     fault: &PlannedFault,
     fleet: &mut Fleet,
@@ -90,7 +91,8 @@ pub(super) async fn interrupted(
     let fails = wrong == RolloutFailure::Start && other.is_none();
     let release = if fails { Some(NO_RELEASE) } else { other };
     let args = release.map_or(SETTINGS, |release| ["--apply", "--release", release]);
-    // With `ForgottenRound`, the failure comes at the last node, so that there is saved progress to lose.
+    // With the `ForgottenRound` bug, inject the failure at the last node, so that the rollout has saved some progress
+    // that the bug can delete.
     let forgets = releases.injected.has(ScenarioBug::ForgottenRound);
     let mishap = wrong.drawn(fault, &mut rng, all.len(), fails, forgets);
     let back = fails || (release.is_some() && rng.coin());

@@ -11,7 +11,7 @@ pub(in crate::live::scenario) enum Kind {
     KillLeader,
     /// Any node is killed and starts again.
     KillOne,
-    /// All are killed at once and start again.
+    /// All nodes are killed at once and start again.
     KillAll,
     /// All nodes but one are killed, and stay down until the survivor has been checked.
     KillMost,
@@ -29,9 +29,9 @@ pub(in crate::live::scenario) enum Kind {
     MuteLeader,
     /// The leader's incoming traffic is dropped.
     DeafenLeader,
-    /// The network splits into two halves. Only one node can reach both.
+    /// The nodes are split into two halves that cannot reach each other. One bridge node still reaches both halves.
     Bridge,
-    /// Each node reaches only its two ring neighbours. Three nodes form a chain instead.
+    /// Each node reaches only its two neighbours in a ring. In a three-node cluster, the nodes form a chain instead.
     Ring,
     /// A node's links flap.
     Flap,
@@ -56,7 +56,7 @@ pub(in crate::live::scenario) enum Kind {
     SkewOne,
     /// The leader's clock is ten minutes fast or slow for a while.
     SkewLeader,
-    /// `rakit rollout` goes through all nodes.
+    /// `rakit rollout` restarts all nodes, one at a time.
     RollOut,
     /// A rollout to the other release, or back from it.
     Upgrade,
@@ -88,7 +88,7 @@ pub(in crate::live::scenario) enum Needs {
     Disks,
     /// Ports that stay open while their node restarts.
     Ports,
-    /// Ports that stay open during a restart, and a second release.
+    /// Needs two things: a second release, and ports that stay open while their node restarts.
     Releases,
     /// The preloaded library that hangs disks and skews clocks.
     Library,
@@ -110,7 +110,7 @@ pub(super) enum Targets {
     All,
     /// All nodes except one, which is chosen at random.
     Most,
-    /// All in turn, starting at a random node.
+    /// All nodes, one after the other, starting at a random node.
     Around,
     /// The largest minority that includes the leader.
     Minority,
@@ -182,7 +182,7 @@ impl Kind {
 /// One planned injection of a fault.
 pub(in crate::live::scenario) struct PlannedFault {
     pub(in crate::live::scenario) kind: Kind,
-    /// Positions of its targets.
+    /// Positions of the nodes that the fault targets.
     pub(in crate::live::scenario) nodes: Vec<usize>,
     pub(super) hold: Duration,
     /// A coin flip for faults with two variants, such as a fast or a slow clock.

@@ -17,12 +17,14 @@ use crate::live::{Fault, RunError, harness, require, violation};
 /// Deadline for a graceful stop, including leadership transfer and final flush.
 const STOP_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Longest wait for a round of checks on the survivor. A timeout is no error here: the checks report missing answers.
+/// Longest wait for one round of checks on the surviving node. A timeout is not an error here, because the checks
+/// themselves report missing answers.
 const VISIT_MAX: Duration = Duration::from_secs(40);
 /// The clock offset, larger than any node tolerates.
 const SKEW_SECONDS: i64 = 600;
 
-/// A quick restart divides the downtime by this number, so that the killed node returns before the others notice.
+/// For a quick restart, the planned downtime is divided by this number, so that the killed node is back before the
+/// other nodes notice.
 const QUICK: u32 = 8;
 
 /// Kills the targets with SIGKILL and restarts them: at once for `KillAll`, otherwise after `fault.hold`. With
@@ -55,7 +57,7 @@ pub(super) async fn leave_one(
     fleet.start(&fault.nodes).await.map(drop)
 }
 
-/// Injects a fault of the `crash` scenario, without that scenario's checks.
+/// Injects a fault that is borrowed from the `crash` scenario. Does not run that scenario's checks.
 pub(super) async fn crash(fault: &PlannedFault, fleet: &mut Fleet, crash: Fault) -> Result<(), RunError> {
     crash.inject(fleet, &fault.nodes, fault.first_variant).await?;
     fleet.revive(&fault.nodes).await.map(drop)

@@ -39,7 +39,7 @@ impl Moment {
         Self { turn, step }
     }
 
-    /// Whether the command has reached this point.
+    /// Whether the rollout command's output shows that it has reached this `Moment`.
     fn is_reached(self, output: &str) -> bool {
         let [first, ..] = STEPS;
         let mut turns: usize = 0;
@@ -78,12 +78,12 @@ pub(super) enum Mishap {
     Nothing,
     /// The action starts at the given moment and lasts at most the given duration.
     During(Moment, MishapAction, Duration),
-    /// A node does not come up. The number says how many nodes are restarted before it.
+    /// A node fails to start. The `usize` is the number of nodes that are restarted before the failing node.
     Start(usize, Start),
 }
 
 impl Mishap {
-    /// The behaviour of the next restarted node, after `started` earlier restarts.
+    /// How the next node behaves when it is restarted. `started` is the number of restarts so far.
     pub(super) fn start(self, started: usize) -> Start {
         match self {
             Self::Start(turn, start) if turn == started => start,
@@ -115,7 +115,8 @@ pub(super) struct MishapProgress<'r> {
 }
 
 impl<'r> MishapProgress<'r> {
-    /// The initial state. `state` is the disk of the command's state file, if it has a separate one.
+    /// Creates the tracker for a mishap that has not started yet. `state` is the separate disk for the command's state
+    /// file, if there is one.
     pub(super) const fn new(mishap: Mishap, state: Option<&'r PowerDisk>) -> Self {
         Self { mishap, phase: Phase::Before, state }
     }

@@ -52,7 +52,7 @@ impl PlannedFault {
         Ok(Self { kind, nodes, hold, first_variant, details })
     }
 
-    /// Injects the fault, holds it, and undoes it. Registers unreachable nodes in `silence`.
+    /// Injects the fault, keeps it active for its duration, and undoes it. Registers unreachable nodes in `silence`.
     pub(super) async fn run(
         &self,
         fleet: &mut Fleet,

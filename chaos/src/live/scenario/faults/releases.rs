@@ -19,7 +19,8 @@ pub(super) type NodeReleases = BTreeMap<u64, String>;
 
 /// The binaries that nodes can run, and the history of rollouts.
 pub(in crate::live::scenario) struct Releases<'r> {
-    /// The reported version and the path of each binary: first the binary under test, then that of the other release.
+    /// The reported version and the path of each binary. The binary under test comes first, followed by the other
+    /// release's binary.
     programs: Vec<(String, PathBuf)>,
     pub(super) injected: BugSet<'r>,
     record: &'r Record,
@@ -46,7 +47,7 @@ impl<'r> Releases<'r> {
         Ok(Self { programs, injected, ..Self::unchanged(record) })
     }
 
-    /// Creates the state for rollouts that keep the current binary.
+    /// Creates a `Releases` without any binary to switch to, for rollouts that keep the current binary.
     pub(super) fn unchanged(record: &'r Record) -> Self {
         Self {
             programs: Vec::new(),
@@ -92,7 +93,7 @@ impl<'r> Releases<'r> {
         Ok(())
     }
 
-    /// Records one check of the `rounds` checker.
+    /// Records the result of one check under `rounds`, the checker for rollouts.
     pub(super) fn checked(&self, violation: Option<Violation>) {
         self.record.checked("rounds", violation);
     }

@@ -26,12 +26,12 @@ use crate::live::{RunError, harness, operator, require, violation};
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Deadline for one rollout on a machine that also runs all nodes and clients.
 pub(super) const ROLL_OUT_MAX: Duration = Duration::from_mins(4);
-/// Arguments for a rollout that restarts every node, whatever its release.
+/// Arguments for a rollout that restarts every node, regardless of which release the node runs.
 pub(super) const SETTINGS: [&str; 3] = ["--apply", "--for", "settings"];
 /// The file with the command's output, in the driver's directory.
 const OUTPUT_FILE: &str = "said";
 
-/// Restarts all nodes, as for new settings.
+/// Runs a settings rollout, which restarts all nodes.
 pub(super) async fn settings(fleet: &mut Fleet, releases: &Releases<'_>) -> Result<(), RunError> {
     RolloutDriver::new(fleet, releases, false)?.done(fleet, &SETTINGS).await
 }

@@ -1,7 +1,7 @@
 //! Clients that download export files: CSV and JSON, compressed and plain.
 //!
-//! Invariant: all rows are kept, and are compared with the recomputed count at the end. A node may report that it
-//! cannot build a file or has no space for it; that is no violation.
+//! Invariant: all downloaded rows are kept. At the end they are compared with the recomputed vote count. A node may
+//! report that it cannot build a file or has no space for it; that is not a violation.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -101,7 +101,8 @@ pub(super) async fn collect(context: VisitorContext<'_>, mut rng: Rng) -> Vec<Fi
     files
 }
 
-/// Injects a bug: replaces the first changed row by its earlier version.
+/// Injects a bug: finds the first row that has changed since an earlier download, and replaces it with its earlier
+/// version.
 fn mix(rows: &mut [(String, Row)], earlier: &mut BTreeMap<String, Row>) {
     let mut mixed = false;
     for (station, row) in rows {

@@ -1,8 +1,8 @@
-//! Public clients for everything except pages: events, search, export files, flagged forms and Sirekap-compatible
-//! paths. One more client requests all of these from a surviving node.
+//! Public clients for everything except HTML pages: events, search, export files, flagged forms and Sirekap-compatible
+//! paths. When only one node is left running, a further client requests all of these from that node.
 //!
-//! Invariant: answers are checked at once where possible. The rest are checked after writes stop, against the count
-//! recomputed from the change feed.
+//! Invariant: answers are checked at once where possible. The other answers are checked after writes stop, against the
+//! vote count recomputed from the change feed.
 
 mod collectors;
 mod context;

@@ -21,7 +21,7 @@ use crate::rng::Rng;
 
 /// Pause between two files.
 const PAUSE: Duration = Duration::from_millis(120);
-/// Percentage of requests for station files.
+/// Percentage of requests that ask for a station's file instead of a region's file.
 const STATIONS_PERCENT: u64 = 30;
 /// Deadline for all settled nodes to show the final count.
 const REST_MAX: Duration = Duration::from_secs(20);

@@ -42,8 +42,8 @@ pub(super) fn read(visit: &Visit) -> Answer {
 /// Searches until stopped.
 pub(super) async fn search(context: VisitorContext<'_>, mut rng: Rng) {
     let (searches, checker) = (country::searches(), RefCell::new(Search::default()));
-    // Region queries come first in `searches`. Stations far outnumber regions, so half of the draws pick only among the
-    // region queries.
+    // Stations far outnumber regions, so half of the searches are picked from the region queries only. These queries
+    // are at the start of `searches`.
     let names = searches.iter().take_while(|(_, code)| code.len() < 13).count();
     while !context.stop.get() {
         sleep(PAUSE).await;

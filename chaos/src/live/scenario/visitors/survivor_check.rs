@@ -21,7 +21,7 @@ use crate::live::visitor::{Visit, Visitor};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Interval for polling whether a node is alone.
+/// Interval for polling whether only one node is left running.
 const PACE: Duration = Duration::from_millis(10);
 /// Pause between requests to the survivor.
 const PAUSE: Duration = Duration::from_millis(5);
@@ -29,7 +29,7 @@ const PAUSE: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(8);
 const REGION: &str = "31";
 
-/// Waits for a survivor and checks it, until stopped.
+/// Until stopped, waits for a fault that leaves only one node running, and checks that node.
 pub(super) async fn run(context: VisitorContext<'_>, mut rng: Rng) {
     while !context.stop.get() {
         sleep(PACE).await;
@@ -43,7 +43,7 @@ pub(super) async fn run(context: VisitorContext<'_>, mut rng: Rng) {
     }
 }
 
-/// The checks of one node while it is alone.
+/// The checks on a node while it is the only running node.
 struct SurvivorCheck<'r> {
     context: VisitorContext<'r>,
     alone: LoneNode,
@@ -59,7 +59,7 @@ impl SurvivorCheck<'_> {
         millis(self.alone.since.elapsed())
     }
 
-    /// Requests everything once. Returns whether the node was alone throughout.
+    /// Requests every public resource once. Returns whether all other nodes stayed down throughout.
     async fn round(&self, survivor: &mut Survivor, rng: &mut Rng) -> bool {
         let contest = country::CONTEST;
         let pages = ["/".to_owned(), format!("/{contest}/{REGION}"), "/cari?q=bogor".to_owned()];
@@ -149,7 +149,7 @@ impl SurvivorCheck<'_> {
         None
     }
 
-    /// Passes an answer to the checker if the node is still alone.
+    /// Passes an answer to the checker if all other nodes are still down.
     fn check_answer(&self, survivor: &mut Survivor, address: &str, called_ms: u64, visit: Option<&Visit>) {
         let mut answer = Answer {
             status: visit.map(|visit| visit.status),

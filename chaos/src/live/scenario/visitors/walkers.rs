@@ -1,7 +1,7 @@
 //! Clients that page through all flagged forms, requesting each page from a random node.
 //!
-//! Invariant: a page is ignored if it predates the log index at which the last expected form was flagged. A node that
-//! has just started may lag that far behind.
+//! Invariant: a page is ignored if its log index is too low to include all expected flagged forms. A node that has just
+//! started may lag that far behind.
 
 use std::time::Duration;
 

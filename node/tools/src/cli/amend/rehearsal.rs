@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::AmendmentArguments;
 
-/// Cleanup steps per request when a rehearsal ends. Each removes up to 500 forms.
+/// Number of `EndRehearsal` amendments sent per request. Each removes up to 500 forms.
 const STEPS_AT_ONCE: usize = 2;
 
 #[derive(Debug, Subcommand)]

@@ -1,6 +1,6 @@
 //! `rakit attachments`: maintenance of photos and scans of forms.
 //!
-//! Invariant: a pass is clean only if every queried node scanned all its attachments and found nothing.
+//! Invariant: a virus rescan counts as clean only if every queried node scanned all its attachments and found no virus.
 
 mod storage;
 

@@ -1,8 +1,8 @@
 //! `rakit attachments move` and `status`. Attachments are stored on the nodes or in a bucket; `move` changes the
 //! location and `status` shows it.
 //!
-//! Invariant: a move ends only after every voter and learner has reported that it finished this move, not an earlier
-//! one. The nodes do the work, so the command can be stopped and run again.
+//! Invariant: `move` ends only after every voter and learner has reported that it finished the current move. A report
+//! about an earlier move does not count. The nodes do the work, so the command can be stopped and run again.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -101,7 +101,8 @@ pub(super) async fn move_all(arguments: &MoveArguments, output: &Output) -> Resu
             wait(operator, &any, index).await?;
         }
     }
-    // If the status above came from a lagging node and was stale, the leader refuses this change.
+    // The storage status read above may be stale if it came from a lagging node. In that case, the leader refuses this
+    // change.
     let last = choose(&any, end, false).await?;
     output.answer(&json!({"storage": last.storage, "url": last.url}), || match &last.url {
         Some(url) => text!("lampiran ada di {url}", "the attachments are in {url}"),

@@ -109,7 +109,8 @@ pub(crate) fn for_all(place: &Place, work: impl Fn(&Path) -> Result<u64, Failure
     })
 }
 
-/// Copies the attachments below `from` that `to` lacks, and returns how many. A damaged one is left out with a note.
+/// Copies the attachments that are in `from` but not in `to`, and returns how many it copied. Skips a damaged
+/// attachment and prints a note.
 pub(crate) fn copy(from: &Path, to: &Path, output: &Output) -> Result<u64, Failure> {
     copy_missing(&from.join(ATTACHMENTS), &to.join(ATTACHMENTS), output).map_err(|error| {
         let (from, to) = (from.display(), to.display());

@@ -81,7 +81,8 @@ impl Pruning {
             if self.directory.is_intact(id) {
                 return Some(self.directory.manifest(id).map_err(|error| data::refused(&error)));
             }
-            // The damage may be limited to the checksum file. So keep the objects if the manifest still decodes.
+            // The damage may be limited to the checksum file. If the manifest still decodes, keep the objects that it
+            // lists.
             BackupManifest::decode(&std::fs::read(place.dir().join(format!("backups/{id}.manifest"))).ok()?)
                 .ok()
                 .map(Ok)

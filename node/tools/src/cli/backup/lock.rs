@@ -45,7 +45,7 @@ impl<'a> Lock<'a> {
     async fn acquire(&self) -> Result<(), Failure> {
         upload(self.bucket, &self.key, b"1\n".as_slice()).await?;
         let locks = self.bucket.entries(&format!("{LOCKS}/")).await?.files.into_iter();
-        // Ignore files that other programs may keep in a folder of the same name.
+        // Ignore files that are not named like locks: other programs may use the same folder.
         let locks = locks.filter(|file| is_hexadecimal(&file.name, 32));
         let (own, others): (Vec<_>, Vec<_>) = locks
             .map(|file| (format!("{LOCKS}/{}", file.name), file.written_s))

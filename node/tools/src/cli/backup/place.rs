@@ -131,8 +131,8 @@ impl Place {
         let Some(bucket) = &self.bucket()? else { return Ok(()) };
         let [checksum, listing] = manifest_keys(&manifest.id);
         Lock::hold(bucket, async |lock| {
-            // Fail if another backup appeared meanwhile. It may belong to another cluster, or need an object that this
-            // upload would overwrite.
+            // Fail if another backup has appeared in the bucket since the manifests were fetched. That backup may
+            // belong to another cluster, or need an object that this upload would overwrite.
             let is_new = |file: &ListedFile| !self.dir().join("backups").join(&file.name).exists();
             if list_manifests(bucket).await?.iter().any(is_new) {
                 return Err(overtaken());

@@ -1,7 +1,7 @@
 //! Fetches a backup from one node.
 //!
-//! Invariant: the next run resumes an interrupted one at the byte where it stopped. Files of earlier backups are not
-//! fetched again.
+//! Invariant: if a run is interrupted, the next run resumes at the byte where the download stopped. Files of earlier
+//! backups are not fetched again.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -24,12 +24,13 @@ use super::place::Place;
 
 /// Timeout of one request; longer than the node's own deadline.
 const ANSWER_MAX: Duration = Duration::from_secs(40);
-/// Limit for polls while a node prepares a backup: about an hour in total, enough for a large state.
+/// Maximum number of polls while a node prepares a backup. They take about an hour in total, which is enough for a
+/// large state.
 const PREPARING_ROUNDS_MAX: usize = 600;
 /// Attempts per chunk before the run fails. The next run resumes at that chunk.
 const ATTEMPTS_MAX: usize = 5;
-/// Releases up to 0.3.0 do not confirm backups. Such a backup counts as current if the node heard from the leader
-/// within this many milliseconds.
+/// Nodes on releases up to 0.3.0 do not report whether the leader confirmed a backup. Their backup counts as current if
+/// the node heard from the leader within this many milliseconds.
 const LEADER_AGE_MS_MAX: u64 = 5_000;
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -63,7 +64,7 @@ pub(super) enum Freshness {
     Unconfirmed,
 }
 
-/// The manifest and freshness of a backup that a node offers or that is already stored.
+/// A backup's manifest and freshness. The backup is either offered by a node or already stored.
 pub(super) struct Backup {
     pub(super) manifest: BackupManifest,
     pub(super) freshness: Freshness,
@@ -146,7 +147,7 @@ impl Source {
         Ok(Backup { manifest, freshness })
     }
 
-    /// Fetches what is missing, and completes the backup. Returns it with the number of fetched bytes.
+    /// Fetches the missing files and completes the backup. Returns the backup and the number of bytes fetched.
     pub(super) async fn fetch(
         &self,
         place: &mut Place,

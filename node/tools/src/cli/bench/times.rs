@@ -35,7 +35,7 @@ impl Times {
         json!({"p50_us": self.at(500), "p99_us": self.at(990), "p999_us": self.at(999), "worst_us": self.at(1_000)})
     }
 
-    /// The same figures as text, in milliseconds.
+    /// The p50, p99, p99.9 and maximum latency as text, in milliseconds.
     pub(super) fn text(&self) -> String {
         let [median, most, nearly, worst] = [500, 990, 999, 1_000].map(|share| milliseconds(self.at(share)));
         format!("p50 {median} ms, p99 {most} ms, p99.9 {nearly} ms, max {worst} ms")

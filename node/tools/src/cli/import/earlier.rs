@@ -44,8 +44,8 @@ pub(in crate::cli) struct Arguments {
     off: bool,
 }
 
-/// Fetches the contest with this id. If the id is an election's, the result is the contest that sums the election's
-/// constituencies.
+/// Fetches the contest with this id. For an election id, returns the contest that sums all constituencies of that
+/// election.
 async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     let unknown = || {
         Failure::usage(text!(
@@ -58,7 +58,8 @@ async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     as_stored(&page.ok_or_else(unknown)?.value.contest)
 }
 
-/// Fetches the totals of `regions` and their children that previous imports stored for the same earlier election.
+/// Fetches the stored totals of `regions` and their children. Only totals that were imported under the same `--name`
+/// (the earlier election) are returned.
 async fn stored(
     client: &Client,
     Arguments { contest, name, off, .. }: &Arguments,
@@ -112,7 +113,8 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
         )));
     }
     let contest = contest(&client, &arguments.contest).await?;
-    // With `--off`, or in an election without parties, there are no ballot numbers to check against.
+    // Collect the ballot numbers that the file is checked against. There are none with `--off`, or in an election
+    // without parties.
     let choices = ballot(&contest.options);
     let numbers = choices.iter().filter(|_| !arguments.off).filter_map(|choice| choice.number().parse().ok());
     let (mut totals, lines) = earlier::read(&file, &numbers.collect())?;
@@ -151,8 +153,8 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     Ok(())
 }
 
-/// Sends parents before children. If the import fails halfway, the parents already have their new sums, and a rerun
-/// keeps those.
+/// Sends parent regions before their children. If the import fails halfway, the parents already have their new sums,
+/// and a rerun keeps those sums.
 async fn send(client: &Client, arguments: &Arguments, totals: Totals) -> Result<Defined, Failure> {
     let regions =
         totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });

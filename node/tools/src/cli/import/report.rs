@@ -11,14 +11,14 @@ use node_setup::text;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-/// Maximum number of refused rows, and of changes, shown on the terminal.
+/// The terminal shows at most this many refused rows and this many changes.
 const SHOWN_MAX: usize = 20;
 
 pub(in crate::cli) struct Report {
     pub(super) summary: Value,
     pub(super) changes: Vec<Change>,
     pub(super) dry_run: bool,
-    /// The check refused the file, so nothing was stored.
+    /// Whether invalid rows stopped the import, so that nothing was stored.
     pub(super) blocked: bool,
 }
 

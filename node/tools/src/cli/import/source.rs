@@ -30,7 +30,7 @@ pub(super) struct Source {
     pub(super) dry_run: bool,
 }
 
-/// A table whose rows can be refused one by one.
+/// The flags of an import that can refuse individual rows of its table.
 #[derive(Debug, Args)]
 pub(super) struct TableSource {
     #[command(flatten)]

@@ -86,7 +86,7 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     Ok(())
 }
 
-/// The first responding node that has an officer listener, and its officer URL.
+/// Finds the first node that responds and has an officer listener. Returns its client and its officer URL.
 async fn reachable<'c>(
     clients: &'c [(String, OperatorClient)],
     authority: &Authority,
@@ -168,7 +168,7 @@ async fn remove_unfinished(client: &OperatorClient, address: &str, output: &Outp
     Ok(())
 }
 
-/// Assigns an id, signs the certificates, adds the member and sends the answer.
+/// Assigns an id, signs the certificates, adds the member and answers its join request.
 async fn admit(
     client: &OperatorClient,
     invitation: &str,
@@ -200,7 +200,8 @@ async fn admit(
     let authority = authority.certificate_pem();
     let answer = JoinAnswer { id, edge, epoch, peer_certificate, server_certificate, authority };
     if let Err(error) = client.answer_invitation(invitation, &answer).await {
-        // Remove the member, which can never start without its certificates. If that fails, report the first error.
+        // Remove the member, because it can never start without its certificates. Even if the removal fails, return the
+        // error from `answer_invitation`.
         drop(client.remove_member(id, None).await);
         return Err(CallError::from(error).into());
     }

@@ -1,8 +1,9 @@
 //! `rakit recover apply`: creates a single-node cluster from the best survivor's data.
 //!
-//! The certificates in the settings determine the node's identity. Under the old certificate authority the node keeps
-//! its id: a voter reuses its certificate, and an edge needs a new certificate as a voter. If the authority's key is
-//! lost or compromised, use a new authority. The cluster then takes its identifier from the new authority.
+//! The certificates in the settings determine the node's identity. If they come from the old certificate authority, the
+//! node keeps its id. A voter then reuses its certificate, while an edge needs a new voter certificate. If the
+//! authority's key is lost or compromised, use a new authority. The cluster then takes its identifier from the new
+//! authority.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -141,7 +142,7 @@ fn choose_survivor<'a>(
     Ok(survivor)
 }
 
-/// Checks that the operator typed the cluster's name and the id of every voter that is given up as lost.
+/// Checks that the operator typed the cluster's name and the id of every permanently lost voter.
 fn check_confirmation(
     arguments: &Arguments,
     report: &SurvivorReport,
@@ -165,7 +166,8 @@ fn check_confirmation(
     Ok(())
 }
 
-/// Checks that the certificate is a voter's. Under the old authority it must also have the survivor's node id.
+/// Checks that the certificate belongs to a voter. If the old certificate authority issued it, it must also have the
+/// survivor's node id.
 fn check_certificate(name: &NodeName, report: &SurvivorReport) -> Result<(), Failure> {
     let node = report.identity.node;
     if name.edge {

@@ -1,7 +1,8 @@
-//! Carries attachments over from the surviving nodes. They are stored outside the state, and no other node has them.
+//! Carries attachments over from the surviving nodes. Attachments are stored outside the state, and only the survivors
+//! have them.
 //!
-//! Invariant: the old directories keep every attachment, and the new one gets the same bytes under the same name. Hard
-//! links are safe, because an attachment's file never changes except for its virus scan verdict.
+//! Invariant: the old data directories keep every attachment, and the new directory gets the same bytes under the same
+//! name. Hard links are safe, because an attachment's file never changes except for its virus scan verdict.
 
 use std::fs::{self, File};
 use std::io;

@@ -1,7 +1,8 @@
-//! `rakit verify results`: recounts the log's forms and compares the published totals.
+//! `rakit verify results`: recounts the forms in the log and compares the published totals with the recount.
 //!
-//! Invariant: it succeeds only if every page that it fetched was compared with a recount that matches a signed
-//! checkpoint. Pages are fetched first, so that the checkpoint can cover them.
+//! Invariant: the command succeeds only if it compared every fetched page with a recount that matches a signed
+//! checkpoint. It fetches the pages before the checkpoint, so that the checkpoint can include all entries that the
+//! pages show.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -71,7 +72,7 @@ async fn verified_view(site: &Site, keys: Option<&KeyList>) -> Result<LogView, A
     LogView::read(site, |view| view.verify(keys.unwrap_or(&view.keys), site.name()).map(|()| view)).await
 }
 
-/// Checks the site once. Returns whether a second check must confirm the report.
+/// Checks the site once and fills in `report`. Returns `true` if a second check is needed to confirm the findings.
 async fn recount(
     site: &Site,
     arguments: &Arguments,
@@ -115,7 +116,8 @@ async fn recount(
     Ok(needs_recheck)
 }
 
-/// Adds a notice if any page lacks log entries that it should include. Adds another if no page is as deep as `--depth`.
+/// Adds a notice if any page lacks log entries that it should include. Adds another notice if the site has no page at
+/// the region level that `--depth` requests.
 fn add_notices(check: &mut SiteCheck<'_>, replay: &Replay, depth: Option<Level>) {
     let is_stale = |page: &&Page| {
         let logs = region_logs(replay, &check.ballots.catalog, (page.contest, page.region));
@@ -178,8 +180,8 @@ pub(super) fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure>
     let mut report = Report::default();
     let depth = arguments.depth.map(Depth::level);
     let checks = async {
-        // Checking all pages can take hours, so in text mode first recount, check only the national pages, and print
-        // that result.
+        // Checking all pages can take hours. So in text mode, a first pass recounts the log, checks only the national
+        // pages, and prints an interim result.
         if !output.json() && depth != Some(Level::Nation) {
             Box::pin(recount(&site, arguments, Some(Level::Nation), keys.as_ref(), &mut report)).await?;
             output.note(&report.first_lines());

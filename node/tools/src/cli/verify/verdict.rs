@@ -1,6 +1,7 @@
 //! The verdict of `rakit verify results`, as text, as JSON and as an exit code.
 //!
-//! Invariant: `verified` needs trusted keys, no fault and no notice. Only `--strict` requires it for exit code 0.
+//! Invariant: `verified` is true only with trusted keys, no fault and no notice. Without `--strict`, the exit code can
+//! be 0 even if `verified` is false.
 
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -40,7 +41,7 @@ pub(super) struct Report {
     pub(super) unpublished: Vec<String>,
     pub(super) retired: Vec<String>,
     pub(super) excluded: Vec<String>,
-    /// Options that the site calls disqualified, as `CONTEST/OPTION`.
+    /// Ballot options that are disqualified according to the site, each written as `CONTEST/OPTION`.
     pub(super) disqualified: Vec<String>,
     pub(super) difference_count: u64,
     pub(super) differences: Vec<Difference>,
@@ -163,7 +164,7 @@ impl Report {
         lines
     }
 
-    /// Fails if something is wrong or could not be compared.
+    /// Fails if the report has a difference or a fault, or if pages could not be compared.
     pub(super) fn result(&self) -> Result<(), Failure> {
         let Self { difference_count, uncovered, .. } = self;
         if *difference_count > 0 {

@@ -78,7 +78,7 @@ pub(super) struct SimulatedFleet {
     pub(super) lost_reply: Option<u64>,
     /// The node whose next answer lacks its release.
     unaware: Option<u64>,
-    /// The node that restarts after its next answer, and its new release.
+    /// A delayed restart: the id of the node that restarts after the next survey, and its new release.
     late: Option<(u64, Option<String>)>,
 }
 

@@ -93,7 +93,7 @@ async fn settings_rollout_runs_hook_once_despite_manual_restart() {
     assert!(matches!(error, RolloutError::Restart(NodeId(2), _, true)), "{error:?}");
     failed.starts.clear();
     by_hand(&mut failed);
-    // The hook succeeded, but the run was killed before it saved that.
+    // The restart hook succeeded, but the rollout was killed before it could record the success.
     let done = killed(&settings(), is_started).await;
     for mut fleet in [early, failed, done] {
         assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));

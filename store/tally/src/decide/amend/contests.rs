@@ -38,8 +38,8 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     if !same_options && edit.case.rows.aggregate(contest.id, RegionCode::NATION)?.is_some() {
         return Err(Obstacle::OptionsHaveForms.into());
     }
-    // No region with forms may drop out of the contest. Compare the aggregates' `version`, which counts events: unlike
-    // `reported`, it includes the forms of withdrawn stations.
+    // A region that has forms must stay in the contest. To check this, compare the event counts (`version`) of the old
+    // and the new regions. Unlike `reported`, `version` also covers the forms of withdrawn stations.
     for area in before.areas() {
         let mut kept = 0_u64;
         let events = |region| {
@@ -61,9 +61,9 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     Ok(CHANGED)
 }
 
-/// Orders the corrected options so that each existing option keeps its position. This matters even before the first
-/// form is stored, because a form in flight lists its votes by position. If the number of options changes, such a form
-/// is refused anyway, so the order of `after` is used.
+/// Orders the options of `after` so that each existing option keeps its position. This matters even before the first
+/// form is stored, because a form in flight lists its votes by position. If the number of options changes, the order of
+/// `after` is used, because a form in flight is then refused anyway.
 fn keep_positions(before: &Contest, after: &Contest) -> Options {
     if before.options.len() != after.options.len() {
         return after.options.clone();

@@ -1,4 +1,4 @@
-//! Shared by all changes of master data: their input, their outcomes and their history.
+//! Code shared by all commands that change master data: their input, their outcomes and the history that they write.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -24,8 +24,8 @@ use crate::station::{CountKind, Event, EventKind, Station, Tally, TallyState};
 
 use super::edit::Edit;
 
-/// Returns the form after evaluating rule R16 (voter list differs from the register) again, using the data in
-/// `station`.
+/// Checks the form again against rule R16 (voter list differs from the register), using the data in `station`. Returns
+/// the updated form.
 fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tally) -> Tally {
     let circumstances = Circumstances { level: draft.ledger.level, ..Circumstances::default() };
     let found = rules::check_in(&before.form, contest, station, circumstances);
@@ -35,7 +35,8 @@ fn reevaluated(draft: &Draft, contest: &Contest, station: &Station, before: &Tal
     flags.sort_by_key(|flag| flag.rule);
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
     let r16_holds = |flags: &[Flag]| flags.iter().any(|flag| flag.rule == VOTER_LIST_DIFFERS && holds(flag));
-    // A form stays counted if an official has certified it or has released it from an R16 hold.
+    // Rule R16 does not put a form on hold if an official has certified the form, or has already released it from an
+    // R16 hold.
     let newly_held = r16_holds(&flags) && !r16_holds(&before.flags) && before.certified.is_none();
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
     Tally { held_by_rule, flags, ..before.clone() }.settled()
@@ -59,7 +60,8 @@ fn append(
     let event = Event {
         kind,
         revision: tally.revision,
-        // A withdrawal is recorded as `held`, which readers of the feed already exclude from the sums.
+        // Record a withdrawal with the state `held`, because consumers of the change feed already exclude held forms
+        // from the sums.
         state: if kind == EventKind::Withdrawal { TallyState::Held } else { tally.state },
         account,
         role,
@@ -175,7 +177,8 @@ pub(super) fn relocate(
     for sequence in 1..=tally.events {
         let event =
             draft.rows(edit.case).event(contest.id, from, sequence)?.ok_or(Contradiction::LastEvent)?.clone();
-        // Assign the photos to the new code, or R26 would mistake the station's own photo for another station's.
+        // Reassign the photos to the new station code. Otherwise rule R26 would flag the station's own photos as
+        // belonging to another station.
         for id in &event.attachments {
             let first = draft.rows(edit.case).attachment(*id)?.copied();
             if let Some(first) = first.filter(|first| (first.contest, first.station) == (contest.id, from)) {

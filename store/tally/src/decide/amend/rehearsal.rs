@@ -1,7 +1,8 @@
 //! Beginning and ending a rehearsal.
 //!
-//! Invariant: a rehearsal begins only if no form exists, and no form is accepted during the removal of its forms. So
-//! only rehearsal forms are removed. A form is removed with all its rows, so the sums are right at every step.
+//! Invariant: only rehearsal forms are removed. This holds because a rehearsal can begin only if no form exists, and no
+//! form is accepted while the removal runs. Each form is removed with all its rows, so the sums are right after every
+//! batch.
 
 use alloc::collections::BTreeSet;
 
@@ -18,7 +19,7 @@ use crate::row::{Change, RowKey};
 
 use super::edit::{CHANGED, Edit, UNCHANGED};
 
-/// Maximum number of change feed entries that one `EndRehearsal` command reads to find forms to remove.
+/// `EndRehearsal` scans the change feed for forms to remove. One command reads at most this many feed entries.
 const CLEARED_CHANGES_MAX: usize = 500;
 
 fn note(edit: Edit<'_>, draft: &mut Draft, running: bool) {
@@ -84,7 +85,7 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop>
                 draft.delete(RowKey::Attachment(*id));
             }
         }
-        // If the station has moved, the feed lists its older events under the former code.
+        // Delete the feed entry only if it has this station code. A moved station's older entries have its former code.
         if rows.change(event.index, event.item)?.is_some_and(own) {
             draft.delete(RowKey::Change(event.index, event.item));
         }

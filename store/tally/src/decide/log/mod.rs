@@ -56,8 +56,8 @@ pub(super) fn decide(
     Ok(Outcome::Done)
 }
 
-/// The audit event of a command, if any. A node's first key is not audited, because the audit log already records that
-/// the node joined.
+/// The audit event for a command, if any. Setting a node's first signing key is not audited, because the audit log
+/// already records that the node joined.
 fn audit_event(command: &LogCommand, before: &Signatures, after: &Signatures) -> Option<AuditEvent> {
     match command {
         LogCommand::SetWitness { name, key } => (before.witnesses != after.witnesses)

@@ -1,7 +1,7 @@
-//! Collects keys, signatures and cosignatures.
+//! Collects the keys, node signatures and witness cosignatures for the transparency log's checkpoints.
 //!
-//! Invariant: a checkpoint is published only with the signatures of a majority, and never replaces one with a higher
-//! index.
+//! Invariant: a checkpoint is published only after a majority of the Raft voters has signed it. It never replaces a
+//! checkpoint with a higher index.
 
 use alloc::collections::BTreeSet;
 
@@ -12,8 +12,9 @@ use crate::log::{
 };
 use crate::outcome::{DefinitionProblem, Refusal};
 
-/// Drops the checkpoints that refer to an outdated key list. The last signed tree checkpoint is kept and served with
-/// its own key list, so that `/log/checkpoint` keeps answering until the next checkpoint is signed.
+/// Drops the checkpoints that refer to an outdated list of signing keys. The last signed tree checkpoint is an
+/// exception: it is still served, with its old key list, so that `/log/checkpoint` answers until the next checkpoint is
+/// signed.
 fn next_generation(signatures: &mut Signatures) {
     signatures.generation += 1;
     signatures.tree.draft = None;

@@ -1,6 +1,6 @@
-//! Starts the Merkle tree and appends leaves to it.
+//! Starts the transparency log's Merkle tree and appends leaves to it.
 //!
-//! Invariant: a tree grows only within the epoch and rehearsal that it was started in. A new epoch or a rehearsal
+//! Invariant: a tree grows only during the epoch and rehearsal in which it was started. A new epoch or a rehearsal
 //! starts a log with a new name, so one log name never refers to two diverging trees.
 
 use alloc::vec::Vec;

@@ -83,7 +83,7 @@ async fn outdated_export_is_served_during_slow_regeneration() {
     let node = Node::new(40, 1);
     assert_eq!(node.file_index(0).await, Err(Failure::NotYet));
     sleep_s(20).await;
-    // The first file is ready now. Generating its replacement takes as long as generating the first file did.
+    // The first file is ready now. Generating a replacement takes another 40 s.
     for _ in 0..3 {
         node.form();
         let asked = Instant::now();
@@ -114,7 +114,7 @@ async fn export_is_never_older_than_the_requested_index() {
         drop(node.file(0).await);
         sleep_s(60).await;
         assert_eq!(node.file_index(0).await, Ok(0));
-        // An entry that leaves the region's sums unchanged, such as a new station.
+        // Append a log entry that leaves the region's sums unchanged, as adding a station would.
         node.entry();
         assert_eq!(node.file_index(0).await, Ok(0));
         let first = node.file_index(1).await;
