@@ -16,7 +16,6 @@ use crate::throttle::{Window, Windows};
 
 /// Maximum number of complaints that one node accepts per window.
 pub(crate) const PER_NODE_MAX: u32 = 600;
-/// Length of the window, in milliseconds.
 pub(crate) const WINDOW_MS: u64 = 10 * 60 * 1_000;
 /// Maximum complaints in flight. Each competes with officers' writes for the Raft log.
 const AT_ONCE_MAX: usize = 2;
@@ -28,7 +27,6 @@ struct Counts {
     addresses: Windows,
 }
 
-/// The complaint limiter of one node.
 pub(crate) struct ComplaintLimiter {
     counts: Mutex<Counts>,
     slots: Semaphore,

@@ -108,7 +108,6 @@ fn join(value: &Value) {
     assert!(joining::JoinBody::parse(&written).is_ok_and(|again| again == request), "{written}");
 }
 
-/// Checks that a response value survives a JSON round trip.
 fn assert_round_trip<T: DeserializeOwned + PartialEq + Serialize>(value: &T) {
     let Ok(written) = serde_json::to_vec(value) else { return };
     let again = serde_json::from_slice::<T>(&written);

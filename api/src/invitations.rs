@@ -12,7 +12,6 @@ use parking_lot::{Mutex, MutexGuard};
 use sha2::{Digest as _, Sha256};
 use tally::ids::LogTime;
 
-/// Maximum open invitations.
 const INVITATIONS_MAX: usize = 16;
 
 struct Entry {
@@ -62,7 +61,6 @@ impl Invitations {
         Ok(invitation)
     }
 
-    /// Returns the state of an invitation to the operator.
     pub(crate) fn status(&self, id: &str, now: LogTime) -> Result<Invitation, Problem> {
         let entries = self.entries(now);
         let entry = entries.iter().find(|entry| entry.id == id);
@@ -90,7 +88,6 @@ impl Invitations {
         Some((entry.expires_at, Arc::clone(&entry.unfinished)))
     }
 
-    /// Revokes an invitation.
     pub(crate) fn withdraw(&self, id: &str, now: LogTime) {
         self.entries(now).retain(|entry| entry.id != id);
     }

@@ -114,7 +114,6 @@ impl Table {
     }
 }
 
-/// Truncates untrusted input to the maximum length of a username.
 fn truncate_username(username: &str) -> String {
     let end = username.floor_char_boundary(USERNAME_BYTES_MAX.min(username.len()));
     username.get(..end).unwrap_or_default().to_owned()

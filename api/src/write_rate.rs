@@ -11,12 +11,9 @@ use tally::ids::{AccountId, LogTime};
 pub(crate) const WRITES_MAX: u64 = 600;
 /// Maximum number of corrections that an account may send per window.
 pub(crate) const CORRECTIONS_MAX: u64 = 300;
-/// Length of the window, in milliseconds.
 pub(crate) const WINDOW_MS: u64 = 10 * 60 * 1_000;
-/// Number of cells in the table.
 const CELLS: usize = 1 << 14;
 
-/// A window of time and the writes counted in it.
 #[derive(Clone, Copy, Default)]
 struct Window {
     ends: LogTime,

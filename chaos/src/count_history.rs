@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 /// Length of the region code at each level below the nation.
 const DIGITS: [usize; 4] = [2, 4, 6, 10];
 
-/// One change to a form, as the feed reports it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct FeedChange {
     pub index: u64,
@@ -116,7 +115,6 @@ impl CountHistory {
         }
     }
 
-    /// A region's totals at `index`.
     pub fn sums(&self, region: &str, index: u64) -> Sums {
         at(self.regions.get(region), index).cloned().unwrap_or_default()
     }

@@ -57,7 +57,6 @@ impl Rng {
         list.get(place).map(|item| (place, item))
     }
 
-    /// True with a probability of one half.
     pub(crate) fn coin(&mut self) -> bool {
         self.below(2) == 1
     }

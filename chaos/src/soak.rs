@@ -45,7 +45,7 @@ pub struct Plan {
     /// Binary of another release, for upgrades and mixed-release runs
     #[arg(long, value_name = "FILE")]
     pub other: Option<PathBuf>,
-    /// Report write gaps above their limit, but do not fail
+    /// Do not fail if a gap between acknowledged writes exceeds its limit; only report it
     #[arg(long, alias = "unjudged")]
     pub no_latency_limits: bool,
     #[command(flatten)]

@@ -21,7 +21,6 @@ pub(crate) fn play<P, R: Display>(
     result.map(|()| report)
 }
 
-/// The exit code for a scenario's result.
 pub(crate) fn code_of<R>(result: &Result<R, RunError>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
     print_stderr(&error.to_string());

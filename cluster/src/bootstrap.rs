@@ -18,7 +18,6 @@ use crate::local::LocalNode;
 use crate::member::Member;
 use crate::propose::{Proposals, system_outcome};
 
-/// Longest wait for the first leader.
 const LEADER_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and the initial

@@ -22,14 +22,12 @@ pub enum Purpose {
     Bulk,
 }
 
-/// A bidirectional byte stream.
 pub trait PeerIo: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> PeerIo for T {}
 
 pub type BoxedIo = Box<dyn PeerIo>;
 
-/// Connects to peers.
 pub trait Dial: Send + Sync + 'static {
     /// Opens a connection to a peer. The caller times out after two seconds.
     fn dial(&self, peer: NodeId, address: &str, purpose: Purpose) -> BoxFuture<'static, io::Result<BoxedIo>>;

@@ -31,7 +31,6 @@ impl<E: Engine> DiskMonitor<E> {
         Self { node, greetings, pressure: AtomicU8::new(0), free_bytes: AtomicU64::new(0) }
     }
 
-    /// This node's disk space level.
     pub(crate) fn pressure(&self) -> DiskLevel {
         DiskLevel::of_number(self.pressure.load(Ordering::Relaxed)).unwrap_or_default()
     }

@@ -87,7 +87,6 @@ impl Echo {
 }
 
 impl Freshness {
-    /// `applied` is this node's applied index.
     pub(crate) fn new(applied: watch::Receiver<u64>) -> Self {
         let random = [runtime::random_byte(), runtime::random_byte(), runtime::random_byte()];
         let run_bits = random.into_iter().fold(0_u64, |run_bits, byte| (run_bits << 8) | u64::from(byte));

@@ -120,7 +120,6 @@ fn split_frames(stream: &[u8], piece: usize) -> (Vec<Bytes>, Option<WireError>) 
     (frames, None)
 }
 
-/// Fuzzes the identity headers.
 pub fn headers(data: &[u8]) {
     let Ok(value) = HeaderValue::from_bytes(data) else { return };
     if let Ok(envelope) = Envelope::from_header(&value) {

@@ -4,7 +4,6 @@
 
 use tally::ids::NodeId;
 
-/// What a member may do.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum MemberRole {
     /// The member may accept writes from officers and may become the leader. It votes only after it is promoted.
@@ -32,7 +31,6 @@ pub struct Member {
 pub(crate) enum Change {
     /// Add a non-voting member.
     Add(Member),
-    /// Make a learner a voter.
     Promote(NodeId),
     Remove {
         id: NodeId,
@@ -40,7 +38,10 @@ pub(crate) enum Change {
         forced: bool,
     },
     /// Replace a voter with a learner in one joint change.
-    Replace { old: NodeId, new: NodeId },
+    Replace {
+        old: NodeId,
+        new: NodeId,
+    },
     /// Change a member's addresses. Id, role and incarnation stay.
     Move(Member),
     /// Transfer leadership to the given voter, or to the best one.

@@ -21,7 +21,6 @@ use crate::runtime;
 use crate::skew::ClockSkew;
 use crate::space::DiskLevel;
 
-/// Interval between checks of the free disk space.
 const DISK_INTERVAL: Duration = Duration::from_secs(1);
 /// A leader transfers leadership when this many consecutive checks find the write buffer full and no entry applied.
 const STALLED_CHECKS_MAX: u32 = 3;

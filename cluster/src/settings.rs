@@ -47,11 +47,8 @@ impl Default for Scrub {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct AttachmentRates {
-    /// Bytes per second for fetching missing attachments in the background.
     pub pull_bytes_per_s: u64,
-    /// Bytes per second for verifying stored attachments.
     pub scrub_bytes_per_s: u64,
-    /// Pause between two scrub passes, in milliseconds.
     pub scrub_pause_ms: u64,
 }
 
@@ -63,7 +60,6 @@ impl Default for AttachmentRates {
     }
 }
 
-/// The startup settings of a node.
 #[derive(Clone)]
 pub struct Settings {
     pub node: NodeId,
@@ -127,22 +123,17 @@ impl std::fmt::Debug for Settings {
 
 /// Time limit for a proposal, including forwarding and retries, in milliseconds.
 pub const PROPOSE_DEADLINE_MS: u64 = 5_000;
-/// Longest wait for `min_index`, in milliseconds.
 pub const MIN_INDEX_DEADLINE_MS: u64 = 5_000;
-/// Time limit for a linearizable read, in milliseconds.
 pub const LINEARIZABLE_DEADLINE_MS: u64 = 2_000;
 /// A proposal is split when its encoded items exceed this many bytes.
 pub const SPLIT_BYTES: usize = 128 * 1024;
-/// Maximum number of items in flight at one node.
 pub const ITEMS_IN_FLIGHT_MAX: usize = 4_096;
 /// Writes from the public have low priority: they are admitted only if the items in flight stay within this limit. This
 /// many items are a few milliseconds of work.
 pub const IDLE_ITEMS_MAX: usize = ITEMS_IN_FLIGHT_MAX / 64;
-/// Maximum number of bytes in flight at one node.
 pub const BYTES_IN_FLIGHT_MAX: usize = 64 * 1024 * 1024;
 /// New proposals are refused while more than this many entries are committed but not yet applied.
 pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
-/// Maximum total size of the entries in one append, in bytes.
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum number of appends in flight to one peer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
@@ -151,7 +142,6 @@ pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
 /// From this feature level on, followers forward writes over one stream.
 pub const FORWARD_STREAM_LEVEL: u32 = 6;
-/// Maximum number of bytes of a snapshot file in one request.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 /// Largest frame that a peer may send, in bytes. It fits a full append plus one entry of the maximum size, with a
 /// margin.

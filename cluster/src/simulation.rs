@@ -66,7 +66,6 @@ impl Process {
         self.change(RUNNING, PAUSED);
     }
 
-    /// Resumes the process and wakes its parked tasks.
     pub fn resume(&self) {
         self.resume_parked().into_iter().for_each(Waker::wake);
     }

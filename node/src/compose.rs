@@ -42,9 +42,7 @@ const RAFT_THREADS_MAX: usize = 2;
 /// Officer requests get one thread per this many cores, up to `OFFICER_THREADS_MAX`.
 const CORES_PER_OFFICER_THREAD: usize = 2;
 const OFFICER_THREADS_MAX: usize = 4;
-/// Niceness of the threads of officers and operators.
 const OFFICER_NICENESS: i32 = 5;
-/// Niceness of the public's threads.
 const PUBLIC_NICENESS: i32 = 10;
 
 /// The runtimes of a node. The public runtimes are created with their sockets.
@@ -82,7 +80,6 @@ pub struct RunningNode {
     peers: JoinHandle<io::Result<()>>,
 }
 
-/// A listener's name and task.
 type ListenerTask = (&'static str, JoinHandle<io::Result<()>>);
 
 impl Runtimes {
@@ -111,7 +108,6 @@ impl Runtimes {
         })
     }
 
-    /// The runtime that drives the node's main task.
     pub const fn main(&self) -> &Runtime {
         &self.raft
     }
@@ -300,7 +296,6 @@ impl Listeners<'_> {
         (api, public.chain(officer).collect())
     }
 
-    /// The server for the ops listener.
     fn ops(&self, ops: TcpListener, api: &api::Api) -> Server {
         let accept: Arc<dyn Accept> = if self.ops_is_local {
             Arc::new(Plain)
@@ -352,7 +347,6 @@ impl RunningNode {
     }
 }
 
-/// Logs how a listener ended.
 fn log_closed(listener: &str, ended: Result<io::Result<()>, JoinError>) {
     match ended.map_err(io::Error::other).flatten() {
         Ok(()) => tracing::info!(listener, "listener closed after answering all requests"),

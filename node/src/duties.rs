@@ -17,7 +17,6 @@ use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
 
-/// Pause between two attempts to found the cluster.
 const FOUNDING_PAUSE: Duration = Duration::from_millis(200);
 /// Timeout of each `wait_ready` call during recovery. After a timeout, the node waits again.
 const RECOVERY_MAX: Duration = Duration::from_secs(10);

@@ -25,7 +25,6 @@ use node_setup::tls::validity::Validity;
 use rustls_pki_types::CertificateDer;
 use tally::ids::hex;
 
-/// Limit for override lines in one input.
 const OVERRIDES_MAX: usize = 4;
 
 /// Writes the bytes to a temporary file and passes its path to `inspect`.

@@ -29,7 +29,6 @@ use crate::waiting::{Halt, Waiter};
 const BACKLOG: i32 = 1_024;
 /// Limit for unfinished handshakes at the peer listener. `cluster` limits the authenticated connections.
 const PEER_HANDSHAKES_MAX: usize = 128;
-/// Timeout of a peer's TLS handshake.
 const PEER_HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 /// Pause after `accept` failed for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);

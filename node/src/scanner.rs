@@ -23,7 +23,6 @@ use tokio::time::{Instant, timeout};
 
 /// Size of the chunks that are sent to `clamd`. A scan holds only one chunk in memory.
 const PART_BYTES: usize = 64 * 1024;
-/// Longest reply that is read, in bytes.
 const REPLY_BYTES_MAX: u64 = 4_096;
 
 /// `clamd` 1.5 and later sends this reply to the version command if it is configured with `EnableVersionCommand no`.

@@ -15,7 +15,6 @@ use node_setup::failure::Failure;
 use tally::units;
 
 const DIRECTORY: &str = "scratch";
-/// Largest part that is read at once, in bytes.
 const PART_BYTES_MAX: usize = 1024 * 1024;
 
 /// The folder in which anonymous temporary files are created.

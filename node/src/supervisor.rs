@@ -13,7 +13,6 @@ use tokio::runtime::Runtime;
 
 /// Each notification extends the startup timeout by this many microseconds: ten minutes.
 const START_EXTENSION_US: u32 = 600_000_000;
-/// Interval between progress checks during startup.
 const START_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Startup counts as stuck if the process reads and writes fewer than this many bytes between two checks. The check
 /// itself reads about 100 bytes.

@@ -13,7 +13,6 @@ fn now() -> Instant {
 
 static STARTED: LazyLock<Instant> = LazyLock::new(now);
 
-/// Measures the time since its start.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Stopwatch(Instant);
 

@@ -20,12 +20,9 @@ impl LogId {
     }
 }
 
-/// A node's Raft vote.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct Vote {
-    /// Term voted in.
     pub term: u64,
-    /// Node voted for.
     pub node: u64,
     /// Whether a majority is known to have granted it.
     pub committed: bool,

@@ -57,12 +57,7 @@ pub enum StoreError {
     #[error(
         "the state in {dir} ends at entry {applied}, but the log begins after entry {purged}: the disk lost flushed data; remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
-    StateBehind {
-        dir: String,
-        /// Last entry in the state.
-        applied: u64,
-        purged: u64,
-    },
+    StateBehind { dir: String, applied: u64, purged: u64 },
     #[error(
         "the {which} database in {dir} cannot be opened ({source}); if the disk is healthy, remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
@@ -90,12 +85,7 @@ pub enum StoreError {
     #[error(
         "the log in {dir} ends before what this node has acknowledged ({detail}): the disk lost flushed data; never start this node again with it: remove node {node} from the cluster, delete the directory, and let it join again under a new number"
     )]
-    AcknowledgedLost {
-        dir: String,
-        node: u64,
-        /// What is missing.
-        detail: String,
-    },
+    AcknowledgedLost { dir: String, node: u64, detail: String },
     #[error(
         "committed entry {index} cannot be read by this release ({source}); start the release that the rest of the cluster runs"
     )]
@@ -127,11 +117,7 @@ pub enum StoreError {
     },
     /// The disk failed to flush a received snapshot. A later flush may report success although the data is lost.
     #[error("flushing {path} failed: {cause}; check the disk before starting this node again")]
-    FlushFailed {
-        /// The file or database.
-        path: String,
-        cause: String,
-    },
+    FlushFailed { path: String, cause: String },
     #[error("attachment {0} is damaged on this node; it will be fetched again from another node")]
     AttachmentDamaged(String),
     #[error("the attachment is refused: {0}")]

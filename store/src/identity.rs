@@ -20,9 +20,7 @@ pub struct Identity {
 /// The identity that the caller expects a data directory to have. It comes from the node's certificate.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ExpectedIdentity {
-    /// The cluster it must belong to.
     pub cluster: [u8; 16],
-    /// The node it must belong to.
     pub node: u64,
 }
 

@@ -171,14 +171,12 @@ pub(crate) fn entry_index(key: &[u8]) -> Option<u64> {
     (*family == ENTRY).then_some(u64::from_be_bytes(index.try_into().ok()?))
 }
 
-/// The key of the hash point at a log index.
 pub(crate) fn hash_point(index: u64) -> Vec<u8> {
     let mut key = HASH_POINT.to_vec();
     key.extend_from_slice(&index.to_be_bytes());
     key
 }
 
-/// The log index in the key of a hash point.
 pub(crate) fn hash_point_index(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(&HASH_POINT)?.try_into().ok()?))
 }
@@ -270,7 +268,6 @@ impl Parts<'_> {
     }
 }
 
-/// Reads the key of a row; `None` when it is not one.
 pub(crate) fn parse_row(bytes: &[u8]) -> Option<RowKey> {
     let (family, rest) = bytes.split_first()?;
     if *family != USERNAME && length(*family)? != bytes.len() {

@@ -24,7 +24,6 @@ use crate::{codec, keys, reserve};
 /// A log and a state that belong together.
 pub type Pair<E> = (Log<E>, Machine<E>);
 
-/// Makes the data of a new node on an empty disk.
 pub fn create_on<D: Disk>(
     disk: &D,
     identity: &Identity,
@@ -149,7 +148,6 @@ pub fn create(dir: &Path, identity: &Identity) -> Result<Pair<RocksEngine>, Stor
     create_on(&RocksDisk::new(dir), identity, Options::default())
 }
 
-/// Opens the data in a directory.
 #[cfg(feature = "rocks")]
 pub fn open(dir: &Path, expected: Option<&ExpectedIdentity>) -> Result<Pair<RocksEngine>, StoreError> {
     open_on(&RocksDisk::new(dir), expected, Options::default())

@@ -8,7 +8,6 @@ use crate::clock::LogClock;
 /// Called with the error when the disk fails. Must not return: the default prints one line and exits.
 pub type Fatal = Arc<dyn Fn(&str) + Send + Sync>;
 
-/// Selects the thread that runs flushes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Flusher {
     /// The log's own background thread runs the flushes.
@@ -32,7 +31,6 @@ pub struct StateMemory {
     pub cached_rows_max: usize,
     /// Size limit of the cache of recently changed sums, in bytes.
     pub recent_sums_bytes_max: usize,
-    /// Size of the Bloom filter of stored keys, in bytes.
     pub filter_bytes: usize,
     /// Rows that one call of [`Machine::preload`](crate::Machine::preload) reads.
     pub preload_rows: usize,
@@ -57,7 +55,6 @@ pub struct Options {
     pub tail_bytes_max: usize,
     /// Size of a log segment in bytes. With `None`, [`Log::use_segments`](crate::Log::use_segments) does nothing.
     pub segment_bytes: Option<u32>,
-    /// How much of the state is kept in memory.
     pub memory: StateMemory,
     pub flusher: Flusher,
     /// Called when the disk fails.

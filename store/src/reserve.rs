@@ -13,7 +13,6 @@ const BYTES_MAX: u64 = 64 << 20;
 /// Size of the reserve as a percentage of the file system, up to `BYTES_MAX`.
 const PERCENT: u64 = 2;
 
-/// Size of the reserve on a file system.
 fn bytes_of(space: Space) -> u64 {
     (space.total_bytes.saturating_mul(PERCENT) / 100).min(BYTES_MAX)
 }

@@ -7,7 +7,6 @@ use std::ops::ControlFlow;
 
 /// Rows read between two pauses: about a millisecond of work.
 pub const ROWS_BETWEEN_RESTS: u64 = 1_000;
-/// Niceness of the threads that scrub or verify data.
 const BACKGROUND_NICENESS: i32 = 15;
 
 /// Called after every [`ROWS_BETWEEN_RESTS`] rows. It may sleep to throttle the pass, or return `Break` to end the

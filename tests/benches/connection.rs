@@ -32,7 +32,6 @@ const FRAME_HEADER_BYTES: usize = 9;
 /// update is enough.
 const WINDOW_BYTES: u32 = 1 << 30;
 
-/// The HTTP version of a connection.
 #[derive(Clone, Copy, Eq, PartialEq)]
 pub(crate) enum Protocol {
     Http1,

@@ -91,7 +91,6 @@ fn add(cell: &Cell<u64>, more: usize) {
     cell.set(cell.get() + u64::try_from(more).expect("small"));
 }
 
-/// Counts the status lines in a stream of answers.
 struct StatusLineCounter {
     text: &'static [u8],
     matched: usize,

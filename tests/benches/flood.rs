@@ -27,7 +27,6 @@ const READERS: u32 = 20;
 /// Timeout of a reader's request.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Results of the readers.
 #[derive(Default)]
 struct ReaderSample {
     served: Sample,

@@ -72,7 +72,6 @@ pub(crate) struct Share<'a> {
 }
 
 impl<'a> Share<'a> {
-    /// Divides the stations among clients.
     pub(crate) fn divide(stations: &'a mut [Station], clients: usize) -> impl Iterator<Item = Self> {
         let count = stations.len() / clients;
         stations.chunks_exact_mut(count).map(|stations| {

@@ -10,7 +10,6 @@ pub(crate) trait Writer {
     async fn write(&mut self) -> Result<u32, String>;
 }
 
-/// Results of one run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sample {
     /// Acknowledged records: forms, etcd keys, or successful requests in a benchmark of reads or sign-ins.

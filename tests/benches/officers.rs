@@ -23,7 +23,6 @@ use crate::servers::Rakit;
 
 /// Crockford's base 32, the alphabet of activation codes.
 const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-/// Accounts created per request.
 const ACCOUNTS_PER_CALL: usize = 2_000;
 /// Number of source addresses that the sign-ins come from.
 const ADDRESSES: u32 = 500;
@@ -32,7 +31,6 @@ const SIGN_INS_MAX: usize = 400;
 /// Number of sessions to revoke when measuring how soon all nodes refuse a revoked session.
 const REVOCATIONS: u32 = 20;
 
-/// The load to put on the officer listener.
 pub(crate) struct OfficerLoad {
     pub(crate) forms: u32,
     pub(crate) clients: usize,

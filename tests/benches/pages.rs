@@ -77,7 +77,6 @@ impl Drop for Nginx {
     }
 }
 
-/// Results of one wrk run.
 pub(crate) struct WrkResult {
     /// Requests in all.
     pub(crate) requests: f64,

@@ -61,7 +61,6 @@ impl Row {
     }
 }
 
-/// All figures of a run.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Report {
     rows: Vec<Row>,

@@ -129,7 +129,6 @@ impl Rakit {
     }
 }
 
-/// The metric that counts flushes of the log.
 const FLUSHES: &str = "rakit_log_fsync_duration_seconds_count ";
 
 /// A client that first writes an initial form for each of its stations, then writes corrections.

@@ -25,7 +25,6 @@ const WARM_UP: Duration = Duration::from_millis(300);
 /// Threads that use less than this fraction of the servers' CPU time are left out of the report.
 const THREAD_SHARE_MIN: f64 = 0.005;
 
-/// The load on one system.
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 struct Load {
     clients: usize,

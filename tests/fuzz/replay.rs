@@ -4,7 +4,6 @@
 
 use std::path::Path;
 
-/// Replays every saved input of a target.
 pub(crate) fn replay(target: &str, play: fn(&[u8])) {
     let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
     let seeds = |above: &Path| above.join("tests/fuzz/seeds").join(target);

@@ -12,9 +12,7 @@ use tests::cluster::Cluster;
 use tests::wait;
 use uuid::Uuid;
 
-/// Clients that write at the same time.
 const WRITERS: usize = 4;
-/// Items in one batch.
 const BATCH: usize = 10;
 /// The leader is killed once this many items are acknowledged, which is a quarter of all items.
 const KILL_AFTER: u64 = 60;

@@ -73,7 +73,6 @@ async fn rollout_is_refused_if_a_restart_would_lose_the_majority() {
     assert!(ended.stderr.contains(&format!("node {id}")) && !begun.exists(), "{ended:?}");
 }
 
-/// Whether a node reports that it is drained.
 async fn drained(cluster: &Cluster, node: usize) -> Option<bool> {
     let status = cluster.ops(node, "/api/v1/cluster").await?.json();
     status["nodes"].as_array()?.iter().find(|member| member["id"] == status["node"])?["draining"].as_bool()

@@ -23,7 +23,6 @@ const ANSWER_PATIENCE: Duration = Duration::from_secs(5);
 /// A header of this size is larger than any that a node accepts. A node's buffer is 64 KiB, but a single read may
 /// return more than that.
 const HEAD_BYTES: usize = 256 * 1024;
-/// Number of concurrent slow connections.
 const SLOW_CONNECTIONS: usize = 12;
 
 /// The officer listener of the only node.

@@ -97,7 +97,6 @@ async fn notices(scenario: &str, bugs: &[InjectedBug]) {
     notices_with(&[scenario], bugs).await;
 }
 
-/// [`notices`] for a scenario with extra arguments.
 async fn notices_with(scenario: &[&str], bugs: &[InjectedBug]) {
     let mut arguments = [&["live"][..], scenario, &["--seconds", "6", "--no-latency-limits"]].concat();
     arguments.extend(bugs.iter().flat_map(|(bug, ..)| ["--inject", bug]));

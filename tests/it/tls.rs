@@ -30,7 +30,6 @@ async fn officers_are_served_over_tls_only() {
     drop(send(cluster.http().get(format!("{base}/api/v1/status"))).await.unwrap());
 }
 
-/// Certificate and key of a peer.
 struct Identity {
     certificate: PathBuf,
     key: PathBuf,

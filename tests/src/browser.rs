@@ -16,7 +16,6 @@ use crate::cluster::Cluster;
 /// Timeout for all cases of one file.
 const FILE_PATIENCE: Duration = Duration::from_secs(570);
 
-/// The folder of the scripts.
 pub fn scripts() -> PathBuf {
     crate::releases::folder().join("browser")
 }

@@ -64,7 +64,6 @@ pub fn trusting(authority_pem: &[u8]) -> Client {
     client(authority_pem, None)
 }
 
-/// Like [`trusting`], with a given local source address.
 pub fn trusting_from(authority_pem: &[u8], address: IpAddr) -> Client {
     client(authority_pem, Some(address))
 }
@@ -126,7 +125,6 @@ impl Officer {
         Self { http: http.clone(), base: base.to_owned(), token }
     }
 
-    /// Makes one login attempt and returns its result.
     pub async fn try_login(
         http: &Client,
         base: &str,
@@ -196,7 +194,6 @@ impl Officer {
         send_write(request.header("If-Match", "\"1\"").json(body)).await
     }
 
-    /// Uploads an attachment of this media type.
     pub async fn upload(&self, media_type: &str, bytes: Vec<u8>) -> Answer {
         let request = self.request(Method::POST, "/api/v1/attachments").header("Content-Type", media_type);
         send(request.body(bytes)).await.expect("an answer")

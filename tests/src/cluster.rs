@@ -51,7 +51,6 @@ impl Cluster {
         Self::create(&std::env::temp_dir(), 3, Vec::new(), Some(level)).await
     }
 
-    /// [`Cluster::with_register`] at a feature level.
     pub async fn with_register_at(level: u32) -> Self {
         Self::empty_at(level).await.registered().await
     }
@@ -67,7 +66,6 @@ impl Cluster {
         Self::alone(&std::env::temp_dir(), Vec::new()).await
     }
 
-    /// [`Cluster::with_register`] with one node.
     pub async fn single_with_register() -> Self {
         Self::single().await.registered().await
     }
@@ -155,7 +153,6 @@ impl Cluster {
         &self.nodes
     }
 
-    /// Address of a node's peer listener.
     pub fn peer_address(&self, node: usize) -> String {
         format!("127.0.0.1:{}", ports::of(self.base_port, node)[2])
     }
@@ -223,7 +220,6 @@ impl Cluster {
         process::gone(pid).await;
     }
 
-    /// Kills all running nodes.
     pub async fn kill_all(&self) {
         for node in (0..self.nodes.len()).filter(|node| self.pid(*node).is_some_and(process::runs)) {
             self.kill(node).await;

@@ -14,7 +14,6 @@ impl Cluster {
         run(command().args(words).arg("--cluster").arg(self.file_path())).await
     }
 
-    /// [`Cluster::rakit`] with `--json`.
     pub async fn rakit_json(&self, words: &[&str]) -> CommandOutput {
         self.rakit(&[words, &["--json"]].concat()).await
     }

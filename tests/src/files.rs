@@ -27,7 +27,6 @@ pub fn write_bytes(file: &Path, bytes: &[u8]) {
     File::create(file).unwrap().write_all(bytes).unwrap();
 }
 
-/// Flips the bits of `mask` in the byte at `offset`.
 pub fn flip_bits(file: &Path, offset: u64, mask: u8) {
     let file = File::options().read(true).write(true).open(file).unwrap();
     let mut byte = [0];

@@ -52,7 +52,6 @@ pub fn shown(bytes: &[u8]) -> RgbImage {
     image::load_from_memory(bytes).expect("a picture").into_rgb8()
 }
 
-/// Whether `bytes` contains `wanted`.
 pub fn contains(bytes: &[u8], wanted: &[u8]) -> bool {
     bytes.windows(wanted.len()).any(|window| window == wanted)
 }
@@ -62,7 +61,6 @@ pub fn sha256(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }
 
-/// Bytes as hexadecimal digits.
 pub fn hex(bytes: &[u8]) -> String {
     let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
     digits.filter_map(|digit| char::from_digit(u32::from(digit), 16)).collect()

@@ -63,12 +63,10 @@ fn cpu_ms_of(path: &str) -> Option<u64> {
     Some(ticks * 10)
 }
 
-/// Resident memory of a process, in KiB.
 pub fn resident_kib(pid: i32) -> Option<u64> {
     status_kib(pid, "VmRSS:")
 }
 
-/// Peak resident memory of a process, in KiB.
 pub fn resident_kib_max(pid: i32) -> Option<u64> {
     status_kib(pid, "VmHWM:")
 }

@@ -54,7 +54,6 @@ pub async fn run_within(patience: Duration, command: &mut Command) -> CommandOut
     kit::command::run(command, patience).await.expect("the command runs to its end")
 }
 
-/// Writes a file for a command to read.
 pub fn write_file(path: &Path, text: &str) {
     kit::write_file(path, text).expect("the file is written");
 }

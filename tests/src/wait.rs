@@ -10,7 +10,6 @@ pub async fn until<T>(what: &str, ask: impl AsyncFnMut() -> Option<T>) -> T {
     until_within(PATIENCE, what, ask).await
 }
 
-/// [`until`] with a deadline of its own.
 pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMut() -> Option<T>) -> T {
     poll(patience, ask).await.unwrap_or_else(|| panic!("waited {} s in vain for: {what}", patience.as_secs()))
 }

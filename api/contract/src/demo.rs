@@ -4,7 +4,6 @@
 
 use tally::row::Ledger;
 
-/// The name of the cluster that `rakit demo` founds.
 pub const CLUSTER_NAME: &str = "rakit-demo";
 /// The notice on every page and in every file of a demo.
 pub const NOTICE: &str = "DEMO. Angka rekaan, bukan hasil pemilu.";

@@ -2,7 +2,6 @@
 
 use tally::account::Role;
 
-/// Largest JSON body, in bytes.
 pub const JSON_BYTES_MAX: usize = 64 * 1024;
 /// Largest body of a batch or of master data, in bytes.
 pub const BULK_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -16,9 +15,7 @@ pub const BATCH_ITEMS_MAX: usize = 500;
 pub const CHANGES_WAIT_MS_MAX: u64 = 30_000;
 /// Longest CPU profile, in seconds. Must stay below the listener's request timeout.
 pub const PROFILE_S_MAX: u64 = 30;
-/// Maximum entries in one page of a list.
 pub const LIST_MAX: usize = 1_000;
-/// Default number of entries in one page of a list.
 pub const LIST_DEFAULT: usize = 100;
 /// Maximum number of concurrent reads that wait for the cluster (linearizable, or with `min_index`). The limit applies
 /// separately to the public and officer listeners.
@@ -34,9 +31,7 @@ pub const FEEDS_PER_ADDRESS_MAX: u32 = 128;
 pub const FEED_READERS_MAX: usize = 2;
 /// The poll interval suggested to clients at low load, in milliseconds.
 pub const NEXT_POLL_MS: u32 = 15_000;
-/// Longest search query, in characters.
 pub const SEARCH_LETTERS_MAX: usize = 100;
-/// Longest search query, in UTF-8 bytes.
 pub const SEARCH_BYTES_MAX: usize = SEARCH_LETTERS_MAX * 4;
 pub const SEARCH_DEFAULT: usize = 20;
 /// Maximum number of queued and running searches, on the public and officer listeners together. Each takes milliseconds
@@ -44,7 +39,6 @@ pub const SEARCH_DEFAULT: usize = 20;
 pub const SEARCHES_MAX: usize = 64;
 /// Maximum queued and running searches per address.
 pub const SEARCHES_PER_ADDRESS_MAX: u32 = 16;
-/// Maximum running searches.
 pub const SEARCHERS_MAX: usize = 4;
 /// Maximum number of station scans that are queued or running. Each scan reads thousands of RocksDB rows.
 pub const WALKS_MAX: usize = 64;
@@ -73,7 +67,6 @@ pub const EVENTS_QUIET_MS: u64 = 15_000;
 pub const READS_PER_ADDRESS_MAX: u32 = 256;
 /// Maximum sign-ins queued behind the running password check.
 pub const SIGN_IN_QUEUE_MAX: usize = 16;
-/// Longest password, in bytes.
 pub const PASSWORD_BYTES_MAX: usize = 1_024;
 /// Maximum number of bytes of a backup object in one response. Both server and client hold these bytes in memory.
 pub const BACKUP_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -82,7 +75,6 @@ pub const BACKUP_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const SESSION_AGE_MS_MAX: i64 = 1_000;
 /// Maximum concurrent writes that record a session's last use.
 pub const TOUCHES_MAX: usize = 64;
-/// Largest uploaded photo or scan, in bytes.
 pub const UPLOAD_BYTES_MAX: u64 = 10 * 1024 * 1024;
 /// Maximum uploads that are scanned, decoded or stored at once. Others wait in their temporary files.
 pub const UPLOADS_PROCESSED_MAX: usize = 64;
@@ -105,11 +97,9 @@ pub const DOWNLOADS_PER_ADDRESS_MAX: u32 = 64;
 pub const DOWNLOADS_OFFICER_MAX: usize = 64;
 /// Maximum number of exports generated at once for one address. This is a quarter of the overall limit.
 pub const EXPORTS_PER_ADDRESS_MAX: usize = 4;
-/// Timeout for downloading an attachment, in milliseconds.
 pub const DOWNLOAD_MS_MAX: u64 = 5 * 60 * 1_000;
 /// Maximum files that the back office generates at once. Each has thousands of rows.
 pub const DESK_FILES_MAX: usize = 4;
-/// Chunk size of a download, in bytes.
 pub const DOWNLOAD_PART_BYTES: usize = 64 * 1024;
 /// Number of failed sign-ins allowed for one account from one address. Further attempts must wait.
 pub const FAILURES_PER_ACCOUNT_MAX: u32 = 5;

@@ -18,7 +18,6 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 
 pub type BoxedStream = Box<dyn Stream>;
 
-/// The HTTP version of a connection.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Protocol {
     /// HTTP/1.1 (and 1.0).
@@ -31,7 +30,6 @@ pub enum Protocol {
 pub struct HttpStream {
     /// The decrypted byte stream.
     pub stream: BoxedStream,
-    /// The negotiated HTTP version.
     pub protocol: Protocol,
     /// Facts about the peer, such as the identity in its certificate. Copied into the extensions of every request.
     pub peer: http::Extensions,

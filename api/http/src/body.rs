@@ -19,7 +19,6 @@ use tokio::time::{Instant, Sleep, timeout};
 
 use super::stream::Activity;
 
-/// The error type of request and response bodies.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
 /// How much of an unread request body the server discards before it responds.

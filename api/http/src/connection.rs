@@ -37,7 +37,6 @@ const FIRST_REQUEST_MAX: Duration = Duration::from_millis(300);
 /// streams hold memory.
 const HTTP2_AGE_MAX: Duration = Duration::from_mins(10);
 
-/// State shared by all connections of a listener.
 pub(super) struct ListenerState<S> {
     pub(super) accept: Arc<dyn Accept>,
     pub(super) service: S,

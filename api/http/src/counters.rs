@@ -5,7 +5,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counters of one listener.
 #[derive(Debug, Default)]
 pub struct Counters {
     open: AtomicU64,
@@ -27,9 +26,7 @@ pub struct ListenerCounters {
 /// A snapshot of the counters.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Counts {
-    /// Connections open now.
     pub open: u64,
-    /// Connections accepted so far.
     pub accepted: u64,
     /// Connections closed immediately because the total or the per-address limit was reached.
     pub shed: u64,

@@ -107,7 +107,6 @@ pub(super) struct KeepAliveLoop {
 }
 
 impl KeepAliveLoop {
-    /// Number of connections queued for the loop.
     #[cfg(test)]
     pub(super) fn queued(&self) -> usize {
         self.arrivals.len()

@@ -4,7 +4,6 @@
 
 use std::time::Duration;
 
-/// Limits of one listener.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Limits {
     /// Maximum open connections. Further ones are closed immediately.
@@ -32,7 +31,6 @@ pub struct Limits {
     pub buffer_bytes_max: usize,
     /// Maximum concurrent streams per HTTP/2 connection.
     pub streams_max: u32,
-    /// Maximum size of an HTTP/2 header list, in bytes.
     pub header_list_bytes_max: u32,
     /// Grace period at shutdown. Connections still open after it are aborted.
     pub shutdown_timeout: Duration,
@@ -75,7 +73,6 @@ impl Limits {
         }
     }
 
-    /// Defaults for the public listener.
     pub const fn public() -> Self {
         Self {
             connections_max: 8_192,

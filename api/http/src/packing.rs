@@ -8,7 +8,6 @@ use std::io::Write as _;
 /// codes, which compress digits badly.
 pub const QUICK_EFFORT: u32 = 2;
 
-/// Size of the Brotli encoder's buffer.
 const BROTLI_BUFFER_BYTES: usize = 4_096;
 
 /// Compresses with gzip. `effort` is the level, 1 to 9.

@@ -27,7 +27,6 @@ pub struct ReadyRequest<'a> {
 }
 
 impl ReadyRequest<'_> {
-    /// All values of a header.
     pub fn values(&self, name: &str) -> impl Iterator<Item = &[u8]> {
         self.headers
             .iter()
@@ -48,7 +47,6 @@ pub(super) enum ParseStep {
     /// The response was appended to the output buffer. The first field is the request's length. The second is the
     /// response body, if the body was too large to copy into the buffer.
     Answered(usize, Option<ReadyBody>),
-    /// The request is incomplete.
     Partial,
     /// The request needs hyper.
     Other,

@@ -44,7 +44,6 @@ impl Proxies {
         Ok(Self { networks: networks?, headers })
     }
 
-    /// Whether `address` is a trusted proxy.
     pub fn contains(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
         self.networks.iter().any(|network| network.contains(&address))

@@ -31,9 +31,7 @@ pub(super) const BUSY_RESPONSES_MIN: u64 = 16;
 /// Counting ticks avoids reading the clock for each response.
 const IDLE_PARTS: u32 = 4;
 
-/// How a connection left the fast path.
 pub(super) enum FastPathExit {
-    /// The connection is closed.
     Ended,
     /// hyper must continue with this stream.
     Other(ReplayStream),
@@ -104,7 +102,6 @@ pub(super) async fn serve(
     }
 }
 
-/// The result of waiting for input.
 enum InputEvent {
     Bytes,
     /// End of stream, a read error or a timeout.
@@ -161,7 +158,6 @@ impl<S: Future<Output = ()>> ReadTimeouts<'_, S> {
     }
 }
 
-/// The event that ended a wait.
 enum WakeReason {
     Read(io::Result<usize>),
     Time,
@@ -222,7 +218,6 @@ struct IoBuffers {
     out: Vec<u8>,
 }
 
-/// Why a batch of responses ended.
 enum BatchEnd {
     /// No complete request is left in the input.
     Partial,

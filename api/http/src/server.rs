@@ -24,7 +24,6 @@ use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody};
 /// Pause after `accept` fails for lack of descriptors or memory. An immediate retry would only burn CPU.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// An HTTP server on one bound socket.
 pub struct Server {
     listener: TcpListener,
     accept: Arc<dyn Accept>,
@@ -46,7 +45,6 @@ impl Server {
         Self { ready: Some(ready), ..self }
     }
 
-    /// Sets the trusted proxies.
     #[must_use]
     pub fn with_proxies(self, proxies: Proxies) -> Self {
         Self { proxies, ..self }

@@ -19,7 +19,6 @@ const READ_BYTES: usize = 4 * 1024;
 pub(super) struct PendingIo {
     /// Unanswered input.
     pub(super) read: Vec<u8>,
-    /// Unsent output.
     pub(super) unsent: Vec<u8>,
     /// A body to send after `unsent`.
     pub(super) body: Option<ReadyBody>,

@@ -11,7 +11,6 @@ use crate::ports::{ReadError, StateView};
 /// audit log lists every amendment for which a reason was given.
 const HISTORY_MAX: usize = 1_000;
 
-/// Reads the history of a contest, region or station.
 pub fn history(view: &dyn StateView, subject: Subject) -> Result<AmendmentHistory, ReadError> {
     let (first, last) = (RowKey::Amendment(subject, 0, 0), RowKey::Amendment(subject, u64::MAX, u16::MAX));
     let line = |entry| {

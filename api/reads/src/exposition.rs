@@ -26,7 +26,6 @@ pub struct DurationHistogram<'a> {
     pub bounds_us: &'a [u64],
     /// The count of each bucket, not cumulative.
     pub counts: &'a [u64],
-    /// The sum of all durations, in microseconds.
     pub total_us: u64,
 }
 
@@ -47,7 +46,6 @@ impl Exposition {
         self.family(name, "counter", help)
     }
 
-    /// Starts a gauge family.
     pub fn gauge(&mut self, name: &'static str, help: &str) -> Family<'_> {
         debug_assert!(!name.ends_with("_total"), "{name}");
         self.family(name, "gauge", help)
@@ -65,7 +63,6 @@ impl Exposition {
         Family { text: &mut self.text, name }
     }
 
-    /// Returns the finished page.
     pub fn into_text(self) -> String {
         self.text
     }
@@ -83,7 +80,6 @@ impl Family<'_> {
         self.line("", labels, figure.into())
     }
 
-    /// Writes a histogram with labels.
     pub fn histogram(&mut self, labels: &Labels<'_>, durations: DurationHistogram<'_>) -> &mut Self {
         let mut cumulative = 0_u64;
         for (bucket, count) in durations.counts.iter().enumerate() {

@@ -9,12 +9,10 @@ use tally::station::Receipt;
 
 use crate::MESSAGE_CHARACTERS_MAX;
 
-/// Number of digest digits in a receipt code.
 pub const RECEIPT_DIGEST_DIGITS: usize = 12;
 /// Maximum number of characters that a reply quotes from the sender's message.
 const QUOTE_CHARACTERS_MAX: usize = 16;
 
-/// Why a message is not accepted.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Rejection {
     /// The text is not a form.
@@ -48,11 +46,7 @@ pub enum Rejection {
         found: usize,
     },
     /// A number is too large for a box of the form.
-    TooLarge {
-        digits: String,
-        /// The largest number that a box allows.
-        count_max: u32,
-    },
+    TooLarge { digits: String, count_max: u32 },
     /// The typed total is not the sum of the valid and invalid votes.
     Sum {
         /// The votes as typed.
@@ -155,7 +149,6 @@ impl Rejection {
         )
     }
 
-    /// The text of the reply.
     pub fn text(&self) -> String {
         let opening = if *self == Self::Unknown { "" } else { "DITOLAK. " };
         let without_votes = if let Self::Replaceable { revision, .. } = self {

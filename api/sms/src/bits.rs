@@ -4,7 +4,6 @@
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-*";
 const CHARACTER_BITS: usize = 6;
 
-/// The value of a character.
 pub(crate) fn value_of(character: u8) -> Option<u64> {
     (0..).zip(ALPHABET).find(|(_, known)| **known == character).map(|(value, _)| value)
 }

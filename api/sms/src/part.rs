@@ -10,7 +10,6 @@ use crate::bits;
 
 /// The prefix of a message in format version 1.
 pub(crate) const VERSION: &str = "RK1";
-/// Maximum number of parts of one form.
 pub const PARTS_MAX: usize = 4;
 /// Length of the MAC in characters: 66 bits. That is enough, because each guess costs an attacker one SMS.
 pub(crate) const MAC_CHARACTERS: usize = 11;
@@ -28,14 +27,12 @@ const WORD_LETTERS_MAX: usize = 30;
 pub struct Part {
     /// The part's number, from 1.
     pub number: usize,
-    /// The number of parts.
     pub count: usize,
     /// An identifier that all parts of one form share; empty for a single-part message.
     pub group: String,
     piece: String,
 }
 
-/// Why a text is not a valid part.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum PartError {
     /// The text is not from the entry app. It may be a typed form.

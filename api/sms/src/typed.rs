@@ -36,7 +36,6 @@ pub struct TypedMessage {
     pub station: Option<String>,
     /// The revision that this message replaces; 0 for a first form.
     pub revision: u32,
-    /// Whether it is marked for a rehearsal.
     pub rehearsal: bool,
     /// The first word of the message that is unknown or conflicts with an earlier word.
     pub wrong_word: Option<String>,

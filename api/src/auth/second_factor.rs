@@ -9,7 +9,6 @@ use sha1::Sha1;
 use subtle::ConstantTimeEq as _;
 use tally::ids::LogTime;
 
-/// Length of a time step, in seconds.
 const STEP_S: u64 = 30;
 /// Time steps accepted before and after the current one, to allow for clock skew on phones.
 const STEPS_AROUND: u64 = 1;
@@ -76,7 +75,6 @@ fn push(text: &mut String, digit: u32) {
     text.push(ALPHABET.get(digit).copied().map_or('A', char::from));
 }
 
-/// Decodes the output of [`base32`].
 pub fn from_base32(text: &str) -> Option<Vec<u8>> {
     let mut secret = Vec::with_capacity(SECRET_BYTES);
     let (mut pending, mut bits) = (0_u32, 0_u32);

@@ -8,7 +8,6 @@ use tally::ids::SessionId;
 
 const TOKEN_BYTES: usize = 32;
 
-/// Random bytes for a token or a key.
 pub fn random<const N: usize>() -> Result<[u8; N], Problem> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(|error| {

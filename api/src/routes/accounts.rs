@@ -30,7 +30,6 @@ use crate::auth::cursor::SessionCursor;
 /// Limit on rows that one request scans to fill its page.
 const SCANNED_ROWS_MAX: usize = 5_000;
 
-/// Whether a caller may see an account at all.
 pub(super) fn may_see(caller: &Account, other: &Account) -> bool {
     caller.role == Role::Auditor
         || (caller.role.governs(other.role) && caller.scope.covers_scope(other.scope))

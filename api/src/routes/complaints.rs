@@ -165,13 +165,11 @@ pub(super) async fn answer(
     Ok(replayed(json(StatusCode::OK, &taken)?, replay))
 }
 
-/// Parses a complaint number from a path.
 fn parse_number(text: &str) -> Option<u32> {
     let plain = !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| plain)
 }
 
-/// Parses a station code and a contest id.
 pub(super) fn parse_target(station: &str, contest: &str) -> Option<(StationCode, ContestId)> {
     StationCode::parse(station).zip(ContestId::parse(contest))
 }

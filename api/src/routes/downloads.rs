@@ -30,7 +30,6 @@ const PACE_BYTES: u64 = 32 * 1024 * 1024;
 // An attachment download must finish within one `DOWNLOAD_MS_MAX` period.
 const _: () = assert!(UPLOAD_BYTES_MAX <= PACE_BYTES);
 
-/// The state of one download.
 struct Download {
     content: Arc<dyn Content>,
     offset: u64,

@@ -26,7 +26,6 @@ use tokio::time::Instant;
 use super::params::{INTEGER_MAX, Params};
 use super::{HandlerState, ViewStamp};
 
-/// Media type of an event stream.
 pub(super) const MEDIA_TYPE: &str = "text/event-stream";
 const LAST_EVENT: HeaderName = HeaderName::from_static("last-event-id");
 /// The first bytes of a stream: the reconnect delay in milliseconds.
@@ -95,7 +94,6 @@ fn read_last_event_id(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
     number.map(Some).ok_or_else(wrong)
 }
 
-/// The state of one event stream.
 struct Connection {
     follower: Follower,
     /// Id of the last event sent on this connection.

@@ -21,7 +21,6 @@ use super::{HandlerState, ViewStamp, downloads, page};
 /// Interval between polls of the end of the feed, in milliseconds. Events within one interval are delivered together.
 const POLL_MS: u64 = 100;
 
-/// The parameters of a feed request.
 #[derive(Clone, Copy)]
 struct FeedQuery {
     after: u64,
@@ -29,7 +28,6 @@ struct FeedQuery {
     epoch: Option<u64>,
 }
 
-/// A serialized page of the feed.
 struct EncodedFeedPage {
     response: Response,
     has_events: bool,

@@ -26,7 +26,6 @@ use crate::auth::Caller;
 /// To find a review by the caller, at most this many of a form's newest events are searched.
 const EVENTS_MAX: usize = 16;
 
-/// The filters of a list request.
 #[derive(Clone, Copy, Debug, Default)]
 struct FormFilter {
     state: Option<StateFilter>,
@@ -35,7 +34,6 @@ struct FormFilter {
     approval: bool,
 }
 
-/// The state filter of a list request.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum StateFilter {
     Absent,
@@ -155,7 +153,6 @@ fn has_read(
     Ok(false)
 }
 
-/// Collects the forms for one page of the list.
 struct FormCollector {
     filter: FormFilter,
     limit: usize,

@@ -116,7 +116,6 @@ fn render_page(
     }
 }
 
-/// The submitted form fields.
 struct ComplaintFields(Vec<(String, String)>);
 
 impl ComplaintFields {

@@ -15,7 +15,6 @@ use axum::http::StatusCode;
 use super::Listener;
 use super::durations::Durations;
 
-/// Label values for status classes.
 const STATUSES: [&str; 5] = ["1xx", "2xx", "3xx", "4xx", "5xx"];
 /// Label values for complaint outcomes.
 const OUTCOMES: [&str; 4] = ["taken", "limited", "shed", "refused"];

@@ -98,7 +98,6 @@ use api_site::web::console::History;
 /// only if that deadline is missed.
 const SUBMIT_MS_MAX: u64 = 6_000;
 
-/// Operator settings of the HTTP layer.
 #[derive(Clone, Debug, Default)]
 pub struct ApiSettings {
     /// Limits per client address.
@@ -324,7 +323,6 @@ impl HandlerState {
         outcomes
     }
 
-    /// Proposes one item.
     async fn submit_one(&self, principal: Principal, item: Item) -> Result<Answer, Problem> {
         let outcome = self.submit(principal, vec![item]).await.pop().unwrap_or(Err(SubmitError::Unknown));
         Ok(outcome?)

@@ -12,7 +12,6 @@ use tally::region::{RegionCode, StationCode};
 
 use super::{HandlerState, Listener};
 
-/// The largest integer that the API accepts: `i64::MAX`.
 pub(super) const INTEGER_MAX: u64 = i64::MAX.unsigned_abs();
 
 /// A request's query parameters, URI and listener.
@@ -43,7 +42,6 @@ impl Params {
         Ok(value)
     }
 
-    /// A whole number within bounds.
     pub(super) fn number(&self, name: &str, least: u64, most: u64) -> Result<Option<u64>, Problem> {
         let Some(text) = self.one(name)? else { return Ok(None) };
         let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());

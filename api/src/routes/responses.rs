@@ -51,7 +51,6 @@ pub(super) fn replayed(mut response: Response, replay: bool) -> Response {
     response
 }
 
-/// Forbids caches to keep a response.
 pub(super) fn no_store(mut response: Response) -> Response {
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response

@@ -88,7 +88,6 @@ pub(super) async fn unconditional(state: &HandlerState, caller: &Caller, key: Re
     }
 }
 
-/// The command of a submission.
 pub(super) fn command(target: &Target, expected: Precondition, submission: Submission) -> Command {
     let (contest, station) = (target.contest.id, target.station.code);
     match expected {

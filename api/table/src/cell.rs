@@ -92,7 +92,6 @@ fn scientific(text: &str) -> Option<Result<String, Cause>> {
     }
 }
 
-/// Whether a cell is a placeholder for an unknown number.
 pub fn is_unknown(text: &str) -> bool {
     UNKNOWN.iter().any(|mark| text.trim_start_matches('\'').eq_ignore_ascii_case(mark))
 }
@@ -188,7 +187,6 @@ pub fn escaped(text: &str) -> Cow<'_, str> {
     )
 }
 
-/// Reverses [`escaped`].
 pub fn unescaped(text: &str) -> Cow<'_, str> {
     map_parts(text, |part| {
         Cow::Borrowed(part.strip_prefix('\'').filter(|rest| needs_apostrophe(rest)).unwrap_or(part))

@@ -29,7 +29,6 @@ pub struct Fault {
 }
 
 impl Fault {
-    /// A fault of the whole file.
     pub const fn of_file(cause: Cause) -> Self {
         Self { line: None, cell: None, cause }
     }

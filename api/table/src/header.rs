@@ -36,12 +36,10 @@ pub struct Column {
 }
 
 impl Column {
-    /// A column that every table has.
     pub fn required(names: &[&str]) -> Self {
         Self { names: names.iter().map(|name| (*name).to_owned()).collect(), required: true, mapped: None }
     }
 
-    /// A column that a table may lack.
     pub fn optional(names: &[&str]) -> Self {
         Self { required: false, ..Self::required(names) }
     }
@@ -72,11 +70,9 @@ pub struct Fit {
     pub columns: usize,
 }
 
-/// The header of a file.
 #[derive(Debug)]
 pub struct Header {
     pub line: u64,
-    /// The separator of cells.
     pub separator: u8,
     /// The column names as the file spells them.
     pub names: Vec<String>,
@@ -251,7 +247,6 @@ fn listed<'n>(mut names: impl Iterator<Item = &'n str>) -> String {
 
 /// Identifies a column of a `Shape`, either by its index in the `Shape` or by its first accepted name.
 pub trait ColumnKey: Copy {
-    /// The column's position in the file.
     fn position(self, header: &Header) -> Option<usize>;
 }
 

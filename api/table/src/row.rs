@@ -196,7 +196,6 @@ impl Row {
         if self.header.reject_cells > 0 { cell::unescaped(text) } else { Cow::Borrowed(text) }
     }
 
-    /// A fault in a cell.
     pub fn fault(&self, column: impl ColumnKey, cause: Cause) -> Fault {
         match self.header.spelling(column) {
             Some(name) => Fault::of_cell(self.line(), name, self.cell(column), cause),

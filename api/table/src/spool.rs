@@ -83,7 +83,6 @@ enum Target {
     File(BufWriter<File>),
 }
 
-/// The error for content above its limit.
 pub(crate) fn too_large(bytes_max: u64) -> io::Error {
     io::Error::new(io::ErrorKind::FileTooLarge, format!("{} MiB", bytes_max >> 20))
 }

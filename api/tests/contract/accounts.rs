@@ -17,7 +17,6 @@ async fn write(world: &World, token: &str, method: &str, path: &str, body: Optio
     world.by(token, method, path, &[("idempotency-key", &uuid())], body).await
 }
 
-/// The usernames in a list of accounts or sessions.
 fn usernames(list: &Value) -> Vec<&str> {
     list.as_array().expect("a list").iter().map(|entry| entry["username"].as_str().expect("a name")).collect()
 }

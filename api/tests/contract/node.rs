@@ -25,7 +25,6 @@ use tokio::sync::watch;
 
 const PUBLIC_URL: &str = "http://127.0.0.1:3";
 
-/// The clock's start time in the tests.
 pub(crate) const BEGIN_MS: u64 = 1_707_900_000_000;
 
 /// A node whose state is an in-memory `Model`.

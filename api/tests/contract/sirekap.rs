@@ -27,7 +27,7 @@ async fn region_file_has_chart_table_and_progress() {
 }
 
 #[tokio::test]
-async fn station_file_shows_reported_form_and_nulls_if_unreported() {
+async fn station_file_has_nulls_until_the_form_is_reported() {
     let world = World::counted().await;
     let file = world.get(&station_file(STATION)).await;
     assert_eq!(file.body["chart"], json!({"100025": 41, "100026": 99, "100027": 60, "null": null}));

@@ -43,7 +43,6 @@ impl Agreement {
             .then(|| format!("entry {index} was committed as {first:?} and is {seen:?} on node {node}"))
     }
 
-    /// The last entry known to be committed.
     pub fn last_committed(&self) -> Option<(u64, EntryDigest)> {
         self.committed.last_key_value().map(|(index, seen)| (*index, *seen))
     }

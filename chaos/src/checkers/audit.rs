@@ -11,7 +11,6 @@ use super::{Violation, sum_reported};
 /// The content of a line, without its index.
 #[derive(Clone, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct LineContent {
-    /// The account that acted.
     pub actor: String,
     pub event: String,
     /// The account acted on.

@@ -25,8 +25,10 @@ pub enum Action {
         value: u64,
         ended: WriteResult,
     },
-    /// Reads revision and value.
-    Read { revision: u32, value: u64 },
+    Read {
+        revision: u32,
+        value: u64,
+    },
 }
 
 /// An operation with its call and return times, in any unit.
@@ -40,7 +42,6 @@ pub struct Operation {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Linearizability {
-    /// A valid order exists.
     Linearizable,
     /// No valid order exists. The value is the position of the operation at which the search got stuck, in its most
     /// successful attempt.
@@ -140,7 +141,6 @@ impl Events {
         }
     }
 
-    /// Undoes the last `lift`.
     fn unlift(&mut self, call: usize, operation: usize) {
         for place in [self.returns.get(operation).copied().unwrap_or_default(), call] {
             if let Some(event) = self.at(place) {

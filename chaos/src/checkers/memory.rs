@@ -6,7 +6,6 @@ use super::Violation;
 /// cache and buffer limits. A node uses about 110 MiB in a 30-second run.
 pub const RESIDENT_KIB_MAX: u64 = 768 * 1024;
 
-/// Checks one sample of a node's resident memory.
 pub fn check(node: u64, resident_kib: u64) -> Option<Violation> {
     let mib = |kib: u64| kib / 1024;
     (resident_kib > RESIDENT_KIB_MAX).then(|| {

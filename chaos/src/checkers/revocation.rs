@@ -13,7 +13,6 @@ pub const REVOCATION_US_MAX: u64 = 1_000_000;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Answer {
     Accepted,
-    /// The token was refused.
     Unauthenticated,
     None,
     /// The request was refused for another reason, with this error code.

@@ -9,7 +9,6 @@ use super::Violation;
 pub struct Round {
     /// Nodes that the rollout has reached.
     turns: BTreeSet<u64>,
-    /// Nodes that are done.
     done: BTreeSet<u64>,
 }
 

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use super::Violation;
 
-/// A node's answer to a search.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Answer {
     /// The codes of the matches, best match first.

@@ -9,7 +9,6 @@ use crate::count_history::{CountHistory, Sums};
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum SirekapContent {
-    /// A region's file.
     Region {
         sums: Sums,
         /// Votes of each child, row by row.

@@ -17,7 +17,6 @@ const RESOLUTION_MS: i64 = 1;
 pub struct Answer {
     /// HTTP status; `None` if there was no answer.
     pub status: Option<u16>,
-    /// The log index in the answer.
     pub index: Option<u64>,
     /// The data age in the answer (-1 if the node never heard from a leader).
     pub age_ms: Option<i64>,

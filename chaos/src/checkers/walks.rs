@@ -15,7 +15,6 @@ pub struct Walk {
 }
 
 impl Walk {
-    /// Number of items received.
     pub(crate) fn len(&self) -> usize {
         self.met.len()
     }

@@ -41,7 +41,6 @@ impl Pair {
         Ok(pair)
     }
 
-    /// Runs a program inside the left namespace.
     fn on_left(&self, arguments: &[&str]) -> Result<String, String> {
         let mut all = vec!["netns", "exec", self.left.as_str()];
         all.extend(arguments);

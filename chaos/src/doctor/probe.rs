@@ -32,7 +32,6 @@ pub(super) type ProbeResult = Result<String, String>;
 
 pub(super) struct Probe {
     pub(super) fault: &'static str,
-    /// What tests use this fault for.
     pub(super) purpose: &'static str,
     pub(super) run: fn(&Scratch) -> ProbeResult,
 }

@@ -6,7 +6,6 @@ use serde::Serialize;
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
     pub fault: &'static str,
-    /// What tests use this fault for.
     pub purpose: &'static str,
     pub available: bool,
     /// Evidence that the fault works, or the reason why it does not.

@@ -22,7 +22,6 @@ const AGAIN_PERCENT: u64 = 20;
 /// Percentage of batches that end with a correction of the first form in the same batch.
 const TWICE_PERCENT: u64 = 25;
 
-/// One form of a batch.
 struct Form {
     call: Call,
     seen: u32,

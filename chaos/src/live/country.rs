@@ -47,7 +47,6 @@ pub(super) fn station(number: u64) -> String {
     format!("{}{place:03}", village.map_or("", |(code, _)| code))
 }
 
-/// The number of a station by its code.
 pub(super) fn number_of_station(code: &str) -> Option<u64> {
     let (village, place) = code.split_at_checked(10)?;
     let village = VILLAGES.iter().position(|(known, _)| *known == village)?;

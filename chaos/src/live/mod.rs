@@ -43,10 +43,8 @@ pub use bugs::InjectedBug;
 pub use nemesis::Fault;
 pub(crate) use window::percentile;
 
-/// Why a run failed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RunError {
-    /// The cluster violated one of its guarantees.
     Violation(String),
     /// The test harness itself failed, so the run proves nothing about the cluster.
     Harness(String),
@@ -80,7 +78,6 @@ fn require<D: std::fmt::Display>(holds: bool, detail: impl FnOnce() -> D) -> Res
     if holds { Ok(()) } else { Err(violation(detail())) }
 }
 
-/// Wraps an error as a harness failure.
 fn harness(what: impl std::fmt::Display) -> RunError {
     RunError::Harness(what.to_string())
 }

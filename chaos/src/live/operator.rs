@@ -11,7 +11,6 @@ use super::{RunError, harness, violation};
 /// Deadline for one command.
 pub(super) const COMMAND_MAX: Duration = Duration::from_mins(15);
 
-/// Runs a command and waits for it to exit.
 pub(super) async fn run(command: &mut Command) -> Result<CommandOutput, RunError> {
     kit::command::run(command, COMMAND_MAX).await.map_err(harness)
 }

@@ -114,7 +114,6 @@ impl Record {
         self.inner.borrow().writes
     }
 
-    /// When the last write was acknowledged.
     pub(super) fn last_write_us(&self) -> u64 {
         self.inner.borrow().last_write_us
     }

@@ -37,7 +37,6 @@ pub(super) struct Message {
     pub(super) data: String,
 }
 
-/// An open event stream.
 pub(super) struct EventReader {
     response: reqwest::Response,
     buffer: Vec<u8>,

@@ -19,7 +19,6 @@ pub struct Gap {
 }
 
 impl Gap {
-    /// Its length in microseconds.
     pub const fn length_us(&self) -> u64 {
         self.to_us.saturating_sub(self.from_us)
     }

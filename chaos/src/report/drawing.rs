@@ -36,7 +36,6 @@ pub(super) struct Label {
     pub(super) text: String,
 }
 
-/// All shapes of the timeline.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Drawing {
     pub(super) bars: Vec<Bar>,

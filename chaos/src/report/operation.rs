@@ -10,7 +10,6 @@ pub enum OperationOutcome {
     Unknown,
 }
 
-/// One operation of a client.
 #[derive(Clone, Debug, Serialize)]
 pub struct Operation {
     pub client: String,

@@ -68,7 +68,6 @@ pub struct Waits {
     pub must_ms: Option<u64>,
 }
 
-/// Everything that a run recorded.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct RunReport {
     pub scenario: String,

@@ -16,7 +16,6 @@ use super::moment::{sleep_ms, store_us};
 use super::trace::{Kind, Trace};
 use crate::rng::Rng;
 
-/// A disk with plenty of free space.
 const AMPLE_SPACE: Space = Space { free_bytes: 1 << 40, total_bytes: 1 << 41 };
 /// The file that records how far the Raft log has been flushed.
 const MARKS: &str = "SYNCED";
@@ -97,13 +96,11 @@ impl DiskState {
         self.fails.store(true, Ordering::Relaxed);
     }
 
-    /// Sets the free space, in percent.
     pub(super) fn set_free_percent(&self, percent: u64) {
         let free_bytes = AMPLE_SPACE.total_bytes / 100 * percent;
         self.content.lock().set_space(Space { free_bytes, ..AMPLE_SPACE });
     }
 
-    /// Restores the free space.
     pub(super) fn restore_space(&self) {
         self.content.lock().set_space(AMPLE_SPACE);
     }

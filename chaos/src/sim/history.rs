@@ -12,7 +12,6 @@ use crate::checkers::linearizability::{Action, Operation, WriteResult};
 use crate::checkers::readings::Step;
 use crate::steps::FormSnapshot;
 
-/// All client operations of a run.
 #[derive(Debug, Default)]
 pub(super) struct History {
     /// By station.
@@ -39,7 +38,6 @@ pub(super) struct Counts {
     pub(super) steps: u64,
 }
 
-/// The outcome of a write, as its client sees it.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum ClientOutcome {
     Accepted {

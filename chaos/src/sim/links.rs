@@ -61,7 +61,6 @@ impl Links {
         Some(now_ms() + ordinary + lost_ms)
     }
 
-    /// Records that a node received data.
     pub(super) fn note_arrival(&self, at: u64) {
         self.state.lock().heard_ms.insert(at, now_ms());
     }

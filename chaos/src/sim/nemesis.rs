@@ -28,7 +28,6 @@ pub enum Fault {
     /// The leader's flushes hang, then the leader loses power and restarts before an election. Fields: duration of the
     /// hang, downtime.
     PowerDip(u64, u64),
-    /// A process is paused.
     Pause(FaultTarget, u64),
     /// A node is partitioned from all others.
     Isolate(FaultTarget, u64),
@@ -50,18 +49,15 @@ pub enum Fault {
     SlowDisk(FaultTarget, u64, u64),
     /// A disk's flushes hang.
     Hang(FaultTarget, u64),
-    /// A flush fails.
     FailedFlush(FaultTarget),
     /// A disk is almost full. Fields: target, free space in percent, duration.
     Full(FaultTarget, u64, u64),
     /// A wall clock jumps and is corrected later. Fields: target, offset, duration.
     Clock(FaultTarget, i64, u64),
     HandOver,
-    /// A snapshot is built.
     Snapshot(FaultTarget),
     /// A new node joins as a voter.
     Join,
-    /// A node leaves.
     Leave(FaultTarget),
     /// An operator requests the next feature level.
     RaiseLevel,

@@ -40,7 +40,6 @@ impl Network {
         Self { sockets: Arc::default(), links: Links::new(rng, trace) }
     }
 
-    /// Undoes these cuts.
     pub(super) fn heal(&self, cuts: &BTreeSet<(u64, u64)>) {
         self.links.heal(cuts);
         self.reopen();
@@ -51,7 +50,6 @@ impl Network {
         self.reopen();
     }
 
-    /// Resets all open connections.
     pub(super) fn reset_all(&self) {
         for connection in self.connections() {
             connection.lock().break_both();
@@ -88,7 +86,6 @@ impl Network {
         sockets.connections.iter().filter_map(Weak::upgrade).collect()
     }
 
-    /// The dialer for a node's outgoing connections.
     pub(super) fn dialer(&self, from: PeerIdentity) -> Arc<dyn Dial> {
         Arc::new(Dialer { network: self.clone(), from })
     }

@@ -150,7 +150,6 @@ impl Node {
         }
     }
 
-    /// Ends the process at once.
     pub(super) fn kill(&self) {
         self.process.kill();
         self.end.send_replace(true);

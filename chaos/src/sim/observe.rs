@@ -27,7 +27,6 @@ pub(super) async fn observe(world: Arc<World>) {
     }
 }
 
-/// Inspects all running nodes once.
 pub(super) fn inspect_all(world: &World, thoroughly: bool) {
     for (id, node) in world.nodes() {
         let mut watch = world.watch.lock();

@@ -76,7 +76,6 @@ fn to_text(summary: &Summary) -> String {
     text.trim_end().to_owned()
 }
 
-/// Formats the summary as JSON or text.
 pub(super) fn render(summary: &Summary, json: bool) -> String {
     if json { to_json(summary) } else { to_text(summary) }
 }

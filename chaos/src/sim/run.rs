@@ -49,7 +49,6 @@ pub struct Summary {
     pub trace: u64,
     /// Number of events that `trace` covers.
     pub events: u64,
-    /// Virtual time that passed.
     pub virtual_ms: u64,
     /// Two recovery times: from the end of the last fault until a write succeeded, and from that write until all nodes
     /// had caught up.

@@ -183,7 +183,6 @@ impl Sweep {
         if self.twice { self.child.run_twice(seed) } else { self.child.run(seed, &BTreeSet::new()) }
     }
 
-    /// Runs all seeds and passes every outcome to `each`.
     pub(super) fn run(&self, each: &mut dyn FnMut(&Outcome)) -> Total {
         let next = AtomicU64::new(self.first);
         let end = self.first.saturating_add(self.seeds);

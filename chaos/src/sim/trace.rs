@@ -20,13 +20,10 @@ struct State {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Kind {
-    /// Bytes were sent.
     Sent = 1,
-    /// A disk flushed.
     Flushed,
     /// A fault began or ended.
     Fault,
-    /// A client was answered.
     Answered,
     /// A node's state was observed.
     Seen,

@@ -17,7 +17,6 @@ use crate::types::{
     RaftEntry, RaftLogId, RaftVote, TypeConfig, raft_log_id, raft_vote, store_log_id, store_vote,
 };
 
-/// Adapts the store's [`Log`] to openraft.
 pub(crate) struct LogStore<E: Engine>(pub(crate) Log<E>);
 
 impl<E: Engine> LogStore<E> {

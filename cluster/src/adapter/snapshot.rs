@@ -22,7 +22,6 @@ pub(crate) enum SnapshotData<E: Engine> {
 
 pub(crate) type Snapshot<E> = openraft::type_config::alias::SnapshotOf<TypeConfig, SnapshotData<E>>;
 
-/// Converts snapshot metadata for openraft.
 pub(crate) fn meta(meta: &store::SnapshotMeta) -> io::Result<RaftSnapshotMeta> {
     let membership = stored_membership(meta.membership_id, meta.membership.as_ref());
     Ok(RaftSnapshotMeta {

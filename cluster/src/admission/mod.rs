@@ -23,7 +23,6 @@ pub(crate) struct Admission {
     queue: Queue,
 }
 
-/// Capacity reserved for one request.
 pub(crate) struct Reservation {
     admission: Arc<Admission>,
     items: usize,

@@ -51,7 +51,6 @@ struct Delay {
 pub(crate) struct QueueOverload;
 
 impl Queue {
-    /// Waits for a slot until the deadline.
     pub(crate) async fn enter(&self, deadline: Instant) -> Result<SemaphorePermit<'_>, QueueOverload> {
         let began = runtime::now();
         let slot = match self.slots.try_acquire() {
@@ -70,7 +69,6 @@ impl Queue {
         slot
     }
 
-    /// Proposals refused so far.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }

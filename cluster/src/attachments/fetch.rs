@@ -23,7 +23,6 @@ use crate::settings::{ATTACHMENT_BYTES_MAX, ATTACHMENT_PART_BYTES};
 use crate::space::DiskLevel;
 use crate::types::named_members;
 
-/// Timeout for reading one part from a peer.
 const PART_DEADLINE: Duration = Duration::from_secs(5);
 /// Timeout for a whole fetch, including queueing and all peers.
 const FETCH_DEADLINE: Duration = Duration::from_mins(2);
@@ -75,7 +74,6 @@ impl<E: Engine> Attachments<E> {
         result.flatten().unwrap_or_else(|| Err(unavailable("the fetch ended without a result")))
     }
 
-    /// Joins the running fetch of an attachment, or starts one.
     fn join_or_start(
         self: &Arc<Self>,
         id: AttachmentId,

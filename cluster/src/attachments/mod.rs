@@ -47,7 +47,6 @@ pub use upload::{AttachmentUpload, StoredAttachment};
 /// Longest uninterrupted sleep of a background task, so that shutdown is not delayed.
 const SLEEP_STEP_MAX: Duration = Duration::from_millis(250);
 
-/// Why an attachment operation failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum AttachmentFailure {
     #[error("no reachable node has the attachment")]
@@ -87,11 +86,9 @@ pub struct AttachmentStatus {
     pub lost: u64,
     /// Number of local copies that were found damaged and are not replaced yet.
     pub damaged: u64,
-    /// Number of attachments that the scrubber has checked since startup.
     pub scrubbed_total: u64,
     /// Number of damaged copies found since startup.
     pub scrub_errors_total: u64,
-    /// Number of attachments fetched from peers since startup.
     pub fetched_total: u64,
 }
 
@@ -200,7 +197,6 @@ impl<E: Engine> Attachments<E> {
         Ok(None)
     }
 
-    /// Quarantines a damaged attachment and logs it.
     async fn quarantine(&self, id: AttachmentId) -> Result<(), AttachmentFailure> {
         if self.on_disk(move |files| files.quarantine(id)).await? {
             increment(&self.damaged);
@@ -260,7 +256,6 @@ fn unavailable(why: impl std::fmt::Display) -> AttachmentFailure {
     AttachmentFailure::Unavailable(why.to_string())
 }
 
-/// Runs `work` on the blocking pool.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, AttachmentFailure> {

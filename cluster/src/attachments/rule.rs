@@ -17,7 +17,6 @@ use crate::quorum::is_majority;
 /// that references that attachment is refused with the check's error.
 pub type BucketChecks = BTreeMap<AttachmentId, Result<(), ProposeError>>;
 
-/// Every attachment that the items reference.
 pub fn referenced_by(items: &[Item]) -> BTreeSet<AttachmentId> {
     items.iter().filter_map(attachment_refs).flat_map(|refs| refs.attachments.iter().copied()).collect()
 }
@@ -28,7 +27,6 @@ pub(crate) struct AttachmentRefs<'a> {
     holders: &'a [NodeId],
 }
 
-/// Returns the item's attachment references, if it has any.
 pub(crate) fn attachment_refs(item: &Item) -> Option<AttachmentRefs<'_>> {
     let Command::OnForm { step, .. } = &item.command else { return None };
     match step {
@@ -53,7 +51,6 @@ pub(crate) fn form(item: &Item) -> Option<(ContestId, StationCode)> {
     step.submission().map(|_| (*contest, *station))
 }
 
-/// Writes `holders`, the nodes that store the item's attachments, into the item.
 pub(crate) fn set_holders(item: &mut Item, holders: &BTreeSet<u64>) {
     if let Command::OnForm { step, .. } = &mut item.command
         && let FormStep::Report { submission: Submission { holders: named, .. } }

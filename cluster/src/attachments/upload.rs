@@ -16,7 +16,6 @@ use crate::quorum::is_majority;
 use crate::runtime;
 use crate::settings::ATTACHMENT_BYTES_MAX;
 
-/// Bytes buffered before a disk write.
 const BUFFER_BYTES: usize = 256 * 1024;
 
 /// An attachment that is durable on a majority.

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// One node's state hashes by log index.
 pub(crate) type HashHistory = BTreeMap<u64, u128>;
 
-/// The result of comparing all reported hashes.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct Comparison {
     /// Newest index at which a majority of the voters have the same hash.

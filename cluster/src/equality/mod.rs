@@ -83,7 +83,6 @@ impl<E: Engine> Equality<E> {
             || self.comparison().differing.contains_key(&node.0)
     }
 
-    /// Returns this node's view of whether all states are equal.
     pub(crate) fn status(&self) -> EqualityStatus {
         let comparison = self.comparison();
         let quarantine = self.node.machine().quarantine();

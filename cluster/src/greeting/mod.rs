@@ -31,7 +31,6 @@ use crate::runtime::{self, Instant};
 use crate::space::DiskLevel;
 use crate::types::matched;
 
-/// Interval between regular rounds.
 pub(crate) const INTERVAL: Duration = Duration::from_secs(2);
 /// Minimum delay between two rounds.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -42,7 +41,6 @@ const POLL_WAIT_MAX: Duration = Duration::from_millis(1_500);
 /// While no peers are known, up to this many rounds of greetings run without the usual interval. A starting node learns
 /// of its peers only after a delay.
 const EARLY_ROUNDS: u32 = 20;
-/// Clock readings older than this are ignored.
 const CLOCK_AGE_MAX: Duration = Duration::from_secs(10);
 /// Timeout for a member to report its feature levels.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
@@ -125,7 +123,6 @@ pub(crate) struct Greetings<E: Engine> {
     /// How many of the [`EARLY_ROUNDS`] are left.
     early_rounds: AtomicU32,
     presence: Presence,
-    /// Whether a peer's refusal of this node was already logged.
     refusal_logged: AtomicBool,
     /// When a leader last refused this node because it is not a member.
     removed_at: Mutex<Option<Instant>>,
@@ -245,12 +242,10 @@ impl<E: Engine> Greetings<E> {
         }
     }
 
-    /// The latest report of each peer.
     pub(crate) fn reports(&self) -> BTreeMap<NodeId, PeerReport> {
         self.reports.lock().clone()
     }
 
-    /// Whether any peer's latest report passes a test.
     pub(crate) fn any_report(&self, test: impl FnMut(&PeerReport) -> bool) -> bool {
         self.reports.lock().values().any(test)
     }

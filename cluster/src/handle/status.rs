@@ -28,7 +28,6 @@ impl<E: Engine> Cluster<E> {
         self.features().skew.clock_deviation_ms()
     }
 
-    /// This node's disk space level.
     pub fn disk_pressure(&self) -> DiskLevel {
         self.features().disk.pressure()
     }
@@ -38,7 +37,6 @@ impl<E: Engine> Cluster<E> {
         self.features().disk.free_bytes()
     }
 
-    /// Returns this node's view of whether all states are equal.
     pub fn equality(&self) -> EqualityStatus {
         self.features().equality.status()
     }
@@ -106,7 +104,6 @@ impl<E: Engine> Cluster<E> {
         runtime::timeout(within, asked).await.is_ok_and(|answered| answered.is_ok())
     }
 
-    /// The cluster as this node sees it now.
     pub fn status(&self) -> Status {
         let Features { node, greetings, disk, replication, admission, .. } = self.features();
         let metrics = node.metrics();

@@ -56,7 +56,6 @@ impl<E: Engine> Housekeeping<E> {
         Self { raft, node, transfers, applied_bytes, snapshot_bytes: AtomicU64::new(0) }
     }
 
-    /// Runs until the node stops.
     pub(crate) async fn run(&self) {
         let mut marks = self.earlier_marks().await;
         while !self.node.is_stopping() {

@@ -35,7 +35,6 @@ impl LeaderContact {
         Self(Mutex::new(runtime::now()))
     }
 
-    /// Records a message from a leader.
     pub(crate) fn note(&self) {
         *self.0.lock() = runtime::now();
     }
@@ -45,7 +44,6 @@ impl LeaderContact {
     }
 }
 
-/// Starts and ends the drain of this node.
 pub(crate) struct Drain<E: Engine> {
     node: Arc<LocalNode<E>>,
     fitness: Arc<Fitness<E>>,

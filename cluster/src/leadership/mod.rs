@@ -48,7 +48,6 @@ impl Drop for ProposalHold<'_> {
     }
 }
 
-/// Chooses a successor and transfers leadership to it.
 pub(crate) struct LeaderTransfer<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,

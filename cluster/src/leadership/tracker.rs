@@ -13,7 +13,6 @@ use crate::freshness::Freshness;
 use crate::local::LocalNode;
 use crate::types::store_log_id;
 
-/// Number of leaderships kept in the history.
 const HISTORY_MAX: usize = 8;
 
 /// The start of a leadership, as this node observed it.

@@ -98,7 +98,6 @@ impl<E: Engine> LocalNode<E> {
         &self.machine
     }
 
-    /// The Raft log.
     pub(crate) const fn log(&self) -> &Log<E> {
         &self.log
     }
@@ -121,7 +120,6 @@ impl<E: Engine> LocalNode<E> {
         self.leader() == Some(self.settings.node)
     }
 
-    /// Waits until a leader is known.
     pub(crate) async fn wait_leader(&self, deadline: Duration) -> Result<NodeId, OperateError> {
         let mut metrics = self.raft.server_metrics();
         let wait = async {

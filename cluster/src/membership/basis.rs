@@ -20,7 +20,6 @@ use crate::types::{
     RaftMembership, RaftState, RaftStoredMembership, TypeConfig, members, next_voters, store_vote, voters,
 };
 
-/// Pause between two checks of whether the membership is committed.
 const COMMIT_PAUSE: Duration = Duration::from_millis(5);
 
 /// The committed membership on which a change is planned.
@@ -35,7 +34,6 @@ impl Basis {
     }
 }
 
-/// Whether Raft's state allows a change now.
 enum ChangeReadiness {
     Now(Basis),
     Later,

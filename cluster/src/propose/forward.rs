@@ -97,7 +97,6 @@ impl<E: Engine> Proposals<E> {
     }
 }
 
-/// Combines the leader's results for the forwarded items into one `Attempt`.
 fn attempt_outcome(results: wire::forward::Results) -> Attempt {
     let mut errors = results.iter().filter_map(|result| result.as_ref().err());
     let Some(first) = errors.next().copied() else {

@@ -22,7 +22,6 @@ use crate::rpc::wire::append::{self, Append};
 use crate::settings::LINEARIZABLE_DEADLINE_MS;
 use crate::types::raft_vote;
 
-/// A voter's response to a confirmation heartbeat.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum Answer {
     Follows,

@@ -100,7 +100,6 @@ impl Session {
     }
 }
 
-/// Metadata of an append in flight.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AppendInfo {
     term: u64,

@@ -78,7 +78,6 @@ impl BatchLimit {
         }
     }
 
-    /// Splits an append into parts within the limit.
     pub(crate) fn split(
         &self,
         request: AppendEntriesRequest<TypeConfig>,

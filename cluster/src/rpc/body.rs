@@ -68,7 +68,6 @@ pub(crate) enum BodyError {
     Wire(#[from] WireError),
 }
 
-/// The frames of a body, one after the other.
 pub(crate) struct Frames {
     body: Incoming,
     buffer: BytesMut,

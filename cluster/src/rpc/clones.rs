@@ -69,7 +69,6 @@ impl Runs {
         known.name = name.filter(|name| name.len() <= NAME_BYTES_MAX).map(str::to_owned);
     }
 
-    /// Whether a greeting comes from a clone of that peer.
     pub(crate) fn is_clone(&self, peer: NodeId, headers: &HeaderMap) -> bool {
         let mut peers = self.peers.lock();
         let Some((run, known)) = run_in(headers).zip(peers.get_mut(&peer)) else { return false };

@@ -122,7 +122,6 @@ impl Link {
         self.state.lock().sender.as_ref().is_some_and(|sender| !sender.is_closed())
     }
 
-    /// Sends a frame and waits for the response.
     pub(crate) async fn call(
         &self,
         route: Route,

@@ -8,7 +8,6 @@ use super::wire::query::{self, Hello};
 
 const DEADLINE: Duration = Duration::from_secs(1);
 
-/// Sends a greeting over `link` and returns the response.
 pub(crate) async fn request(link: &Link) -> Result<Hello, PeerError> {
     let frame = link.call(Route::Hello, query::HELLO_REQUEST.encode(&()), DEADLINE).await?;
     query::HELLO_RESPONSE.decode(frame).map_err(PeerError::broken)

@@ -68,7 +68,6 @@ pub(crate) struct LocalIdentity {
 }
 
 impl LocalIdentity {
-    /// The envelope of a request to a member.
     pub(crate) fn envelope(&self, to: NodeId, to_incarnation: [u8; 16]) -> Envelope {
         Envelope {
             cluster: self.cluster,

@@ -14,7 +14,6 @@ use super::identity::{LocalIdentity, NewestEpoch};
 use crate::dial::{Dial, Purpose};
 use crate::member::Member;
 
-/// The pool of links to all peers.
 pub(crate) struct Peers {
     myself: LocalIdentity,
     dial: Arc<dyn Dial>,
@@ -36,7 +35,6 @@ impl Peers {
         &self.myself
     }
 
-    /// The newest epoch that a peer has reported.
     pub(crate) fn newest_epoch(&self) -> &NewestEpoch {
         &self.newest_epoch
     }
@@ -74,7 +72,6 @@ impl Peers {
         links.get(&(peer, Purpose::Control)).is_some_and(|link| link.is_connected())
     }
 
-    /// Whether any connection to the peer is open.
     pub(crate) fn is_connected(&self, peer: NodeId) -> bool {
         let links = self.links.lock();
         links.range((peer, Purpose::Control)..=(peer, Purpose::Bulk)).any(|(_, link)| link.is_connected())

@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn stalled_snapshot_receiver_does_not_pin_log_before_newest_snapshot() {
+    async fn stalled_receiver_does_not_pin_entries_older_than_the_newest_snapshot() {
         let transfers = Arc::new(Transfers::default());
         let held_after_offer = async |index| {
             drop(transfers.begin(NodeId(4), index).await);

@@ -28,10 +28,8 @@ use crate::rpc::wire::query::Hello;
 use crate::runtime;
 use crate::space::DiskLevel;
 
-/// Timeout for receiving a whole request.
 const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
 
-/// The components that serve peer requests.
 pub(crate) struct Handlers<E: Engine> {
     pub(crate) raft: Arc<RaftHandlers<E>>,
     pub(crate) snapshots: SnapshotReceiver<E>,
@@ -126,7 +124,6 @@ impl<E: Engine> Handlers<E> {
         Ok(wire::change::encode_response(&result, coded))
     }
 
-    /// This node's response to a greeting.
     async fn hello(&self) -> Hello {
         if self.disk.pressure() >= DiskLevel::Scarce {
             // The peer may be checking whether the disk is still full, so measure again.
@@ -144,7 +141,6 @@ impl<E: Engine> Handlers<E> {
     }
 }
 
-/// Reads the body of a request that consists of one frame.
 pub(super) async fn read_frame(body: Incoming) -> Result<Bytes, Refusal> {
     let frame = runtime::timeout(REQUEST_DEADLINE, collect(body)).await.map_err(Refusal::bad)?;
     frame.map_err(|_| Refusal::bad("the request did not arrive whole"))

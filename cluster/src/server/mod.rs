@@ -40,7 +40,6 @@ pub(crate) struct PeerServer<E: Engine> {
     node: Arc<LocalNode<E>>,
     handlers: Handlers<E>,
     connections: Semaphore,
-    /// Signals all connections to close.
     close_signal: watch::Sender<()>,
 }
 
@@ -58,7 +57,6 @@ impl<E: Engine> PeerServer<E> {
         self.close_signal.send_replace(());
     }
 
-    /// Serves an accepted peer connection until it closes.
     pub(crate) fn serve(
         self: &Arc<Self>,
         io: BoxedIo,

@@ -6,7 +6,6 @@ use crate::attachments::AttachmentFailure;
 use crate::rpc::identity::IdentityError;
 use crate::rpc::wire::WireError;
 
-/// An error response: status and text.
 pub(super) struct Refusal(pub(super) StatusCode, pub(super) String);
 
 impl Refusal {

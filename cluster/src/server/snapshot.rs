@@ -45,7 +45,6 @@ struct IncomingTransfer<E: Engine> {
     snapshot: Option<IncomingSnapshot<E>>,
 }
 
-/// Writes the chunks of an incoming snapshot, and installs it.
 pub(crate) struct SnapshotReceiver<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,

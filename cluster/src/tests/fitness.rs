@@ -12,7 +12,6 @@ use tally::query::StateQueries as _;
 use super::harness::{LEVEL_NEWEST, World, assert_refused, member, settings, until, write};
 use crate::{Clock, Cluster, Settings, SystemClock};
 
-/// A clock with an adjustable offset.
 #[derive(Default)]
 struct SkewedClock(AtomicU64);
 

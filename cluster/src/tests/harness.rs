@@ -90,7 +90,6 @@ impl<E: Engine> Dial for Pipes<E> {
 
 const PIPE_BYTES: usize = 256 * 1024;
 
-/// Relays both directions with a fixed delay.
 async fn relay_with_delay(one: DuplexStream, other: DuplexStream, delay: Duration) {
     let ((from_one, to_one), (from_other, to_other)) = (split(one), split(other));
     futures_util::future::join(
@@ -194,7 +193,6 @@ impl World<MemoryDisk> {
         Self::on((1..=count).map(|id| (id, MemoryDisk::new())).collect()).await
     }
 
-    /// Starts a node on an empty disk.
     pub(super) async fn start_empty(&mut self, settings: Settings) -> Cluster<store::MemoryEngine> {
         self.add_disk(settings.node.0, MemoryDisk::new());
         self.start(settings).await
@@ -239,7 +237,6 @@ impl<D: Disk> World<D> {
         self.start_release(settings, LEVEL_NEWEST).await
     }
 
-    /// Starts a node whose release supports levels up to `level_newest`.
     pub(super) async fn start_release(&self, settings: Settings, level_newest: u32) -> Cluster<D::Engine> {
         let options = || options(level_newest, self.memory);
         let disk = &self.disks[&settings.node.0];

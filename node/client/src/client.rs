@@ -27,7 +27,6 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 /// Timeout of one attempt. A node answers a write within five seconds.
 const ATTEMPT_MAX: Duration = Duration::from_secs(7);
-/// Timeout of one attempt that sends master data.
 const MASTER_DATA_ATTEMPT_MAX: Duration = Duration::from_secs(30);
 /// Minimum overall timeout, enough for one attempt.
 const PATIENCE_MIN: Duration = Duration::from_secs(1);
@@ -42,7 +41,6 @@ pub struct Credentials {
     pub marked: bool,
 }
 
-/// A client that calls the nodes at the given URLs.
 pub struct Client {
     inner: api_contract::client::Client<HttpTransport>,
     endpoints: Vec<String>,
@@ -87,7 +85,6 @@ impl From<ClientError> for CallError {
     }
 }
 
-/// Converts an error of the typed client into the command's failure.
 pub fn failure(error: ClientError) -> Failure {
     CallError::from(error).into()
 }
@@ -185,7 +182,6 @@ impl Client {
         self.with_session(|| Box::pin(self.inner.call(call))).await
     }
 
-    /// Like [`Self::call`], for a response without a body.
     pub async fn call_without_result(&self, call: &Call) -> Result<CallResponse<()>, CallError> {
         self.with_session(|| Box::pin(self.inner.call_without_result(call))).await
     }

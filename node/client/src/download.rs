@@ -30,7 +30,6 @@ const PIECE_MAX: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_secs(1);
 /// Upper limit for `Retry-After`.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
-/// Limit for the body of an error response, in bytes.
 const REFUSAL_BYTES_MAX: usize = 64 * 1024;
 
 #[derive(Clone, Copy, Debug)]
@@ -39,9 +38,7 @@ pub struct DownloadRequest<'w> {
     pub address: &'w str,
     /// `ETag` of the local copy.
     pub tag: Option<&'w str>,
-    /// The folder in which the file is written.
     pub folder: &'w Path,
-    /// Whether to keep the compressed bytes too.
     pub keep_gzip: bool,
     /// Overall timeout, which must allow for files that are slow to generate. Each node is tried at least once, even
     /// after the timeout.
@@ -69,7 +66,6 @@ pub enum DownloadError {
 enum AttemptError {
     /// Another attempt may succeed.
     Unreachable(String),
-    /// The node asks for a retry after this delay.
     RetryAfter(String, Duration),
     /// This node failed; another may succeed.
     NodeFailed(DownloadError),
@@ -91,7 +87,6 @@ impl AttemptError {
     }
 }
 
-/// The failure for a file that cannot be written.
 pub fn write_failure(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot be written: {error}"))

@@ -9,7 +9,6 @@ use tally::units;
 
 /// Environment variable with the password of the account that a client command signs in with.
 pub(crate) const VARIABLE: &str = "RAKIT_PASSWORD";
-/// Maximum password length, in bytes.
 const BYTES_MAX: u64 = 1_024;
 const FILE_BYTES_MAX: u64 = 4 * BYTES_MAX;
 /// Some editors write this character at the start of a file.

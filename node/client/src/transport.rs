@@ -69,7 +69,6 @@ impl HttpTransport {
         Ok(Self { client, began: Instant::now(), body_bytes_max: BODY_BYTES_MAX })
     }
 
-    /// Sets the limit for a response body, in bytes.
     #[must_use]
     pub fn with_body_max(self, body_bytes_max: usize) -> Self {
         Self { body_bytes_max, ..self }

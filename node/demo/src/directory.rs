@@ -30,7 +30,6 @@ use node_setup::blueprint::Blueprint;
 pub(super) const BASE_PORT_DEFAULT: u16 = 8080;
 /// Name of the demo's first account.
 pub(super) const ADMINISTRATOR: &str = "admin";
-/// Port offset between consecutive nodes.
 const PORTS_PER_NODE: u16 = 10;
 const PASSWORD_BYTES: usize = 16;
 
@@ -134,7 +133,6 @@ impl Directory {
         format!("node-{}", place.try_into().unwrap_or_default() + u64::from(!self.names_from_zero))
     }
 
-    /// The name of the node with this id.
     pub(super) fn name_of_id(&self, id: u64) -> String {
         self.name(id.saturating_sub(1))
     }
@@ -151,7 +149,6 @@ impl Directory {
         self.node(node).join("rakit.pid")
     }
 
-    /// The file that a node's output goes to.
     pub(super) fn log_file(&self, node: u16) -> PathBuf {
         self.node(node).join("rakit.log")
     }

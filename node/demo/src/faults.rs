@@ -18,7 +18,6 @@ use super::screen::Screen;
 
 /// Pause after the failover, so that the user can see it.
 const STEP_PAUSE: Duration = Duration::from_secs(5);
-/// How long a step may take.
 const STEP_MAX: Duration = Duration::from_mins(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 

@@ -33,7 +33,6 @@ pub(super) struct NodeResult {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct FinalComparison {
-    /// The log index at which the hashes are compared.
     pub(super) index: u64,
     pub(super) nodes: Vec<NodeResult>,
 }

@@ -128,7 +128,6 @@ fn mixed_case(name: &str) -> String {
     name.split_inclusive([' ', '-', '(']).map(word).collect()
 }
 
-/// Loads the contests of the legislative ballots.
 pub(super) async fn legislature(remote: &Remote, screen: &Screen) -> Result<(), Failure> {
     let all = &remote.legislature.contests;
     let count = figure(units::to_u64(all.len()));

@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn player_delivers_all_forms_despite_node_failures() {
+    async fn demo_submits_all_forms_despite_node_failures() {
         let sink = Arc::new(FlakySink::default());
         let status = play(Arc::clone(&sink), 0).await;
         assert_eq!((status.whole, status.played, status.frontier), (1_000, 1_000, 1_000));
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn resumed_player_skips_already_stored_forms() {
+    async fn resumed_demo_skips_already_stored_forms() {
         let sink = Arc::new(FlakySink::default());
         let again = play(Arc::clone(&sink), 400).await;
         assert_eq!((again.played, again.votes), (1_000, expected()));

@@ -230,7 +230,6 @@ impl Remote {
         (place.code.to_string(), hex(&digest.0), form.votes)
     }
 
-    /// A form as an item of a batch.
     fn item(&self, contest: &Contest, station: StationCode, form: &tally::form::Form) -> BatchItem {
         let digest = hex(&form_digest(form, contest).0);
         let name = format!("{}/{station}/{digest}", contest.id);

@@ -14,14 +14,12 @@ use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tally::seats::SEATS_MAX;
 
-/// Highest ballot number of a party or a candidate.
 pub(super) const BALLOT_NUMBER_MAX: u32 = 999;
 /// Maximum length of a constituency's name, in bytes. The contest's name is the contest kind plus this name, so the
 /// limit leaves space for the kind.
 const NAME_PART_BYTES_MAX: usize = NAME_BYTES_MAX - 30;
 const CODE_DIGITS_MAX: usize = 10;
 
-/// A constituency as read from the table.
 #[derive(Debug)]
 pub struct ConstituencyEntry {
     /// Identifier of its contest.

@@ -118,7 +118,6 @@ impl Spool {
         Ok(defined)
     }
 
-    /// The contests, one at a time.
     fn values(&self) -> Result<impl Iterator<Item = Result<Value, Failure>>, Failure> {
         (&self.file).rewind().map_err(io_failure)?;
         let lines = BufReader::new(&self.file).lines();

@@ -58,7 +58,6 @@ pub struct Mapping {
 pub struct KeyedRows {
     /// The columns that say which box the row belongs to.
     pub key: Names,
-    /// The column with the box's count.
     pub count: String,
     /// Rows with one of these keys are skipped. If a row's key is neither listed here nor mapped to a box, its form is
     /// refused.

@@ -26,7 +26,6 @@ pub struct Reject {
     /// The column that caused the refusal, if any.
     pub column: Option<String>,
     pub value: Option<String>,
-    /// The expected value or format.
     pub expected: String,
     /// The differences between the row and the stored form.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -23,7 +23,6 @@ use super::rejects::{Reject, Rejects};
 use super::submission::{Outcome, Sender, Submission};
 use super::summary::{RowStatus, Summary};
 
-/// Limit for the forms in one batch.
 const BATCH_FORMS_MAX: usize = 500;
 /// Maximum number of boxes in one batch. Without it, 500 forms with many options would exceed the request size limit.
 const BATCH_BOXES_MAX: usize = 50_000;

@@ -21,7 +21,6 @@ const PATH_BYTES_MAX: usize = 160;
 const OWN_NAME: &str = "index.";
 /// Path prefix of attachments. Their URLs have no extension.
 const ATTACHMENTS: &str = "/api/v1/attachments/";
-/// The manifest's name in the directory of its version.
 pub(super) const MANIFEST_FILE: &str = "manifest.json";
 const RESULTS: &str = "/api/v1/results/";
 /// Extensions of each region's downloads.

@@ -29,7 +29,6 @@ const PAUSE: Duration = Duration::from_mins(10);
 pub(super) struct Backlog {
     /// Attachments to fetch, each with the log index at which a form referenced it.
     pub(super) attachments: BTreeMap<String, u64>,
-    /// Paths whose fetch failed.
     failed: BTreeSet<String>,
     /// Paths of downloads postponed for lack of time.
     postponed: BTreeSet<String>,

@@ -35,7 +35,6 @@ impl Depth {
         }
     }
 
-    /// Parses a name. The error lists the valid names.
     pub fn parse(text: &str) -> Result<Self, String> {
         let known = || Self::ALL.map(Self::name).join(", ");
         Self::ALL.into_iter().find(|depth| depth.name() == text).ok_or_else(known)

@@ -91,7 +91,6 @@ impl Directory {
         &self.root
     }
 
-    /// Number of the current version.
     pub fn current(&self) -> Result<Option<u64>, Failure> {
         let link = self.root.join(CURRENT);
         let target = match fs::read_link(&link) {

@@ -129,7 +129,6 @@ impl<'d> Draft<'d> {
         self.known(path).is_some_and(same) && self.is_complete(path)
     }
 
-    /// Stores a file's contents.
     pub fn put(
         &mut self,
         path: &SitePath,

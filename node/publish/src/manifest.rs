@@ -12,7 +12,6 @@ use super::address::SitePath;
 use super::depth::Depth;
 use super::variants::Packing;
 
-/// The format that this release writes and reads.
 pub const FORMAT: u32 = 1;
 
 /// The state of the vote count that a published version shows.

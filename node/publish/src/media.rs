@@ -2,7 +2,6 @@
 //!
 //! Invariant: media types that can share a URL have different extensions.
 
-/// The media type of a published file.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum Media {
     Html,

@@ -34,7 +34,6 @@ const ATTEMPT_MS: u64 = 7_000;
 const BEHIND_RETRIES_MAX: u32 = 40;
 const BEHIND_PAUSE: Duration = Duration::from_millis(250);
 
-/// A node's response for a page.
 #[derive(Clone, Debug)]
 pub struct PageResponse {
     pub metadata: ResponseMetadata,

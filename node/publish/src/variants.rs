@@ -14,7 +14,6 @@ const BROTLI_QUALITY: u32 = 9;
 /// Base-2 logarithm of Brotli's window size: 1 MiB.
 const BROTLI_WINDOW: u32 = 20;
 
-/// The compression of a variant.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Packing {
     /// RFC 1952.

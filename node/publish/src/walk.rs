@@ -74,7 +74,6 @@ impl SiteContest {
 /// Regions whose pages are not consistent with each other.
 pub(super) type InconsistentRegions = BTreeSet<(ContestId, RegionCode)>;
 
-/// The state of one walk.
 pub(super) struct Walk<'w, 'd> {
     pub(super) source: &'w Source,
     pub(super) draft: &'w mut Draft<'d>,

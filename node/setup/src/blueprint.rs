@@ -33,7 +33,6 @@ const NODES_MAX: usize = 9;
 pub struct Blueprint {
     /// Directory for the authority and all nodes.
     pub directory: PathBuf,
-    /// Name of the cluster.
     pub name: String,
     pub nodes: usize,
     /// The host of each node, in node order. With a single host, all nodes run on that machine.

@@ -19,7 +19,6 @@ use serde::{Deserialize, Serialize};
 
 /// Name of the file that `rakit init` writes.
 pub const CONTEXT_FILE: &str = "context.json";
-/// The format that this release writes and reads.
 const FORMAT: u32 = 1;
 const VARIABLE: &str = "RAKIT_CLUSTER";
 /// Where the package and the container image keep a node's settings.
@@ -102,7 +101,6 @@ impl Context {
         context
     }
 
-    /// Reads a context or a `cluster.json`.
     pub fn read(path: &Path) -> Result<Self, Failure> {
         let shown = path.display();
         let bytes = std::fs::read(path).map_err(|error| {

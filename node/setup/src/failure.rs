@@ -22,7 +22,6 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// The number the process exits with.
     pub const fn code(self) -> u8 {
         match self {
             Self::Failed => 1,
@@ -69,7 +68,6 @@ pub(crate) fn file_error(path: &Path, error: &impl fmt::Display) -> Failure {
     Failure::precondition(format!("{}: {error}", path.display()))
 }
 
-/// The failure for a file that cannot be written.
 pub(crate) fn write_error(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::failed(text!("{shown}: tidak dapat ditulis: {error}", "{shown}: cannot write: {error}"))

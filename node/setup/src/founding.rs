@@ -28,7 +28,6 @@ const LEVEL_FIRST: u32 = 1;
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Founding {
-    /// Name of the cluster.
     pub name: String,
     pub members: Vec<FoundingMember>,
     pub administrator: Administrator,

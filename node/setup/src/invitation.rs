@@ -12,7 +12,6 @@ use crate::failure::{Failure, write_error};
 use crate::text;
 use crate::tls::identity::cluster_from_hex;
 
-/// The format that this release writes and reads.
 const FORMAT: u32 = 1;
 const SECRET_BYTES: usize = 32;
 
@@ -20,7 +19,6 @@ const SECRET_BYTES: usize = 32;
 #[serde(deny_unknown_fields)]
 pub struct InvitationFile {
     pub format: u32,
-    /// Identifier of the cluster.
     pub cluster: String,
     /// Whether the invitation is for an edge (read-only) node.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -47,7 +45,6 @@ impl InvitationFile {
         durable::write(path, &bytes, Access::Owner).map_err(|error| write_error(path, &error))
     }
 
-    /// Reads and validates the file.
     pub fn load(path: &Path) -> Result<Self, Failure> {
         let shown = path.display();
         let wrong = |fault: String| {

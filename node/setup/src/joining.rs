@@ -43,7 +43,6 @@ pub struct Receipt {
     pub format: u32,
     /// Digest of the invitation that was used.
     pub invitation_sha256: String,
-    /// The number of the new node.
     pub id: u64,
 }
 

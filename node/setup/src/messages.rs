@@ -35,7 +35,6 @@ macro_rules! text {
     };
 }
 
-/// Prints one line on standard error.
 pub fn print_error(text: &str) {
     crate::stderr::write(format!("rakit: {text}\n").as_bytes());
 }

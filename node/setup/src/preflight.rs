@@ -22,12 +22,10 @@ use crate::tls::{self, certificates};
 pub struct Findings {
     /// Conditions that will make the node or its clients fail.
     pub faults: Vec<String>,
-    /// Conditions that deserve attention.
     pub warnings: Vec<String>,
 }
 
 impl Findings {
-    /// Adds the messages of another check.
     pub fn extend(&mut self, other: Self) {
         self.faults.extend(other.faults);
         self.warnings.extend(other.warnings);

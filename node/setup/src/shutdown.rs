@@ -8,7 +8,6 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::failure::Failure;
 
-/// The signals that ask the process to stop.
 #[derive(Debug)]
 pub struct Signals {
     terminate: Signal,

@@ -25,7 +25,6 @@ const GROWTH_BYTES_MIN: usize = 8 * 1024 * 1024;
 /// Longest interval between compactions. A compaction removes the texts of finished messages, and those texts contain
 /// officers' one-time codes.
 const COMPACTION_PERIOD: Duration = Duration::from_hours(1);
-/// Maximum number of records per line in a compacted journal.
 const LINE_RECORDS_MAX: usize = 1_000;
 
 /// The open journal of a locked directory.

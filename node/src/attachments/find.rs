@@ -17,7 +17,6 @@ use tally::storage::{Storage, StorageChoice};
 
 use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
-/// Timeout for fetching an attachment from another node.
 pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
 /// Timeout for fetching an attachment from another node once the move to the bucket has finished. By then, a node holds
 /// an attachment only if its form was submitted just as the move began.

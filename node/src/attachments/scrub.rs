@@ -20,7 +20,6 @@ use tokio::time::{Instant, sleep};
 use super::find::find_in_bucket;
 use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavailable};
 
-/// Interval between saves of the position.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 /// One call of `step` checks at most this many attachments that forms reference. The limit exceeds the page size of the
 /// bucket's listing.
@@ -37,7 +36,6 @@ enum Finding {
     Other,
 }
 
-/// A running pass.
 struct Pass<'a> {
     store: &'a AttachmentStore,
     choice: &'a StorageChoice,

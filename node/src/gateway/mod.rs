@@ -38,7 +38,6 @@ use crate::process::Process;
 use crate::scanner::Clamd;
 use crate::signer::Signer;
 
-/// `Retry-After` for a rejected request, in seconds.
 const RETRY_AFTER_S: u32 = 1;
 
 /// Holds the node's components, and uses them to implement the traits (ports) of `api`.
@@ -96,7 +95,6 @@ impl Gateway {
         Arc::clone(&self.scanner)
     }
 
-    /// The store of the forms' attachments.
     pub(crate) fn attachments(&self) -> Arc<AttachmentStore> {
         Arc::clone(&self.attachments)
     }

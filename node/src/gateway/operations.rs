@@ -48,7 +48,6 @@ impl Gateway {
         }
     }
 
-    /// Converts an operator's request into a member.
     fn member(request: &MemberBody) -> Result<Member, OperationError> {
         let role = match request.role {
             NodeRole::Edge => MemberRole::Edge,

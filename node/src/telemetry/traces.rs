@@ -33,13 +33,11 @@ use tracing_subscriber::registry::{LookupSpan, SpanRef};
 
 /// Capacity of the span queue. Further spans are dropped.
 const QUEUE_SPANS_MAX: usize = 8_192;
-/// Limit for spans in one export request.
 const BATCH_SPANS_MAX: usize = 512;
 /// Longest delay between the end of a span and its export to the collector.
 const DELAY: Duration = Duration::from_secs(2);
 /// Timeout for the collector's response, and for flushing the last spans at shutdown.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// Limit for events in one span.
 const EVENTS_MAX: usize = 64;
 
 /// The span exporter. Inactive unless the settings name a collector.

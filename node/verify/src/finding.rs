@@ -99,7 +99,6 @@ impl Difference {
     }
 }
 
-/// The findings about the pages of one site.
 #[derive(Debug, Default)]
 pub struct Findings {
     url: String,

@@ -79,7 +79,6 @@ pub struct Page {
     pub index: u64,
     /// Whether this is a top page: the home page, or the page for the top region of an election or standalone contest.
     pub(crate) is_top: bool,
-    /// Whether the page is marked as belonging to a rehearsal.
     pub(crate) is_rehearsal: bool,
     pub(crate) content: Content,
 }
@@ -103,7 +102,6 @@ impl Page {
     }
 }
 
-/// The URL path of a region's results as JSON.
 pub(crate) fn json_path(contest: ContestId, region: RegionCode) -> String {
     format!("/api/v1/results/{contest}/{region}")
 }

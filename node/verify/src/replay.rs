@@ -146,7 +146,6 @@ impl Replay {
         self.recount.size()
     }
 
-    /// The number of forms that the recount currently includes.
     pub fn forms(&self) -> usize {
         self.recount.stations().count()
     }

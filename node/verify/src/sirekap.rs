@@ -29,7 +29,6 @@ pub(crate) struct Mismatch {
     pub(crate) text: String,
 }
 
-/// The URL path of a region's file.
 pub(crate) fn path(contest: ContestId, region: RegionCode) -> String {
     let above = region.ancestry().filter(|code| *code != RegionCode::NATION);
     format!(

@@ -65,7 +65,6 @@ pub(crate) enum SiteResponse {
     Body { bytes: Bytes, etag: Option<String>, encoding: Option<String> },
 }
 
-/// Reads a file of at most `bytes_max` bytes.
 pub(crate) fn read_limited(path: &Path, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?.take(units::to_u64(bytes_max) + 1).read_to_end(&mut bytes)?;
@@ -75,7 +74,6 @@ pub(crate) fn read_limited(path: &Path, bytes_max: usize) -> io::Result<Vec<u8>>
     Ok(bytes)
 }
 
-/// The file below `root` that corresponds to a URL path.
 fn file_of(root: &Path, path: &str) -> PathBuf {
     let file = root.join(path.trim_start_matches('/'));
     if path.starts_with("/api/") {

@@ -27,7 +27,6 @@ const LEVELS: u32 = 8;
 /// A file of the log that is addressed like a tile.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum TileFile {
-    /// Hashes or entries.
     Tile(Tile),
     /// The forms of this entry bundle.
     Forms(Tile),
@@ -71,7 +70,6 @@ impl TileFile {
         (length <= bytes.len()).then_some(length)
     }
 
-    /// All files of a tree of `size` leaves.
     pub fn all(size: u64) -> impl Iterator<Item = Self> {
         let row = move |kind| (0..=u64::MAX).map_while(move |index| Tile::in_tree(kind, index, size));
         let bundles = row(TileKind::Entries).flat_map(|tile| [Self::Tile(tile), Self::Forms(tile)]);
@@ -120,7 +118,6 @@ impl TileFile {
     }
 }
 
-/// The files of one tree.
 pub struct Tiles<'s> {
     pub(crate) site: &'s Site,
     pub(crate) head: TreeHead,

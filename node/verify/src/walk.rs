@@ -33,7 +33,6 @@ pub(crate) type Place = (ContestId, RegionCode);
 
 #[derive(Clone, Copy, Debug)]
 pub enum Selection<'s> {
-    /// All pages down to this level.
     DownTo(Level),
     /// The top page of each election and of each standalone contest, plus a random sample of the other pages. The same
     /// `RandomState` draws the same sample.

@@ -36,16 +36,13 @@ pub(crate) const LIST_KEYS_MAX: usize = 1_000;
 /// upload within this time, so the alarm stays on during a long outage.
 const FAILURE_ALARM_TIME: Duration = Duration::from_mins(10);
 
-/// The settings for reaching a bucket.
 pub struct Connection {
     pub url: BucketUrl,
     /// The store's `http://` or `https://` address, without the bucket.
     pub endpoint: String,
-    /// The region that requests are signed for.
     pub region: String,
     /// Whether the bucket is part of the host name instead of the path.
     pub virtual_hosted: bool,
-    /// How requests are signed.
     pub credentials: Credentials,
     /// The HTTP client, which has the TLS and proxy settings.
     pub http: reqwest::Client,
@@ -191,7 +188,6 @@ impl Bucket {
         format!("{}{below_prefix}", self.0.url.prefix)
     }
 
-    /// Runs `work` on the bucket's runtime.
     pub(crate) async fn spawn<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,

@@ -7,7 +7,6 @@ pub enum Credentials {
         /// The access key id, which is not secret.
         id: String,
         secret: String,
-        /// The token of a temporary key.
         token: Option<String>,
     },
     /// The cloud role of this machine. Its credentials come from the instance metadata service.

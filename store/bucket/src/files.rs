@@ -23,7 +23,6 @@ const PAGES_MAX: usize = 100;
 /// The direct children of a folder.
 #[derive(Debug, Default)]
 pub struct Entries {
-    /// Names of its folders.
     pub folders: Vec<String>,
     pub files: Vec<ListedFile>,
 }
@@ -32,7 +31,6 @@ pub struct Entries {
 pub struct ListedFile {
     /// The file name without its folder.
     pub name: String,
-    /// In bytes.
     pub size: u64,
     /// When it was written, in seconds on the store's clock.
     pub written_s: i64,
@@ -94,7 +92,6 @@ impl Bucket {
         Err(BucketError::Unavailable(format!("{prefix} has too many keys")))
     }
 
-    /// The size of a file, if there is one.
     pub async fn size(&self, key: &str) -> Result<Option<u64>, BucketError> {
         Ok(self.read(key, true).await?.map(|object| object.meta.size))
     }

@@ -29,7 +29,6 @@ impl Note for Owner {
     const KEY: &'static str = "owner-v1.json";
 }
 
-/// What a pass of the scrub has found.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ScrubCounts {
     /// Referenced attachments that are intact.
@@ -49,7 +48,6 @@ pub struct ScrubProgress {
     pub folder: Option<Folder>,
     /// The last id that the pass has checked in `folder`, hexadecimal.
     pub after: Option<String>,
-    /// The findings of the running pass.
     pub running: ScrubCounts,
     /// The findings of the last completed pass.
     pub last: ScrubCounts,

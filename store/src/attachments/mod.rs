@@ -34,7 +34,6 @@ const ROOT: &str = "blobs";
 const STAGING: &str = "blobs/staging";
 /// Damaged files, kept for inspection until an intact copy arrives.
 const DAMAGED: &str = "blobs/damaged";
-/// The file with the number and total size of the attachments.
 const TOTALS_FILE: &str = "blobs/TOTALS";
 /// Number of directories. Each is named after the first three hexadecimal digits of the attachment ids in it. With five
 /// million files, a directory holds about 1,221.
@@ -49,7 +48,6 @@ pub enum Condition {
     Damaged,
 }
 
-/// Which directory an attachment is in.
 fn shard_of(id: AttachmentId) -> usize {
     let [first, second, ..] = id.0;
     usize::from(first) * 16 + usize::from(second >> 4)
@@ -282,7 +280,6 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(found)
     }
 
-    /// The number and total size of attachments.
     pub fn totals(&self) -> Totals {
         self.shared.tracker.current()
     }

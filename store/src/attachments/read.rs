@@ -12,7 +12,6 @@ use crate::engine::Disk;
 use crate::error::StoreError;
 use crate::records::AttachmentRecord;
 
-/// Largest part that is read at once, in bytes.
 pub const PART_BYTES_MAX: usize = 1024 * 1024;
 /// Bytes covered by one checksum.
 const BLOCK_BYTES: usize = 64 * 1024;
@@ -25,7 +24,6 @@ pub struct AttachmentFileReader<F> {
     files: F,
     path: String,
     record: AttachmentRecord,
-    /// CRC-32C of each block.
     checksums: Vec<u32>,
 }
 

@@ -28,7 +28,6 @@ impl Totals {
     }
 }
 
-/// The effect of an operation on the totals.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Change {
     Added(u64),
@@ -108,7 +107,6 @@ impl TotalsTracker {
         Ok(())
     }
 
-    /// The directory that is to be counted next, if any.
     pub(super) fn next_to_count(&self) -> Option<usize> {
         self.0.lock().recount.as_ref().map(|(next, _)| *next)
     }

@@ -23,7 +23,6 @@ pub struct BackupDirectory<D: Disk> {
     _lock: Option<D::Lock>,
 }
 
-/// How much of an object is in the directory.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ObjectProgress {
     /// It is complete and has the right hash.
@@ -77,7 +76,6 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(directory)
     }
 
-    /// Opens a directory read-only.
     pub fn open(disk: D) -> Result<Self, StoreError> {
         let directory = Self { disk, _lock: None };
         directory.check_format()?;
@@ -142,7 +140,6 @@ impl<D: Disk> BackupDirectory<D> {
         written.map_err(StoreError::file(format!("writing {}", begun_path())))
     }
 
-    /// The manifest of the unfinished backup, if there is one.
     pub fn begun(&self) -> Result<Option<BackupManifest>, StoreError> {
         let frame = self
             .disk

@@ -11,7 +11,6 @@ use crate::snapshot::name_allowed;
 const OBJECTS_MAX: usize = 1_100_000;
 
 impl BackupManifest {
-    /// Encodes the manifest as a frame, for sending or storing.
     pub fn encode(&self) -> Bytes {
         codec::encode_backup(self).into()
     }
@@ -31,7 +30,6 @@ impl BackupManifest {
         Sha256::digest(self.encode()).into()
     }
 
-    /// Total size of all objects, in bytes.
     pub fn size(&self) -> u64 {
         self.objects.iter().fold(0, |sum, object| sum.saturating_add(object.size))
     }

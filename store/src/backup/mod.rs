@@ -28,9 +28,7 @@ pub use verify::{Fault, VerifiedBackup};
 /// Format version of the backup directory. This build writes this version and cannot read newer ones.
 pub const BACKUP_FORMAT: u32 = 1;
 
-/// Name of the file that holds the format number.
 const FORMAT: &str = "FORMAT";
-/// The text before the format number.
 const FORMAT_PREFIX: &str = "rakit backup format ";
 const OBJECTS: &str = "objects";
 const BACKUPS: &str = "backups";

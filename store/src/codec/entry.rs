@@ -21,19 +21,16 @@ fn checksum(index: u64, covered: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&index.to_be_bytes()), covered)
 }
 
-/// Encodes an entry as the value that is stored under its index.
 pub(crate) fn encode_entry(entry: &LogEntry) -> Vec<u8> {
     let mut value = Vec::with_capacity(entry_bytes(entry));
     append_entry(entry, &mut value);
     value
 }
 
-/// The length of an entry's value.
 pub(super) fn entry_bytes(entry: &LogEntry) -> usize {
     HEADER_BYTES + entry.payload.size()
 }
 
-/// Adds the value of an entry to a buffer.
 pub(super) fn append_entry(entry: &LogEntry, buffer: &mut Vec<u8>) {
     let (kind, payload): (u8, &[u8]) = match &entry.payload {
         Payload::Blank => (KIND_BLANK, &[]),
@@ -51,7 +48,6 @@ pub(super) fn append_entry(entry: &LogEntry, buffer: &mut Vec<u8>) {
     }
 }
 
-/// Decodes the value that is stored under `index`.
 pub(crate) fn decode_entry(index: u64, value: &Bytes) -> Result<LogEntry, CodecError> {
     let (header, payload) = value.split_first_chunk::<HEADER_BYTES>().ok_or(CodecError::Short)?;
     let [format, c0, c1, c2, c3, kind, term @ ..] = *header;

@@ -13,7 +13,6 @@ use tally::row::Ledger;
 use super::frame::{CodecError, Decode, Encode, Format, Stored, seal, unseal};
 use super::v1::{ContestStatusV1, ContestV1, DisqualificationV1, LedgerV1, MasterDataV1};
 
-/// Encodes a row and its extra field.
 pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Stored<F>>(
     row: S,
     field: &F,

@@ -14,7 +14,6 @@ pub(super) use bincode::{Decode, Encode};
 /// Memory limit for decoding one frame, in bytes. Larger than any frame that is ever written.
 pub const DECODED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Format byte and checksum.
 const HEADER_BYTES: usize = 5;
 
 /// Why bytes could not be read.
@@ -25,7 +24,6 @@ pub enum CodecError {
     UnknownFormat(u8),
     #[error("its checksum does not match")]
     Checksum,
-    /// Shorter than any frame.
     #[error("it is cut short")]
     Short,
     /// The checksum matches, but the body is not valid for its format.
@@ -131,7 +129,6 @@ pub(super) fn check(format: Format, frame: &[u8]) -> Result<&[u8], CodecError> {
     Ok(body)
 }
 
-/// Reads a frame of one format.
 pub(super) fn unseal<S: Decode<()>>(format: Format, frame: &[u8]) -> Result<S, CodecError> {
     let body = check(format, frame)?;
     let (value, length) = bincode::decode_from_slice(body, encoding()).map_err(|error| body_error(&error))?;

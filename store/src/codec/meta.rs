@@ -16,7 +16,6 @@ use crate::records::{
 /// Records how much of the log has been applied to the state. This row is written atomically with the applied changes.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub(crate) struct AppliedRecord {
-    /// Last entry applied.
     pub(crate) id: Option<LogId>,
     pub(crate) membership_id: Option<LogId>,
     pub(crate) membership: Option<Bytes>,

@@ -38,7 +38,6 @@ use extended::{
 };
 use frame::{Decode, Format, Stored, seal, unseal};
 
-/// Encodes a proposal as the payload of a log entry.
 pub fn encode_proposal(proposal: &Proposal) -> Bytes {
     seal(Format::ProposalV1, &v1::ProposalV1::of(proposal)).into()
 }
@@ -47,7 +46,6 @@ pub fn decode_proposal(bytes: &[u8]) -> Result<Proposal, CodecError> {
     unseal::<v1::ProposalV1>(Format::ProposalV1, bytes)?.restore()
 }
 
-/// Encodes answers as the frame that one node sends to another.
 pub fn encode_answers(answers: &[Answer]) -> Bytes {
     let stored = v1::AnswersV1 { answers: answers.iter().map(Stored::of).collect() };
     seal(Format::AnswersV1, &stored).into()
@@ -57,7 +55,6 @@ pub fn decode_answers(bytes: &[u8]) -> Result<Vec<Answer>, CodecError> {
     unseal::<v1::AnswersV1>(Format::AnswersV1, bytes)?.answers.into_iter().map(Stored::restore).collect()
 }
 
-/// Encodes a row as the value that is stored under its key.
 pub fn encode_row(row: &Row) -> Vec<u8> {
     match row {
         Row::Ledger(row) => seal_ledger(row),

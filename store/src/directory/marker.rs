@@ -10,7 +10,6 @@ use crate::error::StoreError;
 pub const DATA_FORMAT: u32 = 1;
 
 pub(super) const FILE: &str = "FORMAT";
-/// The text before the format number.
 const PREFIX: &str = "rakit data format ";
 
 pub(super) fn text() -> Vec<u8> {

@@ -25,7 +25,6 @@ const CURRENT: &str = "CURRENT";
 /// The identity file. Checked before any database is opened, because opening one replays its log and rewrites its
 /// files.
 const IDENTITY: &str = "IDENTITY";
-/// The directory name of every state database starts with this prefix.
 pub(crate) const STATE_PREFIX: &str = "state-";
 /// The lock file. It may exist in an otherwise empty directory.
 pub(crate) const LOCK: &str = "LOCK";
@@ -36,7 +35,6 @@ pub(crate) fn state_directory(number: u64) -> String {
     format!("{STATE_PREFIX}{number:06}")
 }
 
-/// The name of the state directory that follows `current`.
 pub(crate) fn next_state_directory(current: &str) -> String {
     let number: u64 = current.strip_prefix(STATE_PREFIX).and_then(|digits| digits.parse().ok()).unwrap_or(0);
     state_directory(number.saturating_add(1))

@@ -172,7 +172,6 @@ fn file_operations_follow_disk_contract<D: Disk>(disk: &D) {
     assert!(disk.lock().unwrap().is_some());
 }
 
-/// One step in a random sequence of operations.
 #[derive(Clone, Debug)]
 enum Step {
     Put(u8, u8),

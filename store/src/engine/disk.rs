@@ -14,7 +14,6 @@ use crate::engine::{Engine, EngineError, Purpose};
 pub enum OpenMode {
     /// The database must not exist yet.
     Create,
-    /// The database must exist.
     Open,
     /// The database must exist and is not changed in any way.
     ReadOnly,
@@ -31,7 +30,6 @@ pub struct Space {
 /// An open file that is written in place, many times a second.
 pub trait DataFile: Send {
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
-    /// Makes the content durable.
     fn sync(&self) -> io::Result<()>;
 }
 
@@ -60,11 +58,9 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn lock(&self) -> io::Result<Option<Self::Lock>>;
     /// Names in a directory, sorted; empty when it is not there.
     fn list(&self, directory: &str) -> io::Result<Vec<String>>;
-    /// Whether a file or directory is there.
     fn exists(&self, path: &str) -> io::Result<bool>;
     /// A whole small file; `None` when it is not there.
     fn read(&self, path: &str) -> io::Result<Option<Bytes>>;
-    /// Size of a file in bytes.
     fn size(&self, path: &str) -> io::Result<u64>;
     /// Up to `length` bytes of a file from an offset; fewer only at its end.
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes>;
@@ -76,7 +72,6 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()>;
     /// Syncs a file's content and name to disk.
     fn sync_file(&self, path: &str) -> io::Result<()>;
-    /// Renames a file or directory.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
     /// Copies a directory. Table files are hard-linked instead, because they never change.
     fn duplicate(&self, from: &str, to: &str) -> io::Result<()>;
@@ -91,7 +86,6 @@ pub trait Disk: Clone + Send + Sync + 'static {
     /// Removes a file, or a directory with all its contents. Does nothing if the path does not exist.
     fn remove_tree(&self, path: &str) -> io::Result<()>;
 
-    /// Opens a file that exists.
     fn open_file(&self, path: &str) -> io::Result<Box<dyn DataFile>> {
         Ok(Box::new(NamedFile(self.clone(), path.to_owned())))
     }

@@ -18,7 +18,6 @@ const LOCK_FILE: &str = "LOCK";
 /// Suffix of database files that never change once written, so that a hard link can replace a copy.
 const SHARED_SUFFIX: &str = "sst";
 
-/// A root directory.
 #[derive(Clone, Debug)]
 pub(super) struct Files {
     root: PathBuf,

@@ -203,7 +203,6 @@ impl MemoryEngine {
         self.database.lock().faults.clone()
     }
 
-    /// Makes the next `sync` or `flush` fail.
     pub fn fail_next_sync(&self) {
         self.database.lock().fail_next = true;
     }

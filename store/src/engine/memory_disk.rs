@@ -49,7 +49,6 @@ pub struct MemoryDisk {
     owned: Arc<AtomicBool>,
 }
 
-/// The lock that gives one owner exclusive use of a [`MemoryDisk`].
 #[derive(Debug)]
 pub struct MemoryLock {
     owned: Arc<AtomicBool>,

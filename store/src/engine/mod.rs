@@ -36,7 +36,6 @@ pub struct EngineError {
     pub message: String,
 }
 
-/// Selects one of a node's two databases.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Purpose {
     /// The Raft log, vote and log positions. Every write goes to a write-ahead log that [`Engine::sync`] makes durable.
@@ -48,9 +47,7 @@ pub enum Purpose {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Direction {
-    /// From the lower bound up.
     Forward,
-    /// From the upper bound down.
     Reverse,
 }
 

@@ -7,7 +7,6 @@ use rocksdb::{
 
 /// Block cache of both databases, in bytes. The state machine has its own row caches in addition.
 const CACHE_BYTES: usize = 72 * 1024 * 1024;
-/// Size of one write buffer of the log, in bytes.
 const LOG_BUFFER_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum number of write buffers of the log: enough for 30 s of writes without a stall while the disk hangs.
 const LOG_BUFFERS: i32 = 8;
@@ -18,7 +17,6 @@ pub(super) const RUNS_MAX: u8 = 40;
 /// Size limit of the diagnostic `LOG` file of `RocksDB`, in bytes. Two such files are kept.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
 
-/// Resources shared by the databases of a node.
 #[derive(Clone)]
 pub(super) struct Shared {
     cache: Cache,

@@ -35,7 +35,6 @@ impl Damage {
     }
 }
 
-/// Read-ahead size of `survey`, in bytes.
 const SURVEY_READAHEAD_BYTES: usize = 2 * 1024 * 1024;
 
 /// The iterator of `scan_ranges` skips at most this many deleted or overwritten rows in one move. If there are more,

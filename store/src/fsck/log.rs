@@ -11,14 +11,12 @@ use crate::error::StoreError;
 use crate::log::{MarkFile, StoredLog};
 use crate::{codec, keys};
 
-/// Where a log begins and ends.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Ends {
     pub(super) purged: Option<LogId>,
     pub(super) last: Option<LogId>,
 }
 
-/// Checks the log and returns its bounds.
 pub(super) fn check<E: Engine>(disk: &E::Disk, log: &StoredLog<E>, report: &mut Report) -> Ends {
     let mut marks = Findings::default();
     let vote = mark(log.vote(), &mut marks);

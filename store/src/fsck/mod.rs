@@ -49,7 +49,6 @@ pub fn fsck_on<D: Disk>(disk: &D) -> Result<Report, StoreError> {
     Ok(report)
 }
 
-/// Checks the data in a directory, see [`fsck_on`].
 #[cfg(feature = "rocks")]
 pub fn fsck(directory: &std::path::Path) -> Result<Report, StoreError> {
     fsck_on(&RocksDisk::new(directory))

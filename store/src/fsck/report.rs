@@ -8,7 +8,6 @@ pub struct Check {
     pub name: &'static str,
     /// Number of rows, entries or files checked.
     pub count: u64,
-    /// Number of faults.
     pub wrong: u64,
     /// The first faults, one line each. At most [`FINDINGS_MAX`].
     pub findings: Vec<String>,
@@ -30,7 +29,6 @@ pub struct Report {
 }
 
 impl Report {
-    /// Whether nothing is wrong.
     pub fn sound(&self) -> bool {
         self.checks.iter().all(|check| check.wrong == 0)
     }
@@ -48,7 +46,6 @@ impl Report {
     }
 }
 
-/// Collects the findings of one check.
 #[derive(Default)]
 pub(super) struct Findings {
     count: u64,

@@ -23,7 +23,6 @@ impl Durations {
         }
     }
 
-    /// The count of each bucket.
     pub(super) fn counts(&self) -> [u64; FSYNC_BUCKETS] {
         self.0.each_ref().map(|count| count.load(Ordering::Acquire))
     }

@@ -48,16 +48,13 @@ pub struct LogState {
     pub last: Option<LogId>,
 }
 
-/// Numbers for metrics and the watchdog.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct LogStatistics {
     pub fsyncs: u64,
     /// Number of flushes by duration: one bucket per bound of [`FSYNC_BOUNDS_US`] (not cumulative), and one for flushes
     /// above the last bound.
     pub fsync_counts: [u64; FSYNC_BUCKETS],
-    /// Total duration of all flushes, in microseconds.
     pub fsync_total_us: u64,
-    /// Duration of the last flush, in microseconds.
     pub fsync_last_us: u64,
     /// Age of the oldest write that no flush has covered, in milliseconds; 0 for none.
     pub oldest_unsynced_ms: u64,
@@ -78,7 +75,6 @@ struct Ends {
     segments: Option<Appender>,
 }
 
-/// State shared by all clones and threads of a log.
 struct Shared<E: Engine> {
     engine: E,
     disk: E::Disk,
@@ -116,12 +112,10 @@ impl<E: Engine> Log<E> {
         self.shared.ends.lock().state
     }
 
-    /// The vote that was saved last.
     pub fn vote(&self) -> Result<Option<Vote>, StoreError> {
         Ok(self.shared.ends.lock().vote)
     }
 
-    /// The last saved commit position.
     pub fn committed(&self) -> Result<Option<LogId>, StoreError> {
         Ok(self.shared.ends.lock().committed)
     }

@@ -21,7 +21,6 @@ use crate::identity::Identity;
 use crate::keys;
 use crate::options::{Options, SEGMENT_BYTES_DEFAULT};
 
-/// Makes the log of a new node.
 pub(crate) fn create<E: Engine>(engine: &E, disk: &E::Disk, identity: &Identity) -> Result<(), StoreError> {
     let mut batch = Batch::new();
     batch.put(keys::FORMAT, crate::directory::DATA_FORMAT.to_be_bytes().to_vec());

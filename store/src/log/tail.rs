@@ -26,7 +26,6 @@ impl Tail {
         Self { entries: VecDeque::new(), bytes: 0, bytes_max }
     }
 
-    /// Index of the first entry held.
     pub(super) fn first(&self) -> Option<u64> {
         self.entries.front().map(|entry| entry.id.index)
     }
@@ -53,7 +52,6 @@ impl Tail {
         }
     }
 
-    /// Drops the entries from an index on.
     pub(super) fn cut_from(&mut self, index: u64) {
         while self.entries.back().is_some_and(|entry| entry.id.index >= index) {
             if let Some(entry) = self.entries.pop_back() {
@@ -62,14 +60,12 @@ impl Tail {
         }
     }
 
-    /// Drops the entries up to and including an index.
     pub(super) fn cut_through(&mut self, index: u64) {
         while self.entries.front().is_some_and(|entry| entry.id.index <= index) {
             self.drop_first();
         }
     }
 
-    /// The entries from `first` on.
     pub(super) fn from(&self, first: u64) -> impl Iterator<Item = &LogEntry> {
         let offset = self.first().and_then(|held| usize::try_from(first.checked_sub(held)?).ok());
         self.entries.iter().skip(offset.unwrap_or(usize::MAX))

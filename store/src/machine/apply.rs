@@ -51,7 +51,6 @@ fn decide_all<E: Engine>(
     Ok(answers)
 }
 
-/// Adds a hash point, and keeps only the newest `POINTS_MAX`.
 fn add_hash_point(points: &mut Vec<SumsPoint>, point: SumsPoint, chunk: &mut Chunk) {
     chunk.add(&keys::hash_point(point.index), Some(&codec::encode_sums(&point.sums)));
     points.push(point);

@@ -24,7 +24,6 @@ const REGENCY_BUCKETS: u64 = 60;
 
 const _: () = assert!(BUCKETS_BEFORE_REGENCIES + REGENCY_BUCKETS == 64 && BUCKETS == 64);
 
-/// The state hash at an index.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct HashPoint {
     /// Index of the last entry applied.
@@ -41,7 +40,6 @@ pub struct SumsPoint {
 }
 
 impl SumsPoint {
-    /// The index and the hash, without the bucket sums.
     pub const fn hash_point(&self) -> HashPoint {
         HashPoint { index: self.index, hash: self.sums.hash }
     }

@@ -62,10 +62,8 @@ use view::StateSnapshot;
 /// share it.
 type Points = Arc<Vec<SumsPoint>>;
 
-/// The applied position and membership of the state.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct AppliedPosition {
-    /// Last entry applied.
     pub id: Option<LogId>,
     /// The log entry that holds the last applied membership.
     pub membership_id: Option<LogId>,

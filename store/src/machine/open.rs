@@ -45,7 +45,6 @@ pub(crate) fn create<E: Engine>(engine: &E, identity: &Identity) -> Result<(), S
     Ok(engine.flush()?)
 }
 
-/// Reads the applied position of a state database.
 pub(crate) fn read_applied<R: Reader>(reader: &R) -> Result<AppliedRecord, StoreError> {
     let value = reader.get(&keys::APPLIED)?;
     let record = value.map(|value| codec::decode_applied(&value)).transpose();
@@ -201,7 +200,6 @@ pub(crate) fn open<E: Engine>(
 }
 
 impl<E: Engine> Machine<E> {
-    /// Directory of the current state database.
     pub(crate) fn directory(&self) -> String {
         self.shared.core.lock().directory.clone()
     }

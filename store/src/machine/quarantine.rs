@@ -10,7 +10,6 @@ use crate::engine::{Disk, Engine};
 use crate::error::StoreError;
 use crate::machine::Machine;
 
-/// Name of the file in the data directory.
 pub(crate) const FILE: &str = "QUARANTINE";
 /// In the quarantine file, this header line precedes the reason.
 const PREFIX: &str = "rakit quarantine 1\n";

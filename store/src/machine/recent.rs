@@ -5,7 +5,6 @@
 
 use tally::row::{RowKey, RowMap};
 
-/// Memory overhead of an entry, in bytes.
 const ENTRY_BYTES: usize = 112;
 
 /// A cache with two generations. When `young` is full, it replaces `old`.

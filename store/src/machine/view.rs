@@ -78,7 +78,6 @@ impl<E: Engine> View<E> {
         &self.state.applied
     }
 
-    /// Hash of the state at [`Self::index`].
     pub fn state_hash(&self) -> HashPoint {
         self.state.hash()
     }

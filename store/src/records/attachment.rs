@@ -92,14 +92,12 @@ pub struct AttachmentRecord {
     pub generation: u64,
     /// SHA-256 of the bytes.
     pub id: AttachmentId,
-    /// Size of the content in bytes.
     pub size: u64,
     /// Log time at which the attachment was stored on this node, or last marked as still needed.
     pub stored_at: LogTime,
     pub about: AttachmentMetadata,
 }
 
-/// Totals over all attachments of this node.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Totals {
     pub count: u64,

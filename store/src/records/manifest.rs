@@ -5,7 +5,6 @@ use tally::ids::LogTime;
 
 use crate::entry::LogId;
 
-/// Identity, position and hash of the state in a snapshot.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct SnapshotMeta {
     pub cluster: [u8; 16],
@@ -15,7 +14,6 @@ pub struct SnapshotMeta {
     pub membership_id: Option<LogId>,
     /// The membership, as the cluster layer encoded it.
     pub membership: Option<Bytes>,
-    /// State hash.
     pub hash: u128,
     /// The state's feature level. A node must know this level to read the snapshot.
     pub level: u32,
@@ -24,7 +22,6 @@ pub struct SnapshotMeta {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ManifestFile {
     pub name: String,
-    /// Its size in bytes.
     pub size: u64,
     pub sha256: [u8; 32],
 }
@@ -35,7 +32,6 @@ pub struct Manifest {
     /// Name of the snapshot: the index and term of its last entry, plus a counter that makes the name unique on the
     /// node that built it.
     pub id: String,
-    /// Identity and position of the state.
     pub meta: SnapshotMeta,
     /// The snapshot's files, sorted by name.
     pub files: Vec<ManifestFile>,
@@ -46,7 +42,6 @@ pub struct Manifest {
 /// by hash.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ObjectKind {
-    /// A file of the state database.
     State,
 }
 
@@ -56,12 +51,10 @@ pub struct BackupObject {
     pub kind: ObjectKind,
     /// Its original file name.
     pub name: String,
-    /// Its size in bytes.
     pub size: u64,
     pub sha256: [u8; 32],
 }
 
-/// The objects of a backup and the state they hold.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BackupManifest {
     /// Name of the backup, taken from its snapshot: the index and term of the last entry, plus a counter.
@@ -73,7 +66,6 @@ pub struct BackupManifest {
     pub log_time: LogTime,
     /// Number of form revisions accepted so far.
     pub revisions: u64,
-    /// Identity and position of the state.
     pub meta: SnapshotMeta,
     pub objects: Vec<BackupObject>,
 }

@@ -3,10 +3,8 @@
 /// Number of buckets. A bucket is a part of the state that has its own hash sum.
 pub const BUCKETS: usize = 64;
 
-/// The sums over all rows.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StateSums {
-    /// The state hash.
     pub hash: u128,
     /// The low 64 bits of the hash, summed by bucket.
     pub buckets: [u64; BUCKETS],
@@ -36,7 +34,6 @@ impl StateSums {
         self.buckets.iter().fold(0_u64, |sum, bucket| sum.wrapping_add(*bucket)) == low_half(self.hash)
     }
 
-    /// The buckets in which two states differ.
     pub fn differing(&self, other: &Self) -> Vec<usize> {
         let pairs = self.buckets.iter().zip(&other.buckets).enumerate();
         pairs.filter(|(_, (one, two))| one != two).map(|(bucket, _)| bucket).collect()

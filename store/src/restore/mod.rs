@@ -32,7 +32,6 @@ pub use survivor::{Survivor, SurvivorReport};
 pub const TERM_LEAP: u64 = 1_000;
 pub const NODE_LEAP: u64 = 1_000;
 
-/// The parameters of a new epoch.
 #[derive(Clone, Debug)]
 pub struct EpochPlan {
     /// Identity of the new data directory.

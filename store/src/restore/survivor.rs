@@ -39,11 +39,8 @@ pub struct SurvivorReport {
     /// The next unused node number, as of the last entry.
     pub next_node: NodeId,
     pub vote: Option<Vote>,
-    /// Last entry of the log.
     pub last: LogId,
-    /// Last entry known to be committed.
     pub committed: LogId,
-    /// Last entry in the state.
     pub applied: LogId,
     /// The state hash at `applied`, recomputed from the rows.
     pub hash: u128,
@@ -169,7 +166,6 @@ impl<D: Disk> Survivor<D> {
     }
 }
 
-/// Why a log cannot be used.
 struct LogFault {
     text: String,
     /// Whether the log is damaged. False if the log may be readable by another release, by another OS user or on a

@@ -13,7 +13,6 @@ use crate::directory::SNAPSHOTS;
 use crate::engine::{Disk, Engine};
 use crate::error::StoreError;
 
-/// Number of snapshots that are kept.
 const KEPT: usize = 2;
 
 /// A complete snapshot on disk.
@@ -115,7 +114,6 @@ impl<E: Engine> SnapshotDirectory<E> {
         self.kept.lock().last().map(|kept| SnapshotHandle { kept: Arc::clone(kept) })
     }
 
-    /// Whether a snapshot with this id is on this node.
     pub(crate) fn holds(&self, id: &str) -> bool {
         self.kept.lock().iter().any(|kept| kept.manifest.id == id)
     }

@@ -11,11 +11,9 @@ use crate::error::StoreError;
 use crate::records::{Manifest, ManifestFile};
 
 pub(super) const FILES_MAX: usize = 10_000;
-/// Longest name of a file or a snapshot.
 const NAME_BYTES_MAX: usize = 128;
 
 impl Manifest {
-    /// Encodes the manifest as a frame, for sending or storing.
     pub fn encode(&self) -> Bytes {
         codec::encode_manifest(self).into()
     }
@@ -30,7 +28,6 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// Total size of all files, in bytes.
     pub fn size(&self) -> u64 {
         self.files.iter().fold(0, |sum, file| sum.saturating_add(file.size))
     }

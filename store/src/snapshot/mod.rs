@@ -13,9 +13,7 @@ pub(crate) use manifest::{digest, is_info_log_or_lock, name_allowed};
 /// Largest chunk that is read or written at once, in bytes.
 pub const CHUNK_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// Name of the database directory inside a snapshot's directory.
 pub(crate) const STATE: &str = "state";
-/// The manifest inside a snapshot's directory.
 pub(crate) const MANIFEST: &str = "MANIFEST";
 /// The directory of a snapshot that is not complete yet; removed at the next start.
 pub(crate) const UNFINISHED: &str = "unfinished";

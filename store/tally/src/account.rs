@@ -111,7 +111,6 @@ impl Role {
 /// Where an account may act: anywhere within a region, or at one station.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Scope {
-    /// A region and all below it.
     Region(RegionCode),
     Station(StationCode),
 }
@@ -122,7 +121,6 @@ impl Scope {
         RegionCode::parse(text).map(Self::Region).or_else(|| StationCode::parse(text).map(Self::Station))
     }
 
-    /// Whether the scope contains a station.
     pub fn covers(self, station: StationCode) -> bool {
         match self {
             Self::Region(region) => region.contains(station.village()),
@@ -130,7 +128,6 @@ impl Scope {
         }
     }
 
-    /// Whether the scope contains a whole region.
     pub fn covers_region(self, region: RegionCode) -> bool {
         match self {
             Self::Region(own) => own.contains(region),
@@ -138,7 +135,6 @@ impl Scope {
         }
     }
 
-    /// Whether the scope contains all of another scope.
     pub fn covers_scope(self, other: Self) -> bool {
         match other {
             Self::Region(region) => self.covers_region(region),
@@ -156,12 +152,10 @@ impl fmt::Display for Scope {
     }
 }
 
-/// Longest user name, in bytes.
 pub const USERNAME_BYTES_MAX: usize = 64;
 
 /// Minimum size of a second factor's secret (RFC 4226, 4: 128 bits).
 pub const SECRET_BYTES_MIN: usize = 16;
-/// Maximum size of a second factor's secret.
 pub const SECRET_BYTES_MAX: usize = 64;
 
 /// The first use of a one-time code.
@@ -204,9 +198,7 @@ pub struct Account {
     pub scope: Scope,
     /// The argon2id hash in PHC form, if a password is set. This crate does not parse it.
     pub password_hash: Option<String>,
-    /// The one-time code, if one was given out.
     pub code: Option<ActivationCode>,
-    /// The second factor, if one was set up.
     pub second_factor: Option<SecondFactor>,
     /// Whether it may sign in and act.
     pub active: bool,
@@ -248,13 +240,10 @@ pub fn username_allowed(name: &str) -> bool {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Session {
     pub id: SessionId,
-    /// The account that owns it.
     pub account: AccountId,
-    /// When it was opened, in log time.
     pub opened_at: LogTime,
     /// Absolute expiry, in log time.
     pub expires_at: LogTime,
-    /// Idle timeout in milliseconds.
     pub idle_ms: u64,
     /// Log time of the last recorded use. It lags behind the actual last use by at most an eighth of `idle_ms`.
     pub seen_at: LogTime,
@@ -268,7 +257,6 @@ impl Session {
         now.0 < self.expires_at.0 && now.0 < self.seen_at.plus_ms(self.idle_ms).0
     }
 
-    /// Whether `seen_at` is due for an update.
     pub const fn needs_touch(&self, now: LogTime) -> bool {
         now.ms_since(self.seen_at) >= self.idle_ms / 8
     }

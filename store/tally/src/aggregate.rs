@@ -25,7 +25,6 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// Totals that are all zero, with one vote count for each option.
     pub fn zero(options: usize) -> Self {
         Self { votes: alloc::vec![0; options], ..Self::default() }
     }

@@ -42,11 +42,7 @@ pub enum Amendment {
     /// Brings a withdrawn station and its forms back.
     RestoreStation(StationCode),
     /// Gives a station another code. Its forms and their history go with it.
-    MoveStation {
-        station: StationCode,
-        /// Its new code.
-        to: StationCode,
-    },
+    MoveStation { station: StationCode, to: StationCode },
     /// Closes a region that has no station left.
     DissolveRegion {
         region: RegionCode,
@@ -63,7 +59,6 @@ pub enum Amendment {
     /// Disqualifies an option, or reinstates it. Forms and sums stay as they are.
     SetDisqualified {
         contest: ContestId,
-        /// The option's identifier.
         option: String,
         /// False reinstates it.
         disqualified: bool,
@@ -71,7 +66,6 @@ pub enum Amendment {
 }
 
 impl Amendment {
-    /// The lowest feature level that accepts this amendment.
     pub const fn level_required(&self) -> u32 {
         if matches!(self, Self::SetDisqualified { .. }) { DISQUALIFICATION_LEVEL } else { AMENDMENTS_LEVEL }
     }
@@ -80,13 +74,10 @@ impl Amendment {
 /// Why the master data does not allow a command.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Obstacle {
-    /// The station is withdrawn.
     Withdrawn(Withdrawal),
-    /// The contest is retired.
     Retired,
     /// The region is not defined, or it is dissolved.
     RegionMissing(RegionCode),
-    /// The region still has stations.
     RegionHasStations,
     /// The amendment would remove this region from the contest, but the region has forms.
     RegionHasForms(RegionCode),
@@ -106,11 +97,9 @@ pub enum Obstacle {
     RehearsalEnding,
     /// The form or request belongs to a rehearsal that is over.
     RehearsalOver,
-    /// The contest has no such option.
     OptionUnknown,
 }
 
-/// Why a station is out of the count.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Withdrawal {
     /// No vote was held there.
@@ -133,7 +122,6 @@ impl Withdrawal {
         }
     }
 
-    /// The station that replaces it.
     pub const fn successor(self) -> Option<StationCode> {
         match self {
             Self::NotHeld => None,
@@ -159,7 +147,6 @@ pub struct MasterData {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Rehearsal {
-    /// Log index at which it began.
     pub index: u64,
     /// Progress of the cleanup: rehearsal forms have been removed from the change feed up to this log index. `None`
     /// while the rehearsal runs.
@@ -173,7 +160,6 @@ impl MasterData {
     }
 }
 
-/// The subject of an amendment.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Subject {
     Contest(ContestId),
@@ -187,18 +173,14 @@ pub struct AmendmentRecord {
     pub at: LogTime,
     /// The reason for the change; `None` if the change came from reloading a master data file.
     pub reason: Option<String>,
-    /// The values that changed.
     pub changes: Vec<ValueChange>,
 }
 
-/// One value, before and after.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ValueChange {
     /// Its name on the wire, such as `options.100025.name`.
     pub field: String,
-    /// The old value, if there was one.
     pub before: Option<String>,
-    /// The new value, if there is one.
     pub after: Option<String>,
 }
 

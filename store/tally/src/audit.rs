@@ -16,7 +16,6 @@ use crate::storage::Storage;
 
 pub use crate::ids::Address;
 
-/// The originator of an audit event.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Actor {
     System,
@@ -28,7 +27,6 @@ pub enum Actor {
 }
 
 impl Actor {
-    /// Converts a command's `Principal` to the `Actor` that the audit log records.
     pub const fn of(principal: Principal) -> Self {
         match principal {
             Principal::System => Self::System,
@@ -47,7 +45,6 @@ pub struct AccountChange {
     pub scope: Scope,
     /// Whether it may sign in.
     pub active: bool,
-    /// Whether it is new.
     pub created: bool,
     /// Whether the account got a new password or one-time code.
     pub credential: bool,
@@ -105,12 +102,10 @@ pub struct Observation {
     pub count: u32,
 }
 
-/// An event in the audit log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum AuditEvent {
     Founded,
     LevelRaised(u32),
-    /// A node number was allocated.
     NodeAllocated(NodeId),
     RegionsDefined {
         created: u32,
@@ -122,26 +117,20 @@ pub enum AuditEvent {
         changed: u32,
     },
     ContestDefined(ContestId),
-    /// An account was created or changed.
     AccountDefined(AccountChange),
-    /// An account signed in.
     SignedIn {
         account: AccountId,
-        /// The client's address, if known.
         address: Option<Address>,
         /// Whether the account signed in with a one-time code.
         by_code: bool,
     },
-    /// The actor signed out.
     SignedOut,
-    /// The actor chose another password.
     PasswordChanged,
     /// The actor enabled or removed a second factor.
     SecondFactor {
         /// Whether the account has a second factor after the change.
         enabled: bool,
     },
-    /// All sessions of an account were ended.
     SessionsEnded {
         account: AccountId,
     },
@@ -150,7 +139,6 @@ pub enum AuditEvent {
     /// A node started with a release other than the one last recorded for it.
     NodeStarted {
         node: NodeId,
-        /// The release it runs.
         release: String,
     },
     /// The seat plan of an election was replaced.
@@ -175,7 +163,6 @@ pub enum AuditEvent {
         /// The amended contest, region or station.
         subject: Subject,
         reason: String,
-        /// The values, before and after.
         changes: Vec<ValueChange>,
     },
     /// A rehearsal began or ended.
@@ -184,7 +171,6 @@ pub enum AuditEvent {
         running: bool,
         reason: String,
     },
-    /// A complaint about a form was filed.
     Complained {
         contest: ContestId,
         station: StationCode,
@@ -206,14 +192,12 @@ pub enum AuditEvent {
     /// A Raft voter's signing key for the transparency log was replaced.
     LogKeyChanged {
         node: NodeId,
-        /// The new public key.
         key: [u8; 32],
     },
     /// A migration of the attachments, from the nodes to a bucket or back, began or finished.
     StorageChanged {
         /// Where attachments are stored after this change.
         storage: Storage,
-        /// The address of the bucket.
         url: String,
     },
 }

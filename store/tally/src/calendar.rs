@@ -32,7 +32,6 @@ impl core::fmt::Display for Day {
     }
 }
 
-/// One of the three zones of the country.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Zone {
     /// WIB, seven hours ahead of UTC.

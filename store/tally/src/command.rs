@@ -38,7 +38,6 @@ pub struct Header {
 /// Identifies a request, so that a retry is recognised (promise P2).
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct RequestIdentity {
-    /// The idempotency key that the client sent.
     pub key: RequestKey,
     /// Fingerprint of the request that first used the key.
     pub fingerprint: Fingerprint,
@@ -60,26 +59,22 @@ pub struct Proposal {
     pub items: Vec<Item>,
 }
 
-/// A region to define or rename.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RegionDefinition {
     pub code: RegionCode,
     pub name: String,
 }
 
-/// A station to define or change.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StationDefinition {
     /// The station's code. Its village must already be defined.
     pub code: StationCode,
     pub kind: StationKind,
-    /// The station's name, if it has one.
     pub name: Option<String>,
     /// Number of registered voters, if known.
     pub registered: Option<u32>,
 }
 
-/// The credential to set for an account.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum NewCredential {
     /// Keep the current credential. For a new account, this is refused as malformed.
@@ -95,7 +90,6 @@ pub enum NewCredential {
 pub enum Proof {
     /// The hash that the password was checked against. The sign-in is refused if the account's current hash differs.
     Password(String),
-    /// A one-time code.
     Code {
         /// SHA-256 over the user name and the code.
         digest: [u8; 32],
@@ -123,7 +117,6 @@ pub enum Command {
     /// Founds the cluster and sets its name. This is the first entry of a new cluster. Refused if the cluster is
     /// already founded.
     Found {
-        /// 128-bit identifier of the cluster.
         cluster: [u8; 16],
         name: String,
         /// Epoch, from 1.
@@ -135,11 +128,9 @@ pub enum Command {
     RaiseLevel {
         level: u32,
     },
-    /// Allocates the next node number.
     AllocateNode,
     /// Defines or renames regions, parents before children.
     DefineRegions(Vec<RegionDefinition>),
-    /// Defines or changes stations.
     DefineStations(Vec<StationDefinition>),
     /// Defines a contest. An identical definition changes nothing; a different one with the same id is refused.
     DefineContest(Contest),
@@ -148,22 +139,17 @@ pub enum Command {
     OpenSession {
         session: SessionId,
         account: AccountId,
-        /// The credential offered.
         proof: Proof,
         /// The TOTP time step of the second-factor code; `None` unless the client sent a correct code.
         second_factor_step: Option<u64>,
-        /// Maximum lifetime in milliseconds.
         lifetime_ms: u64,
-        /// Idle timeout in milliseconds.
         idle_ms: u64,
-        /// The client's address, if known.
         address: Option<Address>,
     },
     /// Closes the caller's session.
     CloseSession,
     /// Records that the caller's session is in use.
     TouchSession,
-    /// Removes expired sessions.
     ExpireSessions(Vec<SessionId>),
     EndSessions(AccountId),
     /// Changes the caller's password and ends all their sessions.
@@ -182,7 +168,6 @@ pub enum Command {
     SetStorage {
         /// Where attachments are stored after this command.
         storage: Storage,
-        /// The address of the bucket.
         url: String,
     },
     /// Records requests that a node rejected.
@@ -256,7 +241,6 @@ pub enum FormStep {
     Review {
         /// The revision the caller saw.
         revision: u32,
-        /// The reviewer's reading.
         form: Form,
     },
     /// Certifies a form at a region level.
@@ -302,17 +286,14 @@ impl FormStep {
     }
 }
 
-/// Longest reason, in bytes.
 pub const REASON_BYTES_MAX: usize = 2_000;
 /// Maximum number of attachments per submission, at any feature level. A form with 24 parties has 26 pages.
 pub const ATTACHMENTS_MAX: usize = 40;
 /// Maximum number of regions, stations or accounts that one command defines.
 pub const DEFINITIONS_MAX: usize = 20_000;
-/// Maximum number of sessions that one command removes.
 pub const EXPIRED_SESSIONS_MAX: usize = 1_000;
 /// Maximum number of observations in one command.
 pub const OBSERVATIONS_MAX: usize = 200;
-/// Longest name of a release, in bytes.
 pub const RELEASE_BYTES_MAX: usize = 64;
 /// Largest encoded proposal, in bytes: one log entry.
 pub const PROPOSAL_BYTES_MAX: usize = 256 * 1024;

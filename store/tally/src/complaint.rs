@@ -11,11 +11,8 @@ use crate::ids::{AccountId, ContestId, LogTime, NodeId};
 
 use crate::region::StationCode;
 
-/// Longest text of a complaint, in bytes.
 pub const COMPLAINT_BYTES_MAX: usize = 500;
-/// Longest text of an answer, in bytes.
 pub const COMPLAINT_ANSWER_BYTES_MAX: usize = 1_000;
-/// Maximum number of open complaints per form.
 pub const COMPLAINTS_OPEN_MAX: u32 = 10;
 /// Maximum number of complaints per form, including answered ones.
 pub const COMPLAINTS_MAX: u32 = 100;
@@ -27,9 +24,7 @@ pub enum ComplaintKind {
     WrongNumber,
     /// The photo is unreadable or missing.
     UnreadablePhoto,
-    /// The form or its photo is of another station.
     WrongStation,
-    /// Another problem, described in the text.
     Other,
 }
 
@@ -72,7 +67,6 @@ pub enum ComplaintVerdict {
     Accepted,
     /// The complaint is not justified.
     Declined,
-    /// Another complaint says the same.
     Duplicate,
 }
 
@@ -106,7 +100,6 @@ impl ComplaintVerdict {
     }
 }
 
-/// A complaint as submitted.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NewComplaint {
     pub kind: ComplaintKind,
@@ -128,7 +121,6 @@ pub struct Complaint {
     pub field: Option<Field>,
     /// The correct number for the box `field`, according to the complainant.
     pub read: Option<u32>,
-    /// The complainant's description of the problem.
     pub text: String,
     /// Log time of submission.
     pub at: LogTime,
@@ -138,12 +130,10 @@ pub struct Complaint {
     pub answer: Option<ComplaintAnswer>,
 }
 
-/// An official's answer to a complaint.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ComplaintAnswer {
     pub verdict: ComplaintVerdict,
     pub text: String,
-    /// The account that answered.
     pub account: AccountId,
     /// Its role at that time.
     pub role: Role,
@@ -157,7 +147,6 @@ pub struct ComplaintAnswer {
 pub struct Complaints {
     /// The number of complaints, open or answered. Complaints are numbered from 1 to `all`.
     pub all: u32,
-    /// Unanswered complaints.
     pub open: u32,
 }
 

@@ -14,9 +14,7 @@ pub use crate::options::ContestOption;
 use crate::options::Options;
 use crate::region::{RegionCode, StationCode};
 
-/// Maximum number of options in a contest.
 pub const OPTIONS_MAX: usize = 2_000;
-/// Maximum number of regions that a contest can be held in.
 pub const CONTEST_REGIONS_MAX: usize = 1_000;
 
 /// Whether two names are equal, ignoring case, spacing and punctuation.
@@ -30,13 +28,10 @@ pub fn same_name(one: &str, other: &str) -> bool {
 /// Exempts one region of a contest from one validation rule.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub struct Exemption {
-    /// The rule that is skipped.
     pub rule: RuleId,
-    /// The region in which the rule is skipped.
     pub region: RegionCode,
 }
 
-/// The record that an option is disqualified.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Disqualification {
     /// The option's identifier.
@@ -50,7 +45,6 @@ pub struct Disqualification {
 pub struct ContestStatus {
     /// Log index of the last amendment; 0 if the contest was never amended.
     pub index: u64,
-    /// Whether it is retired.
     pub retired: bool,
     /// The contest that replaced it.
     pub successor: Option<ContestId>,
@@ -58,7 +52,6 @@ pub struct ContestStatus {
     pub disqualified: Vec<Disqualification>,
 }
 
-/// The definition of a contest.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Contest {
     pub id: ContestId,
@@ -80,14 +73,12 @@ pub struct Contest {
     pub options: Options,
     /// Rules that do not apply in some regions.
     pub exemptions: Vec<Exemption>,
-    /// Index of the log entry that defined this contest.
     pub index: u64,
     /// The status that amendments have set. It is not part of the contest's definition.
     pub status: ContestStatus,
 }
 
 impl Contest {
-    /// Whether this contest is held at a station.
     pub fn held_at(&self, station: StationCode) -> bool {
         self.regions.iter().any(|region| region.contains(station.village()))
     }

@@ -23,12 +23,10 @@ pub enum Recipient {
 }
 
 impl Contest {
-    /// Whether any option is disqualified.
     pub const fn has_disqualified(&self) -> bool {
         !self.status.disqualified.is_empty()
     }
 
-    /// The disqualification of an option, if it has one.
     pub fn disqualification(&self, option: &str) -> Option<&Disqualification> {
         self.status.disqualified.iter().find(|mark| mark.option == option)
     }

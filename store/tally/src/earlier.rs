@@ -11,15 +11,12 @@ pub const EARLIER_LEVEL: u32 = 5;
 pub const REGIONS_MAX: usize = 32;
 /// Maximum number of contestants in one region.
 pub const CONTESTANTS_MAX: usize = 64;
-/// Longest name of an election or a contestant, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;
 
-/// The result of an earlier election in one region.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct EarlierResult {
     /// The region, by today's code.
     pub region: RegionCode,
-    /// Name of that election.
     pub name: String,
     /// The contestants, in display order. An empty list removes the result.
     pub contestants: Vec<Contestant>,
@@ -28,9 +25,7 @@ pub struct EarlierResult {
 /// A party or candidate of an earlier election.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Contestant {
-    /// The name in the earlier election.
     pub name: String,
-    /// The votes in the earlier election.
     pub votes: u32,
     /// The ballot number of this contestant's counterpart in the current election, used for the comparison.
     pub number_now: Option<u32>,

@@ -7,7 +7,6 @@ use alloc::vec::Vec;
 
 use crate::ids::{LogTime, NodeId};
 
-/// Why a new epoch began.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum EpochCause {
     /// A new cluster was made from a backup.

@@ -51,18 +51,15 @@ pub const LARGE_CHANGE: RuleId = RuleId(27);
 /// R31: the form was sent before its photos. By confirming this rule, an officer declares that the photos will follow.
 pub const PHOTOS_FOLLOW: RuleId = RuleId(31);
 
-/// A set of rules, as bits.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RuleSet(pub u64);
 
 impl RuleSet {
-    /// A copy of the set with a rule added.
     #[must_use]
     pub const fn with(self, rule: RuleId) -> Self {
         Self(self.0 | (1 << rule.0))
     }
 
-    /// Whether the set contains a rule.
     pub const fn contains(self, rule: RuleId) -> bool {
         self.0 & (1 << rule.0) != 0
     }

@@ -63,7 +63,6 @@ pub struct Form {
 }
 
 impl Form {
-    /// Sum of the votes of all options.
     pub fn votes_sum(&self) -> u64 {
         self.votes.iter().copied().map(u64::from).sum()
     }

@@ -10,7 +10,6 @@ use core::fmt;
 pub struct AccountId(pub u64);
 
 impl AccountId {
-    /// The account for housekeeping commands.
     pub const SYSTEM: Self = Self(0);
     /// The account number of the anonymous public. No real account gets it, so public request keys never collide with
     /// an account's keys.
@@ -60,7 +59,6 @@ impl LogTime {
 /// An IP address: IPv6, or IPv4 mapped into IPv6.
 pub type Address = [u8; 16];
 
-/// Longest contest identifier, in bytes.
 pub const CONTEST_ID_BYTES_MAX: usize = 24;
 
 /// Identifier of a contest such as `ppwp` or `pdpr-3101`: 1 to 24 characters from `a-z`, `0-9` and `-`, padded with

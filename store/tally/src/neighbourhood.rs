@@ -37,7 +37,6 @@ pub struct Neighbourhood {
 }
 
 impl NeighbourForm {
-    /// Summarises a form.
     pub fn of(station: StationCode, form: &Form, digest: &FormDigest) -> Self {
         let known = form.boxes().filter(|(field, _)| field.option_position().is_none()).count();
         let alike = known + form.votes.len() >= KNOWN_FIELDS_MIN

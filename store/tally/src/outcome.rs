@@ -19,7 +19,6 @@ pub struct Answer {
     pub replay: bool,
 }
 
-/// The result of a command.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Outcome {
     /// A step on a form succeeded: for example a report, a review, a hold or a certification.
@@ -48,7 +47,6 @@ pub enum Outcome {
     },
     /// Success without details, for commands such as `Mark`, `CloseSession` and `Found`.
     Done,
-    /// A node number was allocated.
     NodeAllocated(NodeId),
     /// The feature level was raised to this value.
     LevelRaised(u32),
@@ -84,7 +82,10 @@ pub enum Refusal {
         digest: Option<FormDigest>,
     },
     /// The form's state does not allow the command.
-    InvalidState { state: TallyState, current_revision: u32 },
+    InvalidState {
+        state: TallyState,
+        current_revision: u32,
+    },
     /// The form is impossible: a missing part, a number out of bounds, or a wrong number of options.
     InvalidForm(Vec<FormProblem>),
     /// A rule with severity `confirm` is broken and not confirmed, or a required reason or photo is missing.
@@ -108,21 +109,17 @@ pub enum Refusal {
         /// The active level.
         level: u32,
     },
-    /// The cluster is founded already.
     AlreadyFounded,
     /// The form has reached its limit of complaints, or of open complaints.
     ComplaintsFull,
     /// No complaint about this form has that number.
     ComplaintUnknown,
-    /// The complaint is answered already.
     ComplaintAnswered,
-    /// A complaint or an answer is invalid.
     InvalidComplaint(ComplaintProblem),
     /// The master data, or a rehearsal, does not allow the command.
     Obstructed(Obstacle),
 }
 
-/// Why a complaint or an answer is invalid.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ComplaintProblem {
     /// The text is missing, too long, or holds control characters.
@@ -134,13 +131,11 @@ pub enum ComplaintProblem {
     Count,
 }
 
-/// Why a form is invalid.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FormProblem {
     /// The number in a box exceeds the limit for this kind of station (R03).
     CountTooLarge {
         field: Field,
-        /// The largest count allowed.
         count_max: u32,
     },
     /// A part of the form is missing, but this contest requires complete forms from officers and reviewers. The `Field`
@@ -152,16 +147,17 @@ pub enum FormProblem {
     TooManyAttachments,
 }
 
-/// Why master data is invalid.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum DefinitionProblem {
-    /// The parent of item `position` is not defined.
-    ParentUnknown { position: u32 },
+    ParentUnknown {
+        position: u32,
+    },
     /// Item `position` is malformed: name too long or empty, wrong kind for its code, bad user name.
-    Malformed { position: u32 },
+    Malformed {
+        position: u32,
+    },
     /// A contest with this id already exists and has a different definition.
     ContestDiffers,
-    /// A region of the contest is not defined.
     RegionUnknown,
     /// The last active super admin cannot be deactivated or given another role.
     LastSuperAdmin,

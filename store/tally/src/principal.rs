@@ -10,8 +10,10 @@ pub enum Principal {
     System,
     /// An operator at the ops listener (loopback or a client certificate of this cluster).
     Operator,
-    /// An account, through one of its sessions.
-    Session { account: AccountId, session: SessionId },
+    Session {
+        account: AccountId,
+        session: SessionId,
+    },
     /// An anonymous member of the public. All of them share this one principal.
     Public,
     /// An officer who sent an SMS that a node has verified. This principal can only report and correct forms.

@@ -81,7 +81,6 @@ pub struct RegionCode {
 }
 
 impl RegionCode {
-    /// The whole country.
     pub const NATION: Self = Self { level: Level::Nation, number: 0 };
 
     /// Reads `0`, or 2, 4, 6 or 10 digits.
@@ -105,7 +104,6 @@ impl RegionCode {
         (number < limit).then_some(Self { level, number })
     }
 
-    /// Depth in the tree.
     pub const fn level(self) -> Level {
         self.level
     }
@@ -201,7 +199,6 @@ impl StationCode {
         number
     }
 
-    /// The village it belongs to.
     pub const fn village(self) -> RegionCode {
         RegionCode { level: Level::Village, number: self.0 / 1000 }
     }

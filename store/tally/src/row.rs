@@ -81,7 +81,6 @@ pub enum RowKey {
 /// would account for a quarter of the apply time.
 pub type RowMap<V> = indexmap::IndexMap<RowKey, V, rustc_hash::FxBuildHasher>;
 
-/// An empty map with the capacity `rows`.
 pub fn row_map<V>(rows: usize) -> RowMap<V> {
     RowMap::with_capacity_and_hasher(rows, rustc_hash::FxBuildHasher)
 }
@@ -135,7 +134,6 @@ pub struct NodeRelease {
 pub struct Ledger {
     /// Identifier of the cluster; zero until founded.
     pub cluster: [u8; 16],
-    /// Name of the cluster.
     pub name: String,
     /// The current epoch, from 1; zero until the cluster is founded.
     pub epoch: u64,
@@ -149,7 +147,6 @@ pub struct Ledger {
     pub accounts: u64,
     /// Number of active accounts with the role super admin.
     pub super_admins: u64,
-    /// Next node number.
     pub next_node: NodeId,
     /// Sequence number of the oldest idempotency record.
     pub requests_first: u64,

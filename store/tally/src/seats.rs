@@ -66,7 +66,6 @@ impl Quotient {
     }
 }
 
-/// The result in one constituency.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Allocation {
     /// The quotients that win a seat, largest first.

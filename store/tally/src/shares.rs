@@ -56,7 +56,6 @@ impl Shares {
         })
     }
 
-    /// Adds the shares of other forms.
     pub fn add(&mut self, other: Self) {
         self.turnout.shift(other.turnout, u64::strict_add);
         self.invalid.shift(other.invalid, u64::strict_add);

@@ -4,7 +4,6 @@ use alloc::string::String;
 
 /// The feature level from which attachments can be in a bucket.
 pub const BUCKET_LEVEL: u32 = 9;
-/// Longest address of a bucket, in bytes.
 pub const BUCKET_URL_BYTES_MAX: usize = 256;
 
 /// Where attachments are stored, including the states of a move between nodes and bucket.
@@ -22,13 +21,11 @@ pub enum Storage {
 }
 
 impl Storage {
-    /// Whether new attachments go to the bucket.
     pub const fn writes_to_bucket(self) -> bool {
         matches!(self, Self::MovingToBucket | Self::Bucket)
     }
 }
 
-/// The cluster's choice of storage.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct StorageChoice {
     pub storage: Storage,

@@ -86,7 +86,6 @@ fn every_command() -> Vec<Proposal> {
     founding().into_iter().chain(reports(1)).chain([proposal(9, items)]).collect()
 }
 
-/// An answer of each kind.
 fn every_answer() -> Vec<Answer> {
     let flags =
         vec![Flag { rule: RuleId::new(7).unwrap(), severity: Severity::Hold, fields: vec![Field(22)] }];
@@ -138,7 +137,6 @@ fn observation() -> Observation {
     }
 }
 
-/// An audit event of each kind.
 fn every_audit_event() -> Vec<AuditEvent> {
     let change = AccountChange {
         username: "petugas".to_owned(),
@@ -294,7 +292,6 @@ fn backup_manifest_matches_golden_bytes() {
     assert!(BackupManifest::decode(&upwards.encode()).is_err());
 }
 
-/// Decodes the bytes as each kind of row.
 fn decode_as_every_kind(bytes: &[u8]) {
     for (key, _) in every_row() {
         drop(decode_row(&key, bytes));

@@ -10,19 +10,16 @@ use store::{LogEntry, Options, RocksDisk, create_on, open_on};
 
 use crate::fixture::{IDENTITY, append, entries, flushed, founding, reports, transfer, wait};
 
-/// The damage done to a file.
 #[derive(Clone, Copy, Debug)]
 enum Damage {
     /// A bit is flipped at this position, in thousandths of the length.
     Flip(usize),
     /// The file is truncated to this many thousandths of its length.
     Cut(usize),
-    /// The file loses its last bytes.
     CutTail,
     Remove,
 }
 
-/// The result of opening a damaged directory.
 #[derive(Debug)]
 enum OpenOutcome {
     /// The directory is refused, with this message.

@@ -24,7 +24,6 @@ pub(crate) fn entry(index: u64, term: u64, size: usize) -> LogEntry {
     LogEntry { id: LogId { term, index }, payload }
 }
 
-/// One operation in a random sequence of log operations.
 #[derive(Clone, Debug)]
 enum Step {
     Append(Vec<usize>),
@@ -50,7 +49,6 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// The reference model of a log.
 #[derive(Default)]
 struct Model {
     entries: BTreeMap<u64, LogEntry>,

@@ -40,7 +40,6 @@ pub use fields::*;
 pub use operations::*;
 pub use refusals::*;
 
-/// A language of the messages.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Language {
     Indonesian,

@@ -16,7 +16,6 @@ use crate::tree::TreeHead;
 pub struct Checkpoint {
     /// The name of the log, which is the first line of the text.
     pub origin: String,
-    /// The size and root of the log's tree.
     pub head: TreeHead,
     /// Further lines, none of them empty. Signatures cover them.
     pub extensions: Vec<String>,

@@ -146,7 +146,6 @@ impl SigningKey {
         Some(Self { pair, verifier: VerifierKey::new(name, role, public)? })
     }
 
-    /// The matching public key.
     pub const fn verifier(&self) -> &VerifierKey {
         &self.verifier
     }

@@ -34,7 +34,6 @@ pub enum NoteError {
     Signature,
 }
 
-/// One signature line.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Signature {
     /// The key's name.
@@ -68,7 +67,6 @@ impl fmt::Display for Signature {
     }
 }
 
-/// A text with its signatures.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Note {
     /// The signed text, with its last line feed.

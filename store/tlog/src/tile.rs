@@ -18,7 +18,6 @@ const HEIGHT: u32 = 8;
 /// The highest tile level that the specification allows.
 const LEVEL_MAX: u32 = 63;
 
-/// The content of a tile.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum TileKind {
     /// An entry bundle: the entries whose hashes form a tile of level 0.

@@ -17,7 +17,6 @@ pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
-/// The root of a tree without leaves.
 pub fn empty_root() -> Hash {
     Sha256::digest([]).into()
 }
@@ -27,7 +26,6 @@ pub fn root_of(subtrees: &[Hash]) -> Hash {
     subtrees.iter().rev().copied().reduce(|right, left| node_hash(&left, &right)).unwrap_or_else(empty_root)
 }
 
-/// The size and root of a tree.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct TreeHead {
     /// The number of leaves.
@@ -59,7 +57,6 @@ impl Frontier {
         self.size
     }
 
-    /// The current size and root.
     pub fn head(&self) -> TreeHead {
         TreeHead { size: self.size, root: root_of(&self.subtrees) }
     }

@@ -27,7 +27,6 @@ pub struct Previous {
 pub struct Statement {
     /// The name of the log.
     pub origin: String,
-    /// The size and root of the log's tree.
     pub head: TreeHead,
     /// The tree holds exactly the events up to this Raft log index.
     pub index: u64,
@@ -85,7 +84,6 @@ impl Statement {
         Self::parse(&note.text).ok_or(ProofError::Malformed("checkpoint"))
     }
 
-    /// Whether the log is that of a rehearsal.
     pub fn is_rehearsal(&self) -> bool {
         self.origin.starts_with("rakit/rehearsal/")
     }

@@ -3,10 +3,8 @@
 use tally::region::RegionCode;
 use tlog::note::NoteError;
 
-/// Why a checkpoint or a proof is rejected.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum ProofError {
-    /// The signed note is malformed.
     #[error(transparent)]
     Note(#[from] NoteError),
     /// One part of the input is malformed. The string says which part.
@@ -28,7 +26,6 @@ pub enum ProofError {
     NoQuorum {
         /// The number of known keys that signed.
         signers: usize,
-        /// The number of signatures required.
         quorum: usize,
     },
     /// The hashes do not lead to the checkpoint's root.

@@ -16,10 +16,8 @@ use crate::error::ProofError;
 
 const HEADER: &str = "rakit/keys@v1";
 
-/// The keys of one log.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct KeyList {
-    /// The number of signatures that a checkpoint needs.
     pub quorum: usize,
     /// Each voter's node ID and key, sorted by node ID.
     pub keys: Vec<(u64, VerifierKey)>,

@@ -11,7 +11,6 @@ use crate::checkpoint::Statement;
 use crate::encoding::{from_base64, parse_hash, to_base64};
 use crate::error::ProofError;
 
-/// The first line of the file.
 pub const HEADER: &str = "c2sp.org/tlog-proof@v1";
 
 /// An entry, its inclusion proof and a checkpoint.

@@ -26,7 +26,6 @@ fn text(path: &str) -> String {
     std::fs::read_to_string(project(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Runs promtool in a folder.
 async fn promtool(at: &Path, words: &[&str]) -> CommandOutput {
     run(Command::new(PROMTOOL).args(words).current_dir(at)).await
 }
@@ -53,7 +52,6 @@ fn figure(exposition: &str, name: &str) -> Option<f64> {
     exposition.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok())
 }
 
-/// Fetches a node's metrics.
 async fn scrape(cluster: &Cluster, node: usize) -> Option<String> {
     Some(cluster.ops(node, "/metrics").await.filter(|answer| answer.status == 200)?.text)
 }

@@ -55,7 +55,6 @@ impl World {
         world
     }
 
-    /// Runs `rakit attachments`.
     async fn attachments(&self, words: &[&str]) -> CommandOutput {
         self.cluster.rakit(&[&["attachments"], words].concat()).await
     }

@@ -26,7 +26,6 @@ use tests::files::project;
 use tests::program::write_file;
 use tests::{process, wait};
 
-/// Number of nodes in each test cluster.
 const NODES: usize = 3;
 const NODES_WANTED: u16 = 3;
 

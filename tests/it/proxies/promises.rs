@@ -21,7 +21,6 @@ use super::{NODES, Proxy, page};
 
 /// Number of requests sent for one page. It is below the rate limit's burst size.
 const REQUESTS: usize = 200;
-/// Concurrent requests.
 const CONCURRENT: usize = 50;
 /// `READERS` clients read pages while a node is killed. Each must get `ANSWERS_AFTER` answers after the kill.
 const READERS: usize = 2;
@@ -61,7 +60,6 @@ pub(super) async fn receipt_code_reaches_a_node(http: &Client, proxy: &Proxy) {
     }
 }
 
-/// Concurrent requests for a page are coalesced into one.
 pub(super) async fn concurrent_requests_are_coalesced(http: &Client, proxy: &Proxy) {
     let page = format!("/{CONTEST}/32");
     let answers = join_all((0..CONCURRENT).map(|_| proxy.get(http, &page))).await;
@@ -80,7 +78,6 @@ pub(super) async fn writes_are_refused(http: &Client, proxy: &Proxy) {
     }
 }
 
-/// Event streams are not buffered.
 pub(super) async fn events_are_not_buffered(cluster: &Cluster, proxy: &Proxy) {
     let path = format!("/api/v1/events?contest={CONTEST}&region=0");
     let mut stream = cluster.http().get(proxy.url(&path)).send().await.expect("an answer");
@@ -95,7 +92,6 @@ pub(super) async fn events_are_not_buffered(cluster: &Cluster, proxy: &Proxy) {
     read_until(&mut stream, &mut received, &format!("\"{}\":90", form::OPTIONS[0])).await;
 }
 
-/// Reads from the stream until the text `words` has arrived.
 async fn read_until(stream: &mut Response, received: &mut String, words: &str) {
     while !received.contains(words) {
         let part = timeout(kit::wait::PATIENCE, stream.chunk()).await;

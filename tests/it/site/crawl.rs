@@ -30,7 +30,6 @@ fn links(html: &str) -> Vec<String> {
     .collect()
 }
 
-/// Results of a crawl.
 #[derive(Default)]
 struct CrawlResult {
     seen: BTreeSet<String>,

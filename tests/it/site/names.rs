@@ -21,7 +21,6 @@ const FOUND_MIN: usize = 95;
 /// Concurrent clients.
 const ASKERS: usize = 4;
 
-/// A seeded xorshift generator.
 struct Xorshift(u64);
 
 impl Xorshift {

@@ -29,7 +29,6 @@ pub(super) struct WebKit {
 }
 
 impl WebKit {
-    /// Whether all required programs are installed.
     pub(super) fn is_installed() -> bool {
         let there = [("/usr/bin/WebKitWebDriver", "webkit2gtk-driver"), ("/usr/bin/Xvfb", "xvfb")];
         there.into_iter().all(|(program, package)| installed(program, package))

@@ -14,7 +14,6 @@ use tokio::process::{Child, Command};
 /// Exit code of a run that passed, but skipped the parts that cannot run on this machine.
 const SKIPPED: i32 = 4;
 
-/// Exit code and output of a command.
 #[derive(Debug)]
 pub struct CommandOutput {
     /// Its exit code; -1 for a signal.

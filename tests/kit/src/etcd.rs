@@ -27,7 +27,6 @@ openssl req $curve -keyout key.pem -out request.pem -subj /CN=etcd
 printf 'subjectAltName=IP:127.0.0.1\\nextendedKeyUsage=serverAuth,clientAuth\\n' > extensions
 openssl x509 -req -in request.pem -CA ca.pem -CAkey ca-key.pem -CAcreateserial -days 2 -extfile extensions -out cert.pem";
 
-/// Raft timers of the members.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Timers {
     pub heartbeat_ms: u32,

@@ -32,13 +32,11 @@ pub struct Node {
     pub officer: String,
     /// Base URL of the listener for operators.
     pub ops: String,
-    /// The `rakit` program that it runs.
     pub program: PathBuf,
     /// Its log file, appended to across restarts.
     pub log: PathBuf,
     /// Additional environment variables. `RAKIT_*` variables override the settings file.
     pub environment: Vec<(String, String)>,
-    /// Its network namespace.
     pub namespace: Option<String>,
     /// Listening sockets, each with its name. They are held open for the node, as with socket activation, so that its
     /// ports stay open during a restart.

@@ -12,7 +12,6 @@ pub async fn poll<T>(patience: Duration, ask: impl AsyncFnMut() -> Option<T>) ->
     poll_every(Duration::from_millis(20), patience, ask).await
 }
 
-/// [`poll`] with another interval.
 pub async fn poll_every<T>(
     period: Duration,
     patience: Duration,

@@ -25,7 +25,6 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// Builds the `rakit sms` command for this cluster and account, with extra `flags`.
     pub fn command(cluster: &Cluster, username: &str, password: &str, flags: &[&str]) -> Command {
         let mut command = kit::command::rakit(Path::new("setpriv"), ["--pdeathsig", "KILL", "--"]);
         command.arg(path_of("rakit")).args(["sms", "--username", username]);

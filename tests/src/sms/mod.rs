@@ -47,7 +47,6 @@ pub async fn cluster(nodes: u16) -> Cluster {
     cluster
 }
 
-/// Creates the gateway's account.
 pub async fn add_gateway_account(cluster: &Cluster) {
     let account = json!({"username": USERNAME, "password": PASSWORD, "role": "sms_gateway", "scope": "0"});
     let accounts = json!({"accounts": [account]});

@@ -63,7 +63,6 @@ impl<T: Transport> Client<T> {
         Ok(answer)
     }
 
-    /// The signed-in account.
     pub async fn me(&self) -> Answer<Account> {
         self.call(&Call::of(OfficerCall::GetOwnAccount, &[])).await
     }
@@ -243,7 +242,6 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OpsCall::Invite, &[]).with_json(body)?).await
     }
 
-    /// Reads the state of an invitation.
     pub async fn invitation(&self, id: &str) -> Answer<Invitation> {
         self.call(&Call::of(OpsCall::GetInvitation, &[id])).await
     }
@@ -318,7 +316,6 @@ impl<T: Transport> Client<T> {
         self.call_without_result(&Call::of(OpsCall::ReportRollout, &[]).with_json(&rollout)?).await
     }
 
-    /// Builds a snapshot now.
     pub async fn snapshot(&self) -> Answer<Snapshot> {
         self.call(&Call::of(OpsCall::TakeSnapshot, &[])).await
     }
@@ -337,7 +334,6 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OfficerCall::GetRescan, &[])).await
     }
 
-    /// One page of the lost attachments.
     pub async fn lost_attachments(&self, next: Option<&str>) -> Answer<LostAttachments> {
         let query = next.map(|next| format!("next={next}"));
         self.call(&Call::of(OpsCall::ListLostAttachments, &[]).with_query(query)).await

@@ -26,7 +26,6 @@ use retry::Endpoints;
 /// period. The period is short, because a draining node stops within seconds and restarts soon after.
 const DRAINING_MS: u64 = 5_000;
 
-/// Endpoints, timeouts and backoff of a client.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ClientSettings {
     /// Base URLs of the nodes, without a path, such as `https://10.0.0.1:8443`. There must be at least one, and all
@@ -38,7 +37,6 @@ pub struct ClientSettings {
     pub attempt_ms: u64,
     /// First backoff before retrying a node, in milliseconds. Doubles with each failure.
     pub backoff_first_ms: u64,
-    /// Longest backoff, in milliseconds.
     pub backoff_ms_max: u64,
 }
 
@@ -77,14 +75,12 @@ pub struct CallResponse<V> {
     pub index: Option<u64>,
     /// The node that answered.
     pub node: Option<u64>,
-    /// Number of times the call was sent.
     pub attempts: u32,
 }
 
 /// The error of an attempt that timed out.
 pub const NO_ANSWER: &str = "no answer in time";
 
-/// Why a call failed.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum ClientError {
     /// A node refused the request. It is not retried; the caller must change it.
@@ -93,7 +89,6 @@ pub enum ClientError {
     /// No node answered in time. A write may or may not be stored; retry with the same key to find out.
     #[error("no node answered within the deadline after {attempts} attempts; last: {last}")]
     Unavailable {
-        /// Number of times the call was sent.
         attempts: u32,
         /// The error of the last attempt.
         last: String,
@@ -115,7 +110,6 @@ impl ClientError {
     }
 }
 
-/// A client of the nodes of one cluster.
 pub struct Client<T: Transport> {
     transport: Arc<T>,
     settings: ClientSettings,
@@ -161,7 +155,6 @@ impl Call {
         self
     }
 
-    /// Sets the attempt timeout in milliseconds.
     #[must_use]
     pub fn with_attempt_ms(self, attempt_ms: u64) -> Self {
         Self { attempt_ms: Some(attempt_ms), ..self }
@@ -173,7 +166,6 @@ impl Call {
         Ok(self)
     }
 
-    /// Sets the idempotency key.
     pub fn with_key(self, key: uuid::Uuid) -> Result<Self, ClientError> {
         self.with_header("idempotency-key", &key.hyphenated().to_string())
     }
@@ -206,7 +198,6 @@ impl<T: Transport> Client<T> {
         *self.token.write() = token;
     }
 
-    /// The bearer token in use.
     pub fn token(&self) -> Option<String> {
         self.token.read().clone()
     }

@@ -8,7 +8,6 @@ use http::{Request, Response};
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("{text}")]
 pub struct TransportError {
-    /// The cause, in readable form.
     pub text: String,
     /// True if retries will keep failing until an operator fixes the cause, such as an untrusted certificate.
     pub permanent: bool,

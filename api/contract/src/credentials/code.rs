@@ -16,7 +16,6 @@ const CODE_BYTES: usize = 10;
 const _: () = assert!(CODE_BYTES <= 32);
 /// Characters between two hyphens.
 const GROUP: usize = 4;
-/// Longest accepted input, in bytes.
 const TEXT_BYTES_MAX: usize = 64;
 
 /// A new code, as printed: four groups of four characters with hyphens between.

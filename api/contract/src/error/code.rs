@@ -154,7 +154,6 @@ impl Code {
         }
     }
 
-    /// Short summary of the error.
     pub const fn title(self) -> &'static str {
         match self {
             Self::BadRequest => "Permintaan tidak sah",

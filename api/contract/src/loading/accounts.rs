@@ -22,7 +22,6 @@ pub fn shape() -> Shape {
     Shape { columns, skips_sums: false }
 }
 
-/// One account of a file.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AccountRow {
     pub username: String,

@@ -17,7 +17,6 @@ pub enum Place {
     Header,
 }
 
-/// The values that a parameter accepts.
 #[derive(Clone, Copy, Debug)]
 pub enum Values {
     Text,

@@ -29,7 +29,6 @@ const EVERY_LISTENER: Listeners = &[
 ];
 
 routes! {
-    /// The operations that the `public` listener serves.
     pub enum PublicCall {
         ListContests: Get "/api/v1/contests", READ, [FRESHNESS] => [page::<Contests>()],
             "Pemilihan", "Semua pemilihan dengan pilihannya. Daftar ini besar; katalog memuatnya per wilayah.";

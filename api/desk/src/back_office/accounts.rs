@@ -22,7 +22,6 @@ use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 use super::{card, exports, places};
 
-/// Number of accounts or sessions shown per page.
 const PAGE: usize = 100;
 
 /// Assignable roles and their labels.

@@ -10,7 +10,6 @@ use qrcode::{Color, EcLevel, QrCode};
 const FILE_HEADINGS: [(&str, &str); 3] =
     [("Status", "Keadaan"), ("Ditandai", "Bertanda"), ("Kode autentikator", "Kode enam angka")];
 
-/// A part of a page under a heading.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Section {
     pub(super) heading: String,
@@ -51,7 +50,6 @@ pub(super) enum Block {
     },
 }
 
-/// A URL and its label.
 #[derive(Clone, Debug)]
 pub(super) struct Link {
     pub(super) address: String,
@@ -78,7 +76,6 @@ pub(super) struct Row {
     pub(super) pick: Option<String>,
 }
 
-/// How a form is sent.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(super) enum FormMethod {
     /// By POST, with the session's CSRF token.
@@ -92,7 +89,6 @@ pub(super) enum FormMethod {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Form {
-    /// The URL that it is submitted to.
     pub(super) action: String,
     pub(super) method: FormMethod,
     /// Whether its fields are laid out in one row.
@@ -125,11 +121,9 @@ pub(super) struct Field {
     pub(super) error: String,
     pub(super) kind: Kind,
     pub(super) required: bool,
-    /// The value of the HTML `autocomplete` attribute.
     pub(super) autocomplete: &'static str,
 }
 
-/// The input type of a field.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Kind {
     Text,

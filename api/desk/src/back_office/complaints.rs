@@ -25,10 +25,8 @@ use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 use super::{contests, paper};
 
-/// Number of complaints shown per page.
 const PAGE: usize = 100;
 
-/// Roles that may reply.
 const ANSWERING_ROLES: [&str; 4] = ["super_admin", "admin", "certifier", "reviewer"];
 
 /// `GET /meja/laporan`.
@@ -80,7 +78,6 @@ fn place(complaint: &ComplaintEntry, contest: &Contest) -> String {
     complaint.read.map_or_else(|| name.clone(), |read| format!("{name}: terbaca {read}"))
 }
 
-/// Loads the complaint that the URL names.
 async fn load(
     visitor: &Visitor,
     contest: &str,

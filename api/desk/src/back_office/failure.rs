@@ -79,7 +79,6 @@ impl Failure {
         Self::new(Code::Internal, detail)
     }
 
-    /// A concurrency limit was reached.
     pub(super) fn overloaded() -> Self {
         Self::new(Code::Overloaded, Code::Overloaded.advice())
     }

@@ -207,7 +207,6 @@ pub(super) async fn attachment(
     Ok(response)
 }
 
-/// Converts an API error response into a [`Failure`].
 async fn failure_of(response: Response) -> Failure {
     let body = Limited::new(response.into_body(), JSON_BYTES_MAX).collect().await;
     let problem = body.ok().and_then(|body| serde_json::from_slice::<ProblemBody>(&body.to_bytes()).ok());

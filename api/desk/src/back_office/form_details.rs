@@ -10,7 +10,6 @@ use super::frame::Frame;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
-/// A form with all data for its page.
 pub(super) struct FormDetails {
     pub(super) contest: Contest,
     pub(super) station: StationPage,
@@ -18,7 +17,6 @@ pub(super) struct FormDetails {
     pub(super) frame: Frame,
 }
 
-/// Loads the form that the URL names.
 pub(super) async fn load(visitor: &Visitor, contest: &str, station: &str) -> Result<FormDetails, Failure> {
     let contest = contests::one(visitor, &contests::at(visitor, contest, station).await?)
         .await?

@@ -16,7 +16,6 @@ use super::places::Place;
 use super::urls::{self, escaped, parameter};
 use super::visitor::Visitor;
 
-/// Number of forms shown per page.
 const PAGE: usize = 100;
 
 const STATES: [(&str, &str); 7] = [

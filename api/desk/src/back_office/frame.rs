@@ -104,7 +104,6 @@ impl Notice {
 }
 
 impl Frame {
-    /// The frame for a user who is not signed in.
     pub(super) fn signed_out(title: &str, csrf: String) -> Self {
         Self {
             title: title.to_owned(),

@@ -17,7 +17,6 @@ use super::visitor::Visitor;
 
 /// The page warns about a gateway whose last report is older than this many seconds.
 const SILENT_S: u64 = 120;
-/// Maximum number of rejections shown on the page.
 const REJECTIONS_MAX: usize = 200;
 
 const OFF: [&str; 2] = [

@@ -41,7 +41,6 @@ const KINDS: [(&str, &str); 4] = [
     ("akun", "Akun: kolom akun, peran, lingkup (paling banyak 500)"),
 ];
 
-/// The page section with the upload form.
 pub(super) fn upload_section(key: uuid::Uuid) -> Section {
     let fields = vec![
         Field::choice("jenis", "Isi berkas", &KINDS, "wilayah"),

@@ -31,7 +31,6 @@ fn at(form: &Json, pointer: &str) -> Value {
     form.pointer(pointer).and_then(Json::as_u64).into()
 }
 
-/// The form as tables.
 pub(super) fn tables(form: &Form, contest: &Contest) -> Vec<Table> {
     let form = serde_json::to_value(form).unwrap_or_default();
     let table = |caption: &str, names: &[&str], rows: Vec<Vec<Value>>| Table {

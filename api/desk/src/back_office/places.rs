@@ -11,7 +11,6 @@ use super::transport::InProcessTransport;
 use super::urls::escaped;
 use super::visitor::Visitor;
 
-/// Maximum places that a search offers.
 const MATCHES_MAX: usize = 50;
 const NATION: &str = "Seluruh Indonesia";
 

@@ -17,7 +17,6 @@ use super::visitor::Visitor;
 use super::{resubmit, transport};
 use crate::forgery::{cookie, foreign, proof_of, same};
 
-/// The cookie that holds the session's token.
 pub(super) const SESSION_COOKIE: &str = "__Host-rakit";
 
 /// Refuses a request that a page of another site sent.
@@ -83,7 +82,6 @@ impl FromRequest<BackOffice> for FormPost {
     }
 }
 
-/// Applies the standard timeout for request bodies.
 pub(super) async fn with_body_timeout<T>(body: impl Future<Output = T>) -> Result<T, Failure> {
     let limit = Duration::from_millis(BODY_MS_MAX);
     tokio::time::timeout(limit, body)

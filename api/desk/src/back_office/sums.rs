@@ -14,7 +14,6 @@ pub(super) struct Sum {
     words: &'static str,
 }
 
-/// The sums of a contest's form.
 pub(super) fn of(contest: &Contest) -> Vec<Sum> {
     let sum = |total: &str, parts: &[&str], words| Sum {
         total: total.to_owned(),

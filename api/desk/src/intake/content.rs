@@ -56,7 +56,6 @@ pub(super) fn clean(media_type: MediaType, bytes: Bytes) -> Result<(MediaType, B
 /// Number of leading bytes that [`sniff`] needs.
 pub(super) const SNIFFED_BYTES: usize = 12;
 
-/// Detects the media type from the magic bytes.
 pub(super) fn sniff(first: &[u8]) -> Option<MediaType> {
     match first {
         [0xff, 0xd8, 0xff, ..] => Some(MediaType::Jpeg),

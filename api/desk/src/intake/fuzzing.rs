@@ -26,7 +26,6 @@ pub fn photos(data: &[u8]) {
     }
 }
 
-/// Fuzzes the inspection of PDFs.
 pub fn documents(data: &[u8]) {
     let sniffed = sniff(data);
     drop(measure(sniffed, data));

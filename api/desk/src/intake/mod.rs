@@ -60,7 +60,6 @@ impl Intake {
     }
 }
 
-/// The request headers that describe an upload.
 pub struct UploadHeaders {
     /// The declared media type. `None` for `application/octet-stream`, which generated API clients send. The type is
     /// then detected from the bytes.

@@ -16,7 +16,6 @@ use mozjpeg::{ColorSpace, Compress};
 const PIXELS_MAX: u64 = 40_000_000;
 /// Maximum decoded size, at four bytes per pixel.
 const DECODED_BYTES_MAX: u64 = 4 * PIXELS_MAX;
-/// Longest side, in pixels.
 const SIDE_PIXELS_MAX: u32 = 20_000;
 /// High enough to keep handwriting on a form sharp.
 const JPEG_QUALITY: f32 = 85.0;
@@ -26,7 +25,6 @@ const MEMORY_BYTES_PER_PIXEL: u64 = 12;
 /// Maximum output size: the upload limit plus a margin for re-encoding.
 const WRITTEN_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Why an image is refused.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum PhotoFault {
     Unreadable,

@@ -11,7 +11,6 @@ use api_contract::limits::{UPLOADS_BYTES_MAX, UPLOADS_PER_ACCOUNT_MAX};
 use parking_lot::Mutex;
 use tally::ids::AccountId;
 
-/// The uploads in progress.
 pub(super) struct UploadSlots {
     uploads_max: usize,
     usage: Mutex<Usage>,

@@ -24,7 +24,6 @@ pub struct AttachmentScan {
     pub clean: bool,
 }
 
-/// Metadata of an attachment.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentInfo {
     /// SHA-256 of its bytes.
@@ -37,7 +36,6 @@ pub struct AttachmentInfo {
     pub scan: Option<AttachmentScan>,
 }
 
-/// Why an attachment operation failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum AttachmentError {
     /// No reachable node has the attachment.
@@ -55,7 +53,6 @@ pub enum AttachmentError {
     /// A request to the bucket failed. A retry may succeed.
     #[error("{0}")]
     Bucket(String),
-    /// This node lacks disk space for more attachments.
     #[error("too little disk space for attachments")]
     DiskFull,
     /// The disk of this node failed.

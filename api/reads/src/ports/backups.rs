@@ -22,7 +22,6 @@ pub trait Backups: Send + Sync + 'static {
     /// Offers a backup of the current state. Returns quickly: `None` means that the backup is still being prepared, so
     /// poll again. Unless `may_be_stale` is true, the call fails if no leader confirms that the state is current.
     fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
-    /// The backup with this id; `None` if it is not on offer.
     fn offered(&self, id: &str) -> Option<OfferedBackup>;
     /// Records that a client has stored an offered backup. False if the offer has expired.
     fn note_stored(&self, id: &str) -> bool;

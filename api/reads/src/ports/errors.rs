@@ -28,10 +28,7 @@ pub enum SubmitError {
     NoLeader,
     /// Not stored: too many writes are waiting.
     #[error("too many writes are waiting")]
-    Overloaded {
-        /// Seconds to wait before a retry.
-        retry_after_s: u32,
-    },
+    Overloaded { retry_after_s: u32 },
     /// Not stored: a majority lacks disk space.
     #[error("too little disk space")]
     DiskFull,
@@ -49,7 +46,6 @@ pub enum SubmitError {
     Unknown,
 }
 
-/// Why an operator's request failed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum OperationError {
     /// A precondition does not hold. The text says what to do.

@@ -19,7 +19,6 @@ pub struct Freshness {
     pub at: Duration,
     /// Whether this node is draining. Clients should then prefer another node.
     pub draining: bool,
-    /// Whether the cluster is a demo.
     pub demo: bool,
 }
 

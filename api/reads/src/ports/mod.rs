@@ -41,10 +41,7 @@ pub enum Consistency {
     /// Whatever this node has applied.
     Local,
     /// The read requires recent contact with a leader that has a quorum: at most `max_age_ms` ago.
-    Bounded {
-        /// Maximum allowed age, in milliseconds.
-        max_age_ms: u64,
-    },
+    Bounded { max_age_ms: u64 },
     /// The read sees every write acknowledged before the request arrived (`ReadIndex`).
     Linearizable,
 }
@@ -75,7 +72,6 @@ pub trait DerivedFiles: Send + Sync + 'static {
     fn write(&self, name: &str, bytes: &[u8]) -> std::io::Result<()>;
 }
 
-/// The port for reading the state.
 pub trait Queries: Send + Sync + 'static {
     /// Returns a view as fresh as requested, or fails within the deadlines of `docs/using/api.md`.
     fn view(&self, options: ReadOptions) -> BoxFuture<'_, Result<Arc<dyn StateView>, ReadError>>;
@@ -95,7 +91,6 @@ pub trait Queries: Send + Sync + 'static {
     fn now(&self) -> LogTime;
 }
 
-/// The port for changing the state.
 pub trait Commands: Send + Sync + 'static {
     /// Proposes the items in order on behalf of `principal`, forwarding them to the leader if needed. Returns one
     /// result per item within five seconds.
@@ -118,7 +113,6 @@ pub trait Operations: Send + Sync + 'static {
     fn ready_public(&self) -> Vec<HealthCheck>;
     /// Checks readiness for officers: recovery is done, a leader is in contact, the disk has space. Never blocks.
     fn ready_officer(&self) -> Vec<HealthCheck>;
-    /// Allocates the next node number.
     fn allocate_node(&self) -> BoxFuture<'_, Result<NodeId, OperationError>>;
     /// Adds a learner or an edge. Promotes a learner if the requested role is `voter`.
     fn add_member(&self, member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>>;

@@ -16,7 +16,6 @@ pub struct Leadership {
 /// A point-in-time summary of one node: release, leader changes, throughput, disk, clock and scanner.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct NodeSummary {
-    /// Release the node runs.
     pub release: String,
     /// Newest feature level that this release knows.
     pub level_newest: u32,
@@ -49,7 +48,6 @@ pub struct NodeSummary {
     pub bucket_failure: Option<String>,
 }
 
-/// One line of a health check.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct HealthCheck {
     /// The check's name: `recovered`, `leader`, `disk`, `apply`, `state`.

@@ -21,7 +21,6 @@ pub(super) fn bytes(sheet: &Sheet) -> Result<Vec<u8>, ExportError> {
     Ok(bytes)
 }
 
-/// Formats a value as a CSV field.
 pub(super) fn cell(value: &Value) -> String {
     match value {
         Value::Text(text) if text.starts_with(['\t', '\r']) => format!("'{}", table::cell::escaped(text)),

@@ -19,7 +19,6 @@ pub use self::sheet::{Column, ExportError, Sheet, Value};
 pub enum Shape {
     /// RFC 4180, UTF-8.
     Csv,
-    /// Office Open XML.
     Xlsx,
     Pdf,
 }
@@ -42,7 +41,6 @@ impl Shape {
 }
 
 impl Sheet {
-    /// Encodes the table in a format.
     pub fn bytes(&self, shape: Shape) -> Result<Vec<u8>, ExportError> {
         match shape {
             Shape::Csv => csv_file::bytes(self),

@@ -22,7 +22,6 @@ const TITLE_SIZE: f32 = 14.0;
 const ROWS_PER_PAGE: usize = 33;
 /// The gap between columns, in points.
 const GAP: f32 = 8.0;
-/// Maximum column width.
 const COLUMN_MAX: f32 = 210.0;
 /// Text columns may shrink to this fraction of their width. If that is not enough, numeric columns shrink too.
 const TEXT_SHRINK_MIN: f32 = 0.3;
@@ -65,7 +64,6 @@ fn pages(sheet: &Sheet) -> Vec<Page<'_>> {
     pages
 }
 
-/// Writes the sheets as one PDF.
 pub(super) fn bytes(sheets: &[Sheet]) -> Result<Vec<u8>, ExportError> {
     let pages: Vec<Page<'_>> = sheets.iter().flat_map(pages).collect();
     let reference = |number: usize| Ref::new(i32::try_from(number).unwrap_or(i32::MAX));

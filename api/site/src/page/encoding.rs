@@ -29,7 +29,6 @@ impl Encoding {
     }
 }
 
-/// The compressed encodings that a client accepts.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(super) struct AcceptedEncodings {
     pub(super) gzip: bool,

@@ -44,13 +44,11 @@ const BROTLI_WINDOW: u32 = 18;
 /// The kind of a page, which determines its headers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Kind {
-    /// An HTML results page.
     Html,
     /// An HTML results page that other sites may embed.
     Embedded,
     /// Results as a PNG.
     Picture,
-    /// Results as JSON.
     Json,
     /// An error page, which caches keep only briefly.
     Notice,
@@ -275,7 +273,6 @@ fn policy() -> &'static str {
     CDN_POLICY.get().map_or(POLICY, String::as_str)
 }
 
-/// The headers of a page in one encoding.
 fn headers(kind: Kind, encoding: Encoding, etag: &HeaderValue) -> HeaderMap {
     // Reserve space for the per-response headers to avoid a reallocation.
     let mut headers = HeaderMap::with_capacity(24);
@@ -315,7 +312,6 @@ fn head(status: &str, headers: &HeaderMap, length: Option<usize>) -> Bytes {
     Bytes::from(head)
 }
 
-/// Whether an `Accept-Encoding` value allows gzip.
 pub fn accepts_gzip(value: &[u8]) -> bool {
     encoding::accepted([value]).gzip
 }

@@ -63,7 +63,6 @@ impl Publisher {
         (snapshot.pages.len(), snapshot.bytes)
     }
 
-    /// Cache hits so far.
     pub fn hits(&self) -> u64 {
         self.hits.load(Ordering::Relaxed)
     }

@@ -37,7 +37,6 @@ pub struct Front<S> {
 }
 
 impl<S> Front<S> {
-    /// Wraps `routes` with the publisher's pages.
     pub const fn new(publisher: Arc<Publisher>, routes: S) -> Self {
         Self { publisher, routes }
     }

@@ -38,7 +38,6 @@ impl RequestIds {
         HeaderValue::from_bytes(self.next_text(&mut [0; Hyphenated::LENGTH])).ok()
     }
 
-    /// Writes the next ID into `buffer`.
     pub(super) fn next_text<'b>(&self, buffer: &'b mut [u8; Hyphenated::LENGTH]) -> &'b [u8] {
         let mut number = self.next.fetch_add(1, Ordering::Relaxed);
         *buffer = self.process;

@@ -42,7 +42,6 @@ impl PollInterval {
         }
     }
 
-    /// The current poll interval, in milliseconds.
     pub(super) fn next_poll_ms(&self) -> u32 {
         STEPS.get(self.step).map_or(NEXT_POLL_MS, |(_, poll_ms)| *poll_ms)
     }

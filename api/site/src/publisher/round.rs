@@ -189,7 +189,6 @@ enum Urgency {
     ConditionsChanged,
 }
 
-/// A page that needs rendering.
 struct RenderJob {
     path: Box<str>,
     source: Source,

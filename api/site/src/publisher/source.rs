@@ -14,13 +14,11 @@ use tally::region::RegionCode;
 use crate::page::{Kind, Page};
 use crate::web::{self, Conditions, Subject, Target};
 
-/// Path prefix of the JSON results.
 pub(super) const RESULTS: &str = "/api/v1/results/";
 
 /// A cacheable resource.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Source {
-    /// An HTML page.
     Html(Target),
     /// The results of a region as JSON.
     Json(ContestId, RegionCode),

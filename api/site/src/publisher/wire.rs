@@ -79,7 +79,6 @@ impl Publisher {
     }
 }
 
-/// Formats `number` in decimal.
 fn digits(number: i64, buffer: &mut [u8; 20]) -> &[u8] {
     let mut rest = number.unsigned_abs();
     let mut first = buffer.len();

@@ -15,7 +15,6 @@ use super::frame::{Conditions, Frame};
 use super::labels;
 use super::navigation::{self, Step};
 
-/// Maximum number of forms on one page.
 const LINES_MAX: usize = 50;
 
 #[derive(Template)]

@@ -95,7 +95,6 @@ pub(super) static PROOF_SCRIPT: LazyLock<Asset> =
 pub(super) static VERIFIER: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/verifier.js", include_bytes!("entry/verifier.js")));
 
-/// The style sheet of the operators' console.
 pub(super) static CONSOLE_STYLE: LazyLock<Asset> =
     LazyLock::new(|| Asset::style("/aset/konsol.css", include_bytes!("../../assets/konsol.css")));
 

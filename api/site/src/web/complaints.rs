@@ -117,7 +117,6 @@ fn box_name(field: Field, contest: &Contest) -> String {
     people.or_else(|| fixed.map(|(_, name)| (*name).to_owned())).unwrap_or_else(|| pointer.to_owned())
 }
 
-/// The heading of the section that contains a box.
 fn heading(field: Field) -> &'static str {
     let pointer = field.fixed_pointer().unwrap_or_default();
     if field.option_position().is_some() {

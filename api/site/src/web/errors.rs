@@ -11,7 +11,6 @@ use http::{HeaderValue, StatusCode, header};
 use super::notice;
 use crate::page::{Kind, Page};
 
-/// `Retry-After` for a temporarily unavailable page, in seconds.
 pub(super) const RETRY_AFTER_S: u32 = 2;
 
 pub fn not_found() -> Response {

@@ -18,9 +18,7 @@ const fn stale(leader_age_ms: i64) -> bool {
 /// The facts about the serving node that appear on a results page.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Conditions {
-    /// Whether the data may be stale.
     pub stale: bool,
-    /// The poll interval for clients, in milliseconds.
     pub next_poll_ms: u32,
     pub demo: bool,
 }
@@ -49,7 +47,6 @@ pub(super) struct Preview {
 #[derive(Clone, Debug)]
 pub(super) struct Frame {
     pub(super) title: String,
-    /// Whether the data may be stale.
     pub(super) stale: bool,
     /// The notice that marks the site as a demo.
     pub(super) demo: Option<&'static str>,
@@ -78,7 +75,6 @@ impl Frame {
         [late].into_iter().chain(warnings).chain([usual]).flatten().collect::<Vec<_>>().join(" ")
     }
 
-    /// Creates the layout data for a results page.
     pub(super) fn new(title: String, conditions: Conditions) -> Self {
         Self {
             title,

@@ -64,7 +64,6 @@ pub(super) const fn state_meaning(state: Option<TallyState>) -> &'static str {
     }
 }
 
-/// The label of an event in a form's history.
 pub(super) const fn event(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Report => "Formulir dikirim",
@@ -90,7 +89,6 @@ pub(super) const fn severity(severity: Severity) -> &'static str {
     }
 }
 
-/// The label for a cluster member's role.
 pub(super) fn member_role(role: NodeRole) -> &'static str {
     match role {
         NodeRole::Voter => "Anggota penuh",

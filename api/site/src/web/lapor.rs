@@ -22,11 +22,9 @@ pub struct ComplaintInput {
     pub field: String,
     /// The number that the complainant sees in the selected box on the photo of the form.
     pub read: String,
-    /// Free text.
     pub text: String,
 }
 
-/// The state of the complaint form: tokens, input and outcome.
 #[derive(Clone, Debug, Default)]
 pub struct ComplaintPageState {
     /// The CSRF token.

@@ -81,7 +81,6 @@ pub struct DeskAssets {
 }
 
 impl DeskAssets {
-    /// Returns the asset URLs of the running release.
     pub fn current() -> Self {
         let styles =
             [&assets::STYLE, &assets::DESK_STYLE, &assets::DETAIL_STYLE].map(|asset| asset.address.as_str());

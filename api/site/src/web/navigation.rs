@@ -37,12 +37,10 @@ pub(super) fn steps(
     Ok(steps)
 }
 
-/// The URL of a region's page.
 pub(super) fn region_address(contest: &Contest, region: RegionCode) -> String {
     format!("/{}/{region}", contest.id)
 }
 
-/// The URL of a region's trend page, if it has one.
 pub(super) fn trend_address(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Option<String> {
     let subject = trend::subject(view, contest);
     trend::has_series(subject, region).then(|| format!("/tren/{}/{region}", subject.id))
@@ -59,7 +57,6 @@ pub(super) fn default_contest(view: &dyn StateView, region: RegionCode) -> Optio
 pub(super) struct Choice {
     pub(super) name: String,
     pub(super) address: String,
-    /// Whether it is the one shown.
     pub(super) current: bool,
     pub(super) contest: ContestId,
     /// On a station's page: the state of the station's form in this contest.

@@ -28,7 +28,6 @@ impl Share {
         Some(Self { basis_points })
     }
 
-    /// A share in hundredths of a percent.
     pub(super) fn from_basis_points(basis_points: u32) -> Self {
         Self { basis_points: basis_points.into() }
     }
@@ -38,7 +37,6 @@ impl Share {
         Self { basis_points: self.basis_points * 100 / u128::from(scale.max(1)) }
     }
 
-    /// In hundredths of a percent.
     pub(super) fn basis_points(self) -> i64 {
         i64::try_from(self.basis_points).unwrap_or(i64::MAX)
     }

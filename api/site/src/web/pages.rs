@@ -94,7 +94,6 @@ pub fn public_pages(
         .with_state(Pages { trends, queries, cluster_status, conditions, search, walks })
 }
 
-/// Routes for the static assets, GET and HEAD.
 pub fn asset_routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
     let mut router = Router::new();
     for file in assets::PUBLIC_FILES.iter() {

@@ -3,7 +3,6 @@
 use super::frame::Preview;
 use super::options::{self, OptionLine};
 
-/// Maximum options in a preview and in its picture.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 const PREVIEW_NAME_CHARS_MAX: usize = 36;
 

@@ -32,7 +32,6 @@ pub(super) struct Seal {
     pub(super) previous: Option<(String, String)>,
 }
 
-/// The newest checkpoint; `None` if there is none.
 pub(super) fn newest(view: &dyn StateView, zone: Zone) -> Result<Option<Seal>, ReadError> {
     reader::checkpoint(view)?.map_or(Ok(None), |note| of(view, &note, zone))
 }

@@ -18,7 +18,6 @@ pub(super) struct SearchPage {
     frame: Frame,
     text: String,
     has_query: bool,
-    /// Whether the search index is not built yet.
     is_indexing: bool,
     lines: Vec<Line>,
     options: Vec<OptionResult>,

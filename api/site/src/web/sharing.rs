@@ -11,7 +11,6 @@ use super::region::RegionPage;
 /// Maximum options on a television screen.
 const SCREEN_OPTIONS_MAX: usize = 8;
 
-/// The page that other sites embed in an iframe.
 #[derive(Template)]
 #[template(path = "embed.html")]
 pub(super) struct EmbedPage {

@@ -10,7 +10,6 @@ use askama::Template;
 use super::frame::{Conditions, Frame};
 use super::labels;
 
-/// Refresh interval, in milliseconds.
 const POLL_MS: u32 = 5_000;
 const UNKNOWN: &str = "\u{2013}";
 

@@ -60,7 +60,6 @@ const fn age_s(at: LogTime, now: LogTime) -> u64 {
 }
 
 impl Reports {
-    /// Writes the metrics of all gateways.
     pub(in crate::routes) fn expose(&self, now: LogTime, figures: &mut Exposition) {
         let reports = self.0.lock();
         for (name, help, value) in METRICS {

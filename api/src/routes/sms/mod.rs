@@ -31,7 +31,6 @@ use crate::throttle::Windows;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// A node's state for SMS.
 pub(super) struct SmsState {
     numbers: Vec<String>,
     /// Counts of authenticated messages and of wrong codes, by account.

@@ -14,7 +14,6 @@ pub(super) struct Browser<'w> {
     pub(super) headers: Vec<(&'static str, &'static str)>,
 }
 
-/// The value of an attribute in a tag.
 fn attribute<'t>(tag: &'t str, name: &str) -> Option<&'t str> {
     let start = tag.find(&format!(" {name}=\""))? + name.len() + 3;
     tag[start..].split('"').next()

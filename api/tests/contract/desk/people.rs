@@ -9,7 +9,6 @@ use super::signed_in;
 use crate::desk::browser::Browser;
 use crate::world::{PASSWORD, Reply, World, raw};
 
-/// The text between two markers in a page.
 fn between<'t>(text: &'t str, from: &str, to: &str) -> &'t str {
     let start = text.find(from).unwrap_or_else(|| panic!("no {from} in {text}")) + from.len();
     text[start..].split(to).next().unwrap()

@@ -119,7 +119,6 @@ impl Checkpoints {
     }
 }
 
-/// The Merkle tree head of these entries.
 pub fn head_of(entries: &[Entry]) -> TreeHead {
     entries.iter().map(|entry| leaf_hash(&entry.encode())).collect::<Frontier>().head()
 }

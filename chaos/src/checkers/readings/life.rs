@@ -47,7 +47,6 @@ impl Level {
     }
 }
 
-/// An action on a form.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum FormAction {
     /// Reports or corrects the form, with or without a reason.
@@ -91,7 +90,6 @@ pub enum Refusal {
     Stale,
     /// The form's state does not allow the step.
     State,
-    /// A reason is required.
     ReasonMissing,
 }
 
@@ -159,7 +157,6 @@ impl Form {
     }
 }
 
-/// Whether a role may take this kind of step.
 pub(crate) const fn may_take(role: Role, action: FormAction) -> bool {
     match action {
         FormAction::Write { .. } => matches!(role, Role::Officer | Role::Chief),

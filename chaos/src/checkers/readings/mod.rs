@@ -49,7 +49,6 @@ pub struct Entry {
     pub index: u64,
 }
 
-/// The form of a station as a node shows it.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct NodeForm {
     pub state: String,

@@ -32,7 +32,6 @@ pub struct SentForm {
     pub digest: String,
     /// The number of messages that the form is split into.
     pub parts: usize,
-    /// The sending phone.
     pub sender: u64,
     /// Whether its MAC or code is wrong.
     pub forged: bool,
@@ -42,7 +41,6 @@ pub struct SentForm {
 #[derive(Clone, Copy, Debug)]
 pub struct Delivery {
     pub gateway: usize,
-    /// The sending phone.
     pub sender: u64,
     /// The position of the form in `SmsHistory::forms`, and the part number. `None` if the text is not a form.
     pub part: Option<(usize, usize)>,
@@ -57,7 +55,6 @@ pub struct Delivery {
 #[derive(Clone, Debug)]
 pub struct SmsAnswer {
     pub gateway: usize,
-    /// The receiving phone.
     pub recipient: u64,
     pub text: String,
 }
@@ -102,12 +99,10 @@ pub struct RegionTotals {
     pub counts: Vec<u64>,
 }
 
-/// Everything that a run sent and observed.
 #[derive(Clone, Debug, Default)]
 pub struct SmsHistory {
     /// The forms of officers and forgers.
     pub forms: Vec<SentForm>,
-    /// The messages that arrived.
     pub deliveries: Vec<Delivery>,
     /// The writes over HTTP.
     pub online: Vec<OnlineWrite>,

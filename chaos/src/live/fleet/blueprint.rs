@@ -14,9 +14,7 @@ pub(in crate::live) struct Blueprint {
     /// Binaries assigned round-robin to the initial nodes. The first binary also runs `rakit init`. If the list is
     /// empty, all nodes run the program under test.
     pub(in crate::live) founders: Vec<PathBuf>,
-    /// Parent directory for the fleet's files.
     pub(in crate::live) parent_dir: PathBuf,
-    /// The bug injected into the nodes, if any.
     pub(in crate::live) bug: Option<InjectedBug>,
     /// Whether to use disks that can lose power.
     pub(in crate::live) power: bool,

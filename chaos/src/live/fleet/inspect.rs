@@ -16,7 +16,6 @@ impl Fleet {
         self.folder().join("made/ca/ca.pem")
     }
 
-    /// Makes a node build a snapshot.
     pub(in crate::live) async fn build_snapshot(&self, place: usize) -> Result<(), RunError> {
         let client = self.client(&self.spec(place)?.ops, SNAPSHOT_MS);
         client.snapshot().await.map(drop).map_err(harness)
@@ -27,7 +26,6 @@ impl Fleet {
         self.node(place).map(|node| &node.spec)
     }
 
-    /// The last lines of a node's log.
     pub(in crate::live) fn last_lines(&self, place: usize, count: usize) -> String {
         self.nodes.get(place).map_or_else(String::new, |node| kit::process::last_lines(&node.spec.log, count))
     }

@@ -179,7 +179,6 @@ impl Fleet {
         self.nodes.get(place).ok_or_else(|| harness("no such node"))
     }
 
-    /// Sends a signal to a node's process.
     pub(super) fn signal(&self, node: usize, signal: rustix::process::Signal) -> Result<(), String> {
         let process = self.nodes.get(node).and_then(|node| node.process.as_ref());
         process.ok_or("no such process")?.signal(signal).map_err(|error| error.to_string())
@@ -280,7 +279,6 @@ impl Fleet {
         (0..).zip(&self.nodes).filter(|(_, node)| node.member).map(|(place, _)| place).collect()
     }
 
-    /// Records whether a node is a member.
     pub(super) fn set_member(&mut self, place: usize, member: bool) {
         if let Some(node) = self.nodes.get_mut(place) {
             node.member = member;

@@ -119,7 +119,6 @@ impl Hosts {
     }
 }
 
-/// Which packets are dropped.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Drops {
     All,

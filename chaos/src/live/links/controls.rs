@@ -11,7 +11,6 @@ use parking_lot::Mutex;
 pub(in crate::live) struct LinkCondition {
     /// Nothing passes.
     pub(in crate::live) cut: bool,
-    /// Added latency.
     pub(in crate::live) delay: Duration,
     /// Bandwidth limit; `None` for unlimited.
     pub(in crate::live) bytes_per_second: Option<u32>,

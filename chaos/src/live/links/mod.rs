@@ -58,7 +58,6 @@ impl Links {
         Ok(Self { orders: Some(orders), processes, thread: Some(thread) })
     }
 
-    /// Records a node's current PID.
     pub(super) fn set_process(&self, node: usize, process: u32) {
         self.processes.lock().insert(node, process);
     }

@@ -17,7 +17,6 @@ const FAULT: i32 = 3;
 pub(super) struct Witness {
     pub(super) name: &'static str,
     state: PathBuf,
-    /// Environment variables for the witness process.
     pub(super) environment: Vec<(String, String)>,
 }
 

@@ -51,7 +51,6 @@ pub(super) struct CodesContext<'r> {
     pub(super) state: &'r CodesState,
 }
 
-/// The state kept across rounds.
 #[derive(Default)]
 pub(super) struct CodesState {
     codes: RefCell<Codes>,
@@ -61,7 +60,6 @@ pub(super) struct CodesState {
     rounds: Cell<u64>,
 }
 
-/// A code in use.
 struct CodeInUse {
     number: u64,
     username: String,

@@ -21,7 +21,6 @@ use crate::rng::Rng;
 
 /// Number of readers in a flood. Each sends requests back to back.
 const READERS: usize = 48;
-/// Longest wait for the flood's first answer.
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// Maximum number of attempts at a backup. A node failure can interrupt an attempt, but all nodes are running again

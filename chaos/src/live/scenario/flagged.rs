@@ -15,7 +15,6 @@ use crate::live::{RunError, country, harness};
 /// Number of flagged forms. Their stations are numbered after all other stations, and each village has a few of them.
 pub(super) const FLAGGED: u64 = 24;
 
-/// The flagged forms of a run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FlaggedStations {
     /// Codes of their stations.

@@ -29,7 +29,6 @@ use crate::rng::Rng;
 pub(super) const VIRUS: &str = "RAKIT-CHAOS-HARMLESS-VIRUS";
 /// Pause between two photos.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Percentage of uploads that are infected.
 const INFECTED_PERCENT: u64 = 20;
 /// Longest wait for a settled node to serve a photo.
 const REST_MAX: Duration = Duration::from_secs(30);

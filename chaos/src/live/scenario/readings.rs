@@ -42,7 +42,6 @@ const ANY_ROLE_PERCENT: u64 = 15;
 const BEHIND_PERCENT: u64 = 3;
 const REASON: &str = "rapat pleno";
 
-/// The steps taken on all forms.
 #[derive(Default)]
 pub(super) struct StepLog {
     snapshots: RefCell<BTreeMap<u64, FormSnapshot>>,

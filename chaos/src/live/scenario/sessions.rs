@@ -29,7 +29,6 @@ const PATIENCE: usize = 5;
 /// Maximum number of tokens of closed sessions to keep for the final check.
 const KEPT_MAX: usize = 40;
 
-/// The state kept across sessions.
 #[derive(Default)]
 pub(super) struct SessionsState {
     tokens: Tokens,
@@ -187,7 +186,6 @@ impl SessionsContext<'_> {
     }
 }
 
-/// A write sent with a token.
 struct TokenWrite {
     call: Call,
     seen: u32,

@@ -31,7 +31,6 @@ pub(super) fn memory(record: &Record) -> String {
 /// check count.
 struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 
-/// The minimum number of checks for a verdict.
 #[derive(Clone, Copy)]
 enum MinimumChecks {
     /// A fixed number of checks, whatever the length of the run.

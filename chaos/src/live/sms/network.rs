@@ -9,7 +9,6 @@ use crate::rng::Rng;
 
 pub(super) const MINUTE_S: u64 = 60;
 pub(super) const HOUR_S: u64 = 60 * MINUTE_S;
-/// The longest delay of a message.
 pub(super) const DELAY_S_MAX: u64 = 6 * HOUR_S;
 const LOST_PERCENT: u64 = 5;
 /// Probability, in percent, that the network delivers one more copy of a message.

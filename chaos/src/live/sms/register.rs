@@ -35,7 +35,6 @@ const SIGN_INS_MAX: usize = 8;
 /// still different.
 const ONE_TIME_CODE: &str = "ABCDEFGHJKMNPQRS";
 
-/// The officer of a village.
 pub(super) struct VillageOfficer {
     pub(super) key: AppKey,
     pub(super) printed_code: String,

@@ -57,7 +57,6 @@ impl Proxy {
         }
     }
 
-    /// Closes every connection.
     pub(super) fn close_all(&self) {
         if let Some(orders) = &self.orders {
             orders.send_modify(|orders| orders.closings += 1);

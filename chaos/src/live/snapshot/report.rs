@@ -51,7 +51,6 @@ pub struct Report {
 }
 
 impl Report {
-    /// Checks the figures against the limits.
     pub(super) fn check(&self, enforce_limits: bool) -> Result<(), RunError> {
         // A new leader's snapshot has different files, so the transfer restarts.
         let times = self.leader_kills + 1;

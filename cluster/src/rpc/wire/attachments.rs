@@ -25,7 +25,6 @@ pub(crate) const READ_REQUEST: Codec<Part> = Codec::new(Kind::AttachmentReadRequ
 pub(crate) const READ_RESPONSE: Codec<Option<PartResponse>> = Codec::new(Kind::AttachmentReadResponse);
 
 record! {
-    /// A request for a part of an attachment.
     #[derive(Clone, Copy, Debug, Eq, PartialEq)]
     struct Part {
         id: AttachmentId,
@@ -36,7 +35,6 @@ record! {
 }
 
 record! {
-    /// A part of an attachment, with the attachment's metadata.
     #[derive(Clone, Debug, Eq, PartialEq)]
     struct PartResponse {
         /// Size of the whole attachment.

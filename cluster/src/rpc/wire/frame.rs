@@ -61,7 +61,6 @@ pub(crate) enum Kind {
     AttachmentHoldRequest = 30,
     /// Which of the requested attachments the receiver stores durably.
     AttachmentHoldResponse = 31,
-    /// A request for a part of an attachment.
     AttachmentReadRequest = 32,
     AttachmentReadResponse = 33,
     /// Asks which of the listed attachments the receiver stores.

@@ -75,7 +75,6 @@ impl CodeStore {
         }
     }
 
-    /// Rewrites the file.
     pub fn save(&self) -> Result<(), Failure> {
         let Some(path) = &self.path else { return Ok(()) };
         let write = || {

@@ -15,7 +15,6 @@ use super::super::feed::marks;
 use super::super::summary::RowStatus;
 use super::{Sender, Step, Submission, pointer};
 
-/// Maximum number of differences listed in one message.
 const DIFFERENCES_MAX: usize = 12;
 
 fn complete(form: &mut Form, stored: &Form) {

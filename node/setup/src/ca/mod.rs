@@ -31,7 +31,6 @@ pub use signing::{NodeKeys, Requests};
 /// certificate directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.pem";
 pub const AUTHORITY_KEY: &str = "ca-key.pem";
-/// File name of a node's peer certificate.
 pub const PEER_CERTIFICATE: &str = "peer.pem";
 pub const PEER_KEY: &str = "peer-key.pem";
 /// File name of a node's server certificate, which it presents to officers and operators.
@@ -40,7 +39,6 @@ pub const SERVER_KEY: &str = "server-key.pem";
 
 /// The attribute `serialNumber` (X.520, 6.2.9).
 const SERIAL_NUMBER: [u64; 4] = [2, 5, 4, 5];
-/// Validity of an authority, in years.
 const AUTHORITY_YEARS: i16 = 20;
 /// Validity of a node's certificates, in days. Browsers accept at most 825 from a private authority.
 const CERTIFICATE_DAYS: i32 = 820;
@@ -84,7 +82,6 @@ impl Authority {
         self.certificate_pem.clone()
     }
 
-    /// Opens the authority in a directory.
     pub fn open(directory: &Path) -> Result<Self, Failure> {
         let read = |name: &str| {
             let path = directory.join(name);

@@ -32,7 +32,6 @@ const REVOKED: &str = "revoked.json";
 /// must not block all connections.
 const LIST_YEARS: i64 = 20;
 
-/// Contents of [`REVOKED`].
 #[derive(Debug, Default, Deserialize, Serialize)]
 struct RevocationRecord {
     /// CRL number of the last revocation list.

@@ -126,7 +126,6 @@ pub(crate) fn bucket_from(variable_of: impl Fn(&str) -> Option<String>) -> Resul
     bucket.check(NAME).map(|()| bucket)
 }
 
-/// Puts an override into the table.
 fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
     if !KEYS.contains(&change.key.as_str()) {
         let (origin, key) = (&change.origin, &change.key);

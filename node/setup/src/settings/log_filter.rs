@@ -7,7 +7,6 @@ use crate::text;
 
 const RAFT_LIBRARY: &str = "openraft";
 
-/// Checks that `telemetry.filter` can be parsed.
 pub fn check_filter(filter: &str) -> Result<(), Failure> {
     parse(filter).map(drop).map_err(|error| {
         Failure::usage(text!(

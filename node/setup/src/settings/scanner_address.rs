@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum ScannerAddress {
-    /// A socket in the file system.
     Unix(PathBuf),
     /// `host:port`.
     Tcp(String),

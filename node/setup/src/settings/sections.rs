@@ -88,7 +88,6 @@ impl Listeners {
 #[serde(deny_unknown_fields)]
 pub struct Listener {
     pub address: SocketAddr,
-    /// The URL at which clients reach this listener.
     pub url: String,
 }
 
@@ -97,7 +96,6 @@ pub struct Listener {
 #[serde(deny_unknown_fields)]
 pub struct ProxiedListener {
     pub address: SocketAddr,
-    /// The URL at which clients reach this listener.
     pub url: String,
     /// Comma-separated addresses and networks of the proxies in front of this listener. The node trusts the client
     /// address that these proxies report.
@@ -120,7 +118,6 @@ pub struct Peer {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Tls {
-    /// The cluster's certificate authority.
     pub ca: PathBuf,
     /// The certificate that this node presents to other nodes.
     pub peer_certificate: PathBuf,
@@ -153,13 +150,11 @@ impl Tls {
         always.into_iter().chain(&self.crl).chain(&self.common_certificate).chain(&self.common_key)
     }
 
-    /// The host of `common_url`.
     pub fn common_name(&self) -> Option<String> {
         Some(self.common_url.as_ref()?.parse::<http::Uri>().ok()?.host()?.to_owned())
     }
 }
 
-/// The cluster's timeouts.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Timers {
@@ -173,17 +168,12 @@ impl Default for Timers {
     }
 }
 
-/// Resource limits of one node.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
-    /// Maximum number of concurrent connections on `public`.
     pub public_connections: usize,
-    /// Maximum number of concurrent connections on `officer`.
     pub officer_connections: usize,
-    /// Maximum number of concurrent connections on `ops`.
     pub ops_connections: usize,
-    /// Threads that serve the public.
     pub public_threads: usize,
     /// Longest time a planned stop waits for open requests, in milliseconds.
     pub drain_ms: u64,
@@ -230,9 +220,7 @@ impl Default for Limits {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Log {
-    /// Maximum number of entries retained.
     pub entries_kept: u64,
-    /// Maximum number of bytes retained.
     pub bytes_kept: u64,
 }
 
@@ -249,7 +237,6 @@ impl Default for Log {
 pub struct Scrub {
     /// Seconds between the starts of two passes.
     pub interval_s: u64,
-    /// Maximum number of rows read per second.
     pub rows_per_second: u64,
 }
 
@@ -285,7 +272,6 @@ pub struct Scanner {
     pub address: String,
     /// Timeout for one scan in milliseconds, including its time in the queue.
     pub deadline_ms: u64,
-    /// Limit for concurrent scans on each scanner.
     pub scans_max: usize,
 }
 
@@ -336,7 +322,6 @@ impl Default for Site {
     }
 }
 
-/// Logging and tracing.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Telemetry {

@@ -22,7 +22,6 @@ use super::live::LiveTls;
 /// Longest time that sent bytes may stay unacknowledged.
 const USER_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Dials peers over mutual TLS.
 #[derive(Clone)]
 pub struct PeerDialer {
     tls: Arc<LiveTls>,

@@ -85,12 +85,10 @@ pub(crate) fn authority_uri(cluster: [u8; 16]) -> String {
     format!("{SCHEME}{}", hex(&cluster))
 }
 
-/// The cluster that an authority's certificate is for.
 pub fn authority_cluster(certificate: &CertificateDer<'_>) -> Option<[u8; 16]> {
     uris(certificate)?.iter().find_map(|uri| cluster_from_hex(uri.strip_prefix(SCHEME)?))
 }
 
-/// The common name of a certificate's subject.
 pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     let (_, parsed) = X509Certificate::from_der(certificate).ok()?;
     let name = parsed.subject().iter_common_name().next()?.as_str().ok()?.to_owned();

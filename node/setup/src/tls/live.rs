@@ -17,7 +17,6 @@ use crate::failure::Failure;
 use crate::settings;
 use crate::text;
 
-/// Interval for polling the files.
 pub const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The node's active TLS configuration, which can be reloaded.

@@ -41,17 +41,13 @@ const COMPATIBLE: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13, &rus
 pub struct NodeTls {
     /// Who this node is, from its peer certificate.
     pub name: NodeName,
-    /// Accepts peers.
     pub peer_server: Arc<ServerConfig>,
-    /// Connects to peers.
     pub peer_client: Arc<ClientConfig>,
-    /// Accepts officers.
     pub officer: Arc<ServerConfig>,
     /// Accepts operators that show a certificate of this cluster.
     pub operators: Arc<ServerConfig>,
     /// When each certificate expires.
     pub ends: Vec<CertificateEnd>,
-    /// Validity period of the peer certificate.
     pub peer_validity: Validity,
 }
 

@@ -22,7 +22,6 @@ use super::poller::NodePoller;
 use super::state::StateFile;
 use crate::upgrade::{Event, Fleet, Goal, Rollout, Survey};
 
-/// Interval for polling whether the hook has exited.
 const HOOK_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Debug)]

@@ -27,7 +27,6 @@ pub const fn code(concern: &Concern) -> &'static str {
     }
 }
 
-/// The node that a concern is about, if any.
 pub const fn node(concern: &Concern) -> Option<u64> {
     match concern {
         Concern::Silent { node, .. }

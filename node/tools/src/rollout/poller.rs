@@ -57,7 +57,6 @@ pub struct Answers {
 }
 
 impl NodePoller {
-    /// Creates a poller for the nodes that the operator named.
     pub fn new(operator: &Operator) -> Result<Self, Failure> {
         let transport = operator.transport()?;
         let endpoints = operator.endpoints()?;

@@ -13,8 +13,11 @@ use super::survey::{NodeReport, Survey};
 /// A problem found in a [`Survey`].
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Concern {
-    /// A member does not answer.
-    Silent { node: NodeId, why: String, votes: bool },
+    Silent {
+        node: NodeId,
+        why: String,
+        votes: bool,
+    },
     /// No leader is recognized by a majority of the voters.
     NoLeader,
     /// The remaining healthy voters would not be a majority.
@@ -25,12 +28,22 @@ pub enum Concern {
     },
     /// No remaining voter could take over leadership.
     NoSuccessor,
-    /// A member is not ready.
-    NotReady { node: NodeId, why: String, votes: bool },
+    NotReady {
+        node: NodeId,
+        why: String,
+        votes: bool,
+    },
     /// A member has not caught up.
-    Behind { node: NodeId, entries: u64, votes: bool },
+    Behind {
+        node: NodeId,
+        entries: u64,
+        votes: bool,
+    },
     /// A member is low on disk space.
-    Disk { node: NodeId, disk: DiskState },
+    Disk {
+        node: NodeId,
+        disk: DiskState,
+    },
     /// A certificate expires soon or has expired.
     Certificate {
         node: NodeId,
@@ -46,7 +59,9 @@ pub enum Concern {
         levels: Levels,
     },
     /// A voter's key for the transparency log is damaged.
-    LogKey { node: NodeId },
+    LogKey {
+        node: NodeId,
+    },
     /// Members run different releases.
     Releases(Vec<String>),
 }

@@ -22,7 +22,6 @@ pub trait Fleet: Send {
     fn survey(&mut self) -> impl Future<Output = Survey> + Send;
     /// Drains a node: it transfers leadership and reports that it is not ready.
     fn drain(&mut self, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
-    /// Ends the drain of a node.
     fn resume(&mut self, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
     /// Restarts a node, or installs its new certificates. `release` is the release it must run afterwards.
     fn restart(
@@ -72,7 +71,6 @@ pub struct RolloutTiming {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum RolloutOutcome {
-    /// All nodes have reached the goal.
     Finished,
     /// The requested number of nodes is done. The next run continues with the rest.
     Paused,
@@ -288,7 +286,6 @@ impl<F: Fleet> Turn<'_, F> {
         if concerns.is_empty() { Ok(()) } else { Err(RolloutError::Unhealthy(node, concerns)) }
     }
 
-    /// Ends the drain of the node.
     async fn resume(&mut self) -> Result<(), RolloutError> {
         let used = self.fleet.resume(self.node).await;
         used.map_err(|why| RolloutError::StillDrained(self.node, why))

@@ -8,7 +8,6 @@ use api_contract::dto::roles::{DiskState, NodeRole};
 use tally::Levels;
 use tally::ids::NodeId;
 
-/// The status that one node reports.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeReport {
     pub node: NodeId,
@@ -22,14 +21,11 @@ pub struct NodeReport {
     pub level: u32,
     pub term: u64,
     pub leader: Option<NodeId>,
-    /// Last index it has applied.
     pub applied: u64,
-    /// Last index it knows to be committed.
     pub committed: u64,
     pub draining: bool,
     /// Reasons why it is not ready, one line each.
     pub not_ready: Vec<String>,
-    /// Whether its key for the transparency log is damaged.
     pub log_key_damaged: bool,
     pub disk: DiskState,
     pub certificates: Vec<Certificate>,
@@ -37,7 +33,6 @@ pub struct NodeReport {
     pub members: Vec<Peer>,
 }
 
-/// A certificate of a node.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Certificate {
     /// `authority`, `peer` or `server`.
@@ -92,7 +87,6 @@ impl Survey {
         self.nodes.iter().map(|(node, (role, _))| (*node, *role))
     }
 
-    /// The reports of the members that answered.
     pub fn reports(&self) -> impl Iterator<Item = &NodeReport> {
         self.nodes.values().filter_map(|(_, answer)| answer.as_ref().ok())
     }
@@ -102,7 +96,6 @@ impl Survey {
         self.nodes.get(&node).map(|(_, answer)| answer)
     }
 
-    /// A member's report, if it answered.
     pub fn report_of(&self, node: NodeId) -> Option<&NodeReport> {
         self.node(node)?.as_ref().ok()
     }

@@ -167,7 +167,6 @@ impl<'l> Layout<'l> {
     }
 }
 
-/// A child region of the page's region.
 pub(super) struct Child {
     pub(super) code: u64,
     pub(super) link: String,

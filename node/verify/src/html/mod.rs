@@ -25,7 +25,6 @@ use super::finding::Mismatch;
 use super::markup::{CELL, PageText, ROW};
 use super::pages::{Numbers, check_rows};
 
-/// Maximum number of options shown in a link preview.
 const PREVIEW_OPTIONS_MAX: usize = 4;
 
 /// Compares the HTML page of a region above village level with the recount. For an election's page, `election` is set

@@ -15,7 +15,6 @@ use crate::signed::{self, ListedWitness, LogView, SignedCheckpoint};
 use crate::site::Site;
 use crate::tiles::Tiles;
 
-/// The checkpoints that one URL serves, with verified signatures.
 struct SiteHead<'s> {
     position: usize,
     site: &'s Site,

@@ -24,7 +24,6 @@ use crate::site::read_limited;
 
 const FORMAT: u32 = 1;
 const FILE_BYTES_MAX: usize = 1024 * 1024;
-/// Maximum number of former log origins that the state file keeps.
 const FORMER_ORIGINS_MAX: usize = 64;
 /// Maximum number of evidence files that one process writes, so that a lasting fault cannot fill the disk.
 const EVIDENCE_FILES_MAX: usize = 1_000;

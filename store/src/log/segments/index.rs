@@ -15,7 +15,6 @@ use crate::keys;
 /// Maximum number of bytes in one read from a segment, unless a single entry is larger.
 const READ_BYTES_MAX: u64 = 1024 * 1024;
 
-/// A position in the segments.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(in crate::log) struct Place {
     pub(super) segment: u64,
@@ -38,7 +37,6 @@ impl Place {
     }
 }
 
-/// The position and length of one encoded entry.
 #[derive(Clone, Copy, Debug)]
 struct Location {
     place: Place,
@@ -52,7 +50,6 @@ pub(in crate::log) struct SegmentIndex {
 }
 
 impl SegmentIndex {
-    /// The log index of the first entry in this `SegmentIndex`.
     pub(in crate::log) fn first(&self) -> Option<u64> {
         (!self.locations.is_empty()).then_some(self.first)
     }
@@ -82,12 +79,10 @@ impl SegmentIndex {
         self.locations.push_back(Location { place: group.after(value.start), bytes: value.len() });
     }
 
-    /// Drops the entries from an index on.
     pub(in crate::log) fn cut_from(&mut self, index: u64) {
         self.locations.truncate(self.count_before(index));
     }
 
-    /// Drops the entries up to and including an index.
     pub(in crate::log) fn cut_through(&mut self, index: u64) {
         let count = self.count_before(index.saturating_add(1));
         self.locations.drain(..count);

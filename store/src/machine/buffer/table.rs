@@ -12,7 +12,6 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Size of the header before each key. The header holds the `Place` of the row's previous version, the key length, and
 /// the value length.
 const HEADER_BYTES: usize = 16;
-/// The value length that marks a deleted row.
 const DELETED: u32 = u32::MAX;
 /// The usual size of a row with its header.
 const ROW_BYTES: usize = 160;
@@ -122,7 +121,6 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// A table with the capacity for at least `keys` keys.
     pub(super) fn new(keys: usize, seed: u64) -> Self {
         let slots = (keys + keys / 3 + 1).next_power_of_two();
         Self {

@@ -17,7 +17,6 @@ use crate::error::StoreError;
 use crate::identity::Identity;
 use crate::records::SnapshotMeta;
 
-/// Where received snapshots are assembled.
 const STAGING: &str = "staging";
 
 /// Reads the snapshot metadata from a state database.

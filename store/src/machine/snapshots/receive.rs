@@ -46,7 +46,6 @@ fn busy<T>() -> Result<T, StoreError> {
     refused("another is being verified and installed; offer it again")
 }
 
-/// The staging path of a snapshot's database.
 pub(super) fn staged(id: &str) -> String {
     path(&[STAGING, id, STATE])
 }

@@ -129,7 +129,6 @@ pub(super) fn accept_reading(
     store(case, draft, found, by, Some(before), accepted)
 }
 
-/// A form that passed all checks.
 struct AcceptedForm {
     form: Form,
     digest: FormDigest,

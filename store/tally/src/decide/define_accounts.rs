@@ -18,7 +18,6 @@ use super::draft::{Case, Draft};
 use super::error::{CommandResult, Contradiction, Stop};
 use super::rights::Caller;
 
-/// Longest password hash in PHC form, in bytes.
 pub(super) const PASSWORD_HASH_BYTES_MAX: usize = 512;
 
 /// Creates or changes the accounts. `Caller::System` may do this too, because it creates the first super admin.

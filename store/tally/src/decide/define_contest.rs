@@ -14,9 +14,7 @@ use super::draft::{Case, Draft};
 use super::error::{CommandResult, Stop};
 use super::rights::Caller;
 
-/// Longest identifier of an option, in bytes.
 const OPTION_ID_BYTES_MAX: usize = 64;
-/// Maximum number of exemptions in a contest.
 const EXEMPTIONS_MAX: usize = 1_000;
 
 /// Checks the caller's scope, the definition and its regions.

@@ -14,17 +14,14 @@ pub(super) fn check_length<T>(definitions: &[T]) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The items with their positions in the list.
 pub(super) fn with_positions<T>(definitions: &[T]) -> impl Iterator<Item = (u32, &T)> {
     (0..).zip(definitions)
 }
 
-/// The refusal for a malformed item.
 pub(super) const fn malformed(position: u32) -> Stop {
     Stop::Refused(Refusal::DefinitionConflict(DefinitionProblem::Malformed { position }))
 }
 
-/// Counts of created, changed and unchanged rows.
 #[derive(Default)]
 pub(super) struct Count {
     created: u32,

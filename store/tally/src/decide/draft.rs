@@ -24,7 +24,6 @@ const EVENT_ITEM_MAX: u16 = 32_767;
 /// Initial capacity of a draft: the number of rows written when a form without photos is stored.
 const FORM_ROWS: usize = 7;
 
-/// The position of an item in the log.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ItemPosition {
     /// Raft log index of the entry.

@@ -8,10 +8,8 @@ use crate::state::RowError;
 /// A decision failed because of a bug or damaged rows, never because of the input. The caller must stop applying.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum DecideError {
-    /// A row cannot be read.
     #[error(transparent)]
     Row(#[from] RowError),
-    /// The rows contradict each other.
     #[error("rows contradict each other: {0}")]
     Contradiction(#[from] Contradiction),
 }
@@ -22,7 +20,6 @@ pub enum Contradiction {
     /// A sum would fall below zero: a form is subtracted that was never added.
     #[error("a sum would fall below zero")]
     Underflow,
-    /// A counter would overflow.
     #[error("a counter would overflow")]
     Overflow,
     /// A form and the sums of its region have different numbers of options.
@@ -40,7 +37,6 @@ pub enum Contradiction {
     /// An idempotency record points to a missing event.
     #[error("the event of a stored request is missing")]
     RememberedEvent,
-    /// The queue of idempotency records has a gap.
     #[error("the queue of remembered requests has a gap")]
     RequestQueueGap,
     /// The stored Merkle tree of the transparency log has too few subtree hashes for its number of leaves.

@@ -12,7 +12,6 @@ use super::rights::Caller;
 use super::tallying::Target;
 use super::{answer_complaint, attach, certify, complain, correct, report, review};
 
-/// The lowest feature level that accepts a step.
 pub(super) const fn level_required(step: &FormStep) -> u32 {
     match step {
         FormStep::Report { .. } | FormStep::Correct { .. } if is_rehearsal(step) => AMENDMENTS_LEVEL,

@@ -98,7 +98,6 @@ fn set_neighbour(state: &mut dyn State, target: Target, form: Option<NeighbourFo
     Ok(())
 }
 
-/// Zero sums, for a region without forms.
 fn empty_sums(options: usize) -> Aggregate {
     Aggregate { totals: Totals::zero(options), ..Aggregate::default() }
 }

@@ -63,12 +63,10 @@ impl Catalog {
         self.elections.values()
     }
 
-    /// The election with this identifier.
     pub fn election(&self, id: &ContestId) -> Option<&Election> {
         self.elections.get(id)
     }
 
-    /// The election that a contest is part of.
     pub fn election_of(&self, contest: &ContestId) -> Option<&Election> {
         self.elections().find(|election| election.constituency(contest).is_some())
     }

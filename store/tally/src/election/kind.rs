@@ -24,7 +24,6 @@ pub const KINDS: [Kind; 6] = [
 ];
 
 impl Kind {
-    /// The kind with this identifier.
     pub fn of(id: &str) -> Option<&'static Self> {
         KINDS.iter().find(|kind| kind.id == id)
     }

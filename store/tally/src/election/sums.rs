@@ -77,7 +77,6 @@ impl Election {
         &self.layout.summary
     }
 
-    /// The constituency of a contest, if the contest is part of this election.
     pub fn constituency(&self, contest: &ContestId) -> Option<&Arc<Constituency>> {
         self.layout.constituencies.get(contest)
     }

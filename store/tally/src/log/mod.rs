@@ -25,14 +25,11 @@ pub const LOG_LEVEL: u32 = 7;
 pub const AUDITED_LEVEL: u32 = 9;
 /// Maximum number of old events that one command backfills into the log. A larger batch would delay other writes.
 pub const BACKFILL_EVENTS_MAX: usize = 1_000;
-/// Maximum number of registered witnesses.
 pub const WITNESSES_MAX: usize = 32;
-/// Longest name of a witness, in bytes.
 pub const WITNESS_NAME_BYTES_MAX: usize = 100;
 /// Maximum size in bytes of each checkpoint, key list or key in a command.
 pub const TEXT_BYTES_MAX: usize = 4_096;
 
-/// A position in the change feed.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct FeedPosition {
     /// The Raft log index.
@@ -42,7 +39,6 @@ pub struct FeedPosition {
 }
 
 impl FeedPosition {
-    /// The first position after this one.
     #[must_use]
     pub const fn next(self) -> Self {
         match self.item.checked_add(1) {
@@ -82,9 +78,7 @@ pub struct PreviousLog {
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct LogState {
     pub name: LogName,
-    /// The cluster that it belongs to.
     pub cluster: [u8; 16],
-    /// The epoch that it belongs to.
     pub epoch: u64,
     pub previous: Option<PreviousLog>,
     /// The number of leaves.
@@ -99,7 +93,6 @@ pub struct LogState {
 }
 
 impl LogState {
-    /// The size and root.
     pub fn head(&self) -> TreeHead {
         TreeHead { size: self.size, root: tlog::tree::root_of(&self.subtrees) }
     }

@@ -18,7 +18,6 @@ pub enum CheckpointKind {
     Totals,
 }
 
-/// A Raft voter and its public key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Signer {
     pub node: NodeId,
@@ -53,7 +52,6 @@ impl SignedText {
         [self.text.as_str(), "\n"].into_iter().chain(lines).collect()
     }
 
-    /// Whether a node has signed it.
     pub fn is_signed_by(&self, node: NodeId) -> bool {
         self.signatures.iter().any(|signature| signature.node == node)
     }
@@ -81,12 +79,10 @@ pub struct Cosigned {
     pub note: String,
 }
 
-/// A registered witness.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Witness {
     /// The name that readers see.
     pub name: String,
-    /// Its verifier key.
     pub key: String,
     /// Its newest cosignature in the current log.
     pub cosigned: Option<Cosigned>,
@@ -153,7 +149,6 @@ pub enum LogCommand {
     Cosign {
         /// The identifier of the log that the cosigned checkpoint belongs to.
         log: [u8; 16],
-        /// The witness's verifier key.
         key: String,
         /// The checkpoint that the witness signed.
         cosigned: Cosigned,

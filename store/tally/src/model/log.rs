@@ -22,7 +22,6 @@ impl LogCheck {
         Self { stored, current, tree: Frontier::default(), longer: false }
     }
 
-    /// Adds the feed's next event to the check.
     pub(super) fn event(&mut self, change: Change, event: &Event) {
         if self.stored.as_ref().is_some_and(|log| self.tree.size() < log.size) {
             self.tree.push(leaf_hash(&Entry::of(change, event).encode()));

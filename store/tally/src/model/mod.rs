@@ -67,7 +67,6 @@ impl State for ItemState<'_> {
     }
 }
 
-/// The catalog of a state, built from its rows.
 pub fn catalog(rows: &BTreeMap<RowKey, Row>) -> Catalog {
     let contest = |row: &Row| if let Row::Contest(contest) = row { Some(contest.clone()) } else { None };
     let range = |first: RowKey, last: RowKey| {
@@ -78,7 +77,6 @@ pub fn catalog(rows: &BTreeMap<RowKey, Row>) -> Catalog {
 }
 
 impl Model {
-    /// A model that starts with these rows.
     pub const fn new(rows: Rows) -> Self {
         Self { rows }
     }
@@ -135,7 +133,6 @@ impl Model {
         }
     }
 
-    /// The stored sums of a region.
     pub fn aggregate(&self, contest: ContestId, region: RegionCode) -> Option<&Aggregate> {
         match self.rows.get(&RowKey::Aggregate(contest, region)) {
             Some(Row::Aggregate(aggregate)) => Some(aggregate),
@@ -143,7 +140,6 @@ impl Model {
         }
     }
 
-    /// All invariant violations of the state.
     pub fn violations(&self) -> Vec<Violation> {
         invariants::violations(&self.rows)
     }

@@ -16,17 +16,14 @@ use crate::station::{Event, Tally, TallyState};
 
 use super::source::Rows;
 
-/// The counts in a region's row.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct RegionCounts {
     pub stations: u64,
-    /// Number of registered voters.
     pub registered: u64,
     /// Number of stations whose count of registered voters is known.
     pub stations_registered: u64,
 }
 
-/// All recomputed sums and counts.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Recount {
     /// Sums by contest and region; only where something was reported.
@@ -45,7 +42,6 @@ pub fn recount(rows: &Rows) -> Recount {
 }
 
 impl Recount {
-    /// Adds one row.
     pub fn count(&mut self, key: &RowKey, row: &Row) {
         match (key, row) {
             (RowKey::Station(code), Row::Station(station)) if station.withdrawal.is_none() => {

@@ -5,7 +5,6 @@ use alloc::collections::BTreeMap;
 
 use crate::row::{Row, RowKey};
 
-/// The rows of a state.
 pub type Rows = BTreeMap<RowKey, Row>;
 
 /// Row lookup by key, from any storage.

@@ -42,7 +42,6 @@ pub enum Violation {
     /// An account and the index of user names disagree.
     #[error("account {0:?} and its name differ")]
     Account(AccountId),
-    /// A session has no account.
     #[error("session {0:?} belongs to no account")]
     Session(SessionId),
     /// The request queue and the idempotency records disagree at this sequence number.

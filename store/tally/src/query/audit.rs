@@ -9,7 +9,6 @@ use super::{StateQueries, collect};
 use crate::audit::AuditRecord;
 use crate::row::{Row, RowKey};
 
-/// The position of a record in the audit log.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct AuditPosition {
     /// Log index.

@@ -14,7 +14,6 @@ use crate::region::StationCode;
 use crate::row::{Change, Row, RowKey};
 use crate::station::Event;
 
-/// One event of the change feed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ChangeEntry {
     pub contest: ContestId,
@@ -26,7 +25,6 @@ pub struct ChangeEntry {
     pub form: Form,
 }
 
-/// One page of the change feed.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct ChangePage {
     /// In log order.

@@ -14,7 +14,6 @@ use crate::form::{Field, Form, People};
 /// A kind of error made when the numbers on paper are entered into the system.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Slip {
-    /// One digit was misread as another.
     Misread {
         /// The digit that was entered.
         read: u8,

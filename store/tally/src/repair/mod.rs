@@ -24,7 +24,6 @@ pub const REPAIRS_MAX: usize = 20;
 /// The rules that a repair can fix: the sums R07 to R13.
 const SUMS: core::ops::RangeInclusive<u8> = 7..=13;
 
-/// One proposed correction of a form.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Repair {
     /// Boxes with their proposed values.

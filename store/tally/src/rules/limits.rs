@@ -34,7 +34,6 @@ pub(super) fn total_within_ballots(input: &RuleInput<'_>) -> Option<Finding> {
 
 /// The size limits of an ordinary domestic station.
 struct StationSize {
-    /// The kind of contest that these limits apply to.
     contest_kind: &'static str,
     /// Maximum number of voters on the voter list.
     registered_max: u32,

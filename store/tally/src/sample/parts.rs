@@ -17,7 +17,6 @@ use crate::station::StationKind;
 
 /// Log time of the founding: 14 February 2024, 13.00 WIB.
 pub const FOUNDED_AT: u64 = 1_707_890_400_000;
-/// Identifier of the cluster.
 pub const CLUSTER: [u8; 16] = [7; 16];
 /// The super admin of every sample country.
 pub const ADMIN: Principal = signed_in(1);
@@ -30,7 +29,6 @@ fn literal<T>(parse: fn(&str) -> Option<T>, text: &str) -> T {
     parse(text).unwrap_or_else(|| unreachable!("{text:?} is malformed"))
 }
 
-/// Identifier of the presidential contest.
 pub fn ppwp() -> ContestId {
     literal(ContestId::parse, "ppwp")
 }
@@ -74,7 +72,6 @@ pub fn contest() -> Contest {
     }
 }
 
-/// The command that founds [`CLUSTER`] with the given name.
 pub fn found(name: &str) -> Command {
     Command::Found { cluster: CLUSTER, name: name.into(), epoch: 1, next_node: NodeId(4) }
 }

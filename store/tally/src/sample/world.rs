@@ -22,7 +22,6 @@ pub struct World {
 }
 
 impl World {
-    /// A world with no log entries applied.
     pub fn empty() -> Self {
         Self { model: Model::default(), index: 0, now: FOUNDED_AT }
     }

@@ -115,7 +115,6 @@ pub struct Event {
     pub at: LogTime,
     /// Raft log index.
     pub index: u64,
-    /// Raft term.
     pub term: u64,
     /// The event's position within its Raft log entry, from 0. Each command takes one position, but an amendment with
     /// several events can take more.
@@ -137,7 +136,6 @@ pub struct Event {
     pub attachments: Vec<AttachmentId>,
     /// When the form was read, by the officer's device clock.
     pub observed_at: Option<LogTime>,
-    /// The kind of count.
     pub count_kind: CountKind,
     /// The reviewer's reading. Set for a review.
     pub reading: Option<Form>,
@@ -159,11 +157,9 @@ impl Event {
 pub struct Receipt {
     pub contest: ContestId,
     pub station: StationCode,
-    /// Revision of the form.
     pub revision: u32,
     /// Raft log index.
     pub index: u64,
-    /// Raft term.
     pub term: u64,
     pub at: LogTime,
     pub digest: FormDigest,

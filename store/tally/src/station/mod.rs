@@ -128,7 +128,6 @@ pub struct Submission {
     pub holders: Vec<NodeId>,
     /// When the form was read, by the officer's device clock.
     pub observed_at: Option<LogTime>,
-    /// The kind of count.
     pub count_kind: CountKind,
 }
 
@@ -137,7 +136,6 @@ pub struct Submission {
 pub struct Reading {
     /// The reviewer.
     pub account: AccountId,
-    /// The form as the reviewer read it.
     pub form: Form,
     pub digest: FormDigest,
 }
@@ -183,7 +181,6 @@ pub struct Tally {
     pub revision: u32,
     /// The number of events in the form's history. They are numbered from 1 to `events`.
     pub events: u32,
-    /// The form at this revision.
     pub form: Form,
     pub digest: FormDigest,
     /// The broken rules. Set when the form is accepted; reviews, late photos and amendments can update them.

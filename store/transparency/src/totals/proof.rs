@@ -14,7 +14,6 @@ use crate::checkpoint::Statement;
 use crate::encoding::{from_base64, parse_hash, to_base64};
 use crate::error::ProofError;
 
-/// The first line of the file.
 pub const HEADER: &str = "rakit/totals-proof@v1";
 
 /// The tables of all regions that contain a station, and a checkpoint that commits to those tables.
@@ -34,7 +33,6 @@ pub struct TotalsProof {
     pub note: Note,
 }
 
-/// What a [`TotalsProof`] has proven.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ProvenTotals {
     /// The checkpoint.

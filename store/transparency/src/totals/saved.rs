@@ -18,7 +18,6 @@ const HEADER: &[u8] = b"rakit/totals-tree@v1\n";
 /// The sum tree of one transparency log at one Raft log index.
 #[derive(Clone, Debug)]
 pub struct SavedTree {
-    /// The log's identifier.
     pub log: [u8; 16],
     /// The tree reflects the forms as of this Raft log index.
     pub index: u64,

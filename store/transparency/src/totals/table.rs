@@ -28,7 +28,6 @@ pub struct Sums {
 }
 
 impl Sums {
-    /// The sums of one form.
     pub fn of(form: &Form, state: TallyState) -> Self {
         let totals = if state.counted() { Totals::of(form) } else { Totals::zero(form.votes.len()) };
         Self { reported: 1, held: u64::from(!state.counted()), totals }

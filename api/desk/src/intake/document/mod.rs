@@ -26,7 +26,6 @@ const PACKED_OBJECTS_BYTES_MAX: u64 = 8 * 1024 * 1024;
 const UNPACKED_BYTES_MAX: u64 = 512 * 1024 * 1024;
 /// Maximum filters on one stream.
 const FILTERS_MAX: usize = 2;
-/// Maximum nesting depth of objects.
 const DEPTH_MAX: usize = 64;
 
 /// PDF names that indicate active content. These names are too long to occur by chance in compressed data.
@@ -49,7 +48,6 @@ const ACTIVE_SHORT: [&[u8]; 6] = [b"JS", b"AA", b"XFA", b"Movie", b"Sound", b"EF
 const ENCRYPTED: &[u8] = b"Encrypt";
 const PACKED: &[u8] = b"ObjStm";
 
-/// Why a document is refused.
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum DocumentFault {
     /// It is not a valid PDF.

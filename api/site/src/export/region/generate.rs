@@ -44,7 +44,6 @@ pub enum Failure {
     Unread,
     /// The file is still being generated; a retry will find it.
     NotYet,
-    /// Too little space on the disk.
     DiskFull,
     /// The store or the disk failed.
     Failed,

@@ -67,7 +67,6 @@ impl CachedExport {
     }
 }
 
-/// Receives the outcome of a running export job.
 type JobReceiver = watch::Receiver<Option<Result<CachedExport, Failure>>>;
 
 /// The cache entry for one contest, region and format.

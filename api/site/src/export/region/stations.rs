@@ -47,7 +47,6 @@ impl Villages {
         &self.contest
     }
 
-    /// The next village; `None` at the end.
     pub(super) fn next(&mut self) -> Result<Option<Village>, ReadError> {
         while let Some((code, names)) = self.waiting.pop() {
             if code.level() == Level::Village {

@@ -33,7 +33,6 @@ pub(super) enum Kind {
     Csv(Columns),
     /// One object with an entry for each station.
     Json,
-    /// Office Open XML.
     Xlsx(Columns),
 }
 
@@ -199,7 +198,6 @@ fn records(columns: Columns, out: &mut Vec<u8>) -> csv::Writer<&mut Vec<u8>> {
         .from_writer(out)
 }
 
-/// A station's entry in a JSON file.
 fn entry(
     contest: &Contest,
     names: &[String],

@@ -15,7 +15,6 @@ macro_rules! say {
 }
 pub(super) use say;
 
-/// The language of one request.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Locale(pub(super) Language);
 

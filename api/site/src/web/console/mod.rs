@@ -33,7 +33,6 @@ pub struct ConsoleInput<'a> {
     pub languages: &'a str,
     /// This node's clock.
     pub now: LogTime,
-    /// The members and the leader.
     pub cluster: Cluster,
     /// This node's own figures.
     pub summary: NodeSummary,
@@ -44,7 +43,6 @@ pub struct ConsoleInput<'a> {
     pub listeners: [(&'static str, Counts); 3],
     /// The number of cached pages, and their bytes.
     pub cache: (usize, usize),
-    /// The poll interval that clients are given.
     pub next_poll_ms: u32,
 }
 

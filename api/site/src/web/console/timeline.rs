@@ -14,7 +14,6 @@ const SIDE: u64 = 1_000;
 const TICKS_MAX: u64 = 3;
 const EVENTS_SHOWN_MAX: usize = 20;
 
-/// A chart of one metric over time.
 pub(super) struct Chart {
     pub(super) heading: &'static str,
     pub(super) newest: String,

@@ -59,7 +59,7 @@ async fn entry_page_returns_304_for_a_matching_etag() {
 }
 
 #[tokio::test]
-async fn unknown_entry_app_version_or_file_is_404() {
+async fn unknown_version_or_file_of_the_entry_app_is_404() {
     let other = format!("/entri/{}/rahasia.js", BUNDLE.version);
     for path in ["/entri/000000000000/app.js", other.as_str()] {
         assert_eq!(get(path, ("accept", "*/*")).await.0, StatusCode::NOT_FOUND, "{path}");

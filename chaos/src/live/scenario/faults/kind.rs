@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use crate::rng::Rng;
 
-/// A fault of a live scenario.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub(in crate::live::scenario) enum Kind {
     /// The leader is killed and starts again.
@@ -15,7 +14,6 @@ pub(in crate::live::scenario) enum Kind {
     KillAll,
     /// All nodes but one are killed, and stay down until the survivor has been checked.
     KillMost,
-    /// The leader is paused and resumed.
     PauseLeader,
     /// Any node is paused and resumed.
     PauseOne,
@@ -66,7 +64,6 @@ pub(in crate::live::scenario) enum Kind {
     CutUpgrade,
     /// A node does not come up during a rollout.
     BadRollOut,
-    /// A node is killed in the middle of a roll-out.
     KillInRollOut,
     /// The disk of a node is full for a while in the middle of a roll-out.
     FillInRollOut,
@@ -179,7 +176,6 @@ impl Kind {
     }
 }
 
-/// One planned injection of a fault.
 pub(in crate::live::scenario) struct PlannedFault {
     pub(in crate::live::scenario) kind: Kind,
     /// Positions of the nodes that the fault targets.

@@ -107,7 +107,6 @@ enum Phase {
     Over,
 }
 
-/// A mishap in progress.
 pub(super) struct MishapProgress<'r> {
     mishap: Mishap,
     phase: Phase,
@@ -121,7 +120,6 @@ impl<'r> MishapProgress<'r> {
         Self { mishap, phase: Phase::Before, state }
     }
 
-    /// Whether the failure has been injected.
     pub(super) fn was_injected(&self) -> bool {
         self.phase != Phase::Before
     }

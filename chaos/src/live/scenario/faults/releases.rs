@@ -103,7 +103,6 @@ impl<'r> Releases<'r> {
         self.steps.borrow_mut().push((Instant::now(), line.to_owned()));
     }
 
-    /// Returns and clears the recorded steps.
     pub(in crate::live::scenario) fn take_steps(&self) -> Vec<(Instant, String)> {
         self.steps.take()
     }

@@ -62,7 +62,6 @@ pub(super) struct RolloutDriver<'r> {
     ill: BTreeSet<usize>,
 }
 
-/// The result of one run of the command.
 pub(super) struct RolloutOutput {
     pub(super) ended: CommandOutput,
     /// Nodes that the command began to work on.
@@ -200,7 +199,6 @@ impl<'r> RolloutDriver<'r> {
 }
 
 impl RolloutOutput {
-    /// Fails unless the command succeeded.
     pub(super) fn must_be_done(&self) -> Result<(), RunError> {
         let (code, output) = (self.ended.code, self.ended.reason());
         require(self.ended.done(), || format!("a roll-out ended with {code}: {output}"))

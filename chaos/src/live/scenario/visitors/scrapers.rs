@@ -93,7 +93,6 @@ pub(super) async fn scrape(context: VisitorContext<'_>, mut rng: Rng) -> Vec<Fil
     files
 }
 
-/// Reads one file from one node.
 async fn fetch(context: VisitorContext<'_>, visitor: &Visitor, code: &str) -> Option<File> {
     let called_us = context.record.now_us();
     let visit = visitor.get(&path(code), &[], PATIENCE).await;

@@ -39,7 +39,6 @@ pub(super) fn read(visit: &Visit) -> Answer {
     if not_yet { Answer::NotYet } else { Answer::Refused(visit.status) }
 }
 
-/// Searches until stopped.
 pub(super) async fn search(context: VisitorContext<'_>, mut rng: Rng) {
     let (searches, checker) = (country::searches(), RefCell::new(Search::default()));
     // Stations far outnumber regions, so half of the searches are picked from the region queries only. These queries
