@@ -4,8 +4,8 @@ use std::io::Write as _;
 
 use serde_json::Value;
 
-/// JSON values at this nesting depth are printed on one line each. Examples are a parameter, a response and a property.
-/// Spreading them over indented lines would make the file 50 % larger.
+/// Each JSON value at this nesting depth, such as a parameter, a response or a property, is printed on one line.
+/// Spreading these values over indented lines would make the file 50 % larger.
 const LINE_DEPTH: usize = 5;
 
 fn format(value: &Value, depth: usize) -> String {

@@ -63,7 +63,7 @@ impl ComplaintLimiter {
         Ok(place)
     }
 
-    /// Takes a complaint off the counters, because it was shed after this limiter had admitted it.
+    /// Uncounts a complaint that this limiter admitted but that load shedding then rejected.
     pub(crate) fn refund(&self, address: IpAddr) {
         let mut counts = self.counts.lock();
         counts.node = counts.node.decremented();

@@ -1,7 +1,7 @@
 //! Invitations for new nodes. The new node posts its join request here, and the operator answers it.
 //!
-//! An invitation is single-use: only its first request is accepted and answered. Only a hash of the secret is stored.
-//! Invitations live in the issuing node's memory and are lost when it stops.
+//! An invitation is single-use: only the first join request for it is accepted and answered. The issuing node stores
+//! only a hash of the invitation's secret. It keeps invitations in memory, so they are lost when it stops.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -80,8 +80,8 @@ impl Invitations {
         Ok(entry.to_wire())
     }
 
-    /// Returns an invitation's expiry time and its `unfinished` flag. `None` if the invitation is unknown or the
-    /// operator has answered it.
+    /// Returns an invitation's expiry time and its `unfinished` flag. Returns `None` if the invitation is unknown, or
+    /// if the operator has already answered the new node's join request.
     pub(crate) fn unanswered(&self, id: &str, now: LogTime) -> Option<(LogTime, Arc<AtomicBool>)> {
         let entries = self.entries(now);
         let entry = entries.iter().find(|entry| entry.id == id && entry.answer.is_none())?;
@@ -160,7 +160,7 @@ mod tests {
         assert_eq!(invitations.status(&id, now).expect("there").request, Some(request("1")));
         invitations.answer(&id, &answer(4), now).expect("asked");
         assert_eq!(code(invitations.answer(&id, &answer(5), now)), Some(Code::InvalidState));
-        // If the answer is lost in transit, the new node can fetch it again.
+        // Fetch the answer twice: a new node must be able to ask again if the first response is lost.
         for _ in 0..2 {
             assert_eq!(join("rahasia", "1", now).expect("known"), Some(answer(4)));
         }

@@ -16,15 +16,15 @@ use tally::audit::{Address, Observation, RejectionKind};
 use tally::command::{Command, Item, OBSERVATIONS_MAX, Principal, RequestIdentity};
 use tally::ids::{Fingerprint, RequestKey};
 
-/// Batching interval, in milliseconds.
+/// How long rejected requests are collected into one batch for the audit log, in milliseconds.
 const GATHER_MS: u64 = 2_000;
-/// Number of rejection kinds. The table reserves one overflow entry per kind, which counts new sightings once the table
-/// is full.
+/// Number of rejection kinds. `Table` reserves one overflow entry per kind. Once the table is full, that entry counts
+/// the rejected requests that have no entry of their own.
 const KINDS: usize = RejectionKind::ALL.len();
 
 type SightingCounts = BTreeMap<(RejectionKind, String, Address), u32>;
 
-/// The pending sightings, and whether a flush task is running.
+/// Counts of rejected requests that are not in the audit log yet, and whether a flush task is running.
 #[derive(Default)]
 struct Table {
     counts: SightingCounts,
@@ -78,8 +78,8 @@ impl Sightings {
         }
     }
 
-    /// Takes the pending batch and gives it a new idempotency key. If this returns `None`, the flush task ends, and the
-    /// next rejected request starts a new task.
+    /// Takes the pending batch and gives it a new idempotency key. After a `None`, the flush task ends. The next
+    /// request that this node rejects starts a new flush task.
     fn take(&self) -> Option<Item> {
         let mut table = self.0.lock();
         if table.counts.is_empty() {

@@ -60,7 +60,7 @@ impl Windows {
         Self { secret, cells: vec![(0, Window::default()); WINDOW_CELLS] }
     }
 
-    /// The window of a key. Takes over the cell if another key owns it.
+    /// Returns the rate limit counter for the key `parts`. If another key owns the cell, resets it for this key.
     pub(crate) fn cell(&mut self, parts: &[&str]) -> Option<&mut Window> {
         let (place, tag) = self.place(parts)?;
         let (owner, window) = self.cells.get_mut(place)?;
@@ -70,13 +70,13 @@ impl Windows {
         Some(window)
     }
 
-    /// The window of a key, only if the key still owns its cell.
+    /// The rate limit counter of a key. `None` if the key was never counted, or a colliding key has evicted it.
     pub(crate) fn counted(&mut self, parts: &[&str]) -> Option<&mut Window> {
         let (place, tag) = self.place(parts)?;
         self.cells.get_mut(place).filter(|(owner, _)| *owner == tag).map(|(_, window)| window)
     }
 
-    /// A copy of a key's window; empty if it has none.
+    /// A copy of a key's rate limit counter. The count is zero if the key is not in the table.
     fn window_of(&self, parts: &[&str]) -> Window {
         let Some((place, tag)) = self.place(parts) else { return Window::default() };
         let cell = self.cells.get(place).filter(|(owner, _)| *owner == tag);
@@ -99,7 +99,7 @@ impl Windows {
 /// Counts failed sign-ins per (account, address) pair and per address. Uses a fixed amount of memory.
 pub(crate) struct FailureTable(Mutex<Failures>, AddressLimits);
 
-/// Separate tables, so that address entries cannot evict account entries.
+/// Accounts and addresses have separate tables, so that address entries cannot evict account entries.
 struct Failures {
     accounts: Windows,
     addresses: Windows,

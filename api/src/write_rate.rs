@@ -1,7 +1,8 @@
 //! Rate limit for writes by a station's account.
 //!
-//! The table never grows. Colliding accounts share a cell, which can only make the limit stricter. The limit is far
-//! above a station's number of forms, so only a faulty client or a stolen account reaches it.
+//! Writes are counted in a hash table of fixed size. Accounts that collide share a cell, which can only make the limit
+//! stricter. The limit is far above a station's number of forms, so only a faulty client or a stolen account reaches
+//! it.
 
 use parking_lot::Mutex;
 use tally::account::{Account, Scope};

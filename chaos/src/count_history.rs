@@ -33,7 +33,7 @@ pub struct Row {
 pub struct Sums {
     /// Stations with a form.
     pub reported: u64,
-    /// Votes of the forms that are not held, in ballot order; empty without a form.
+    /// Vote totals per option, in ballot order. Held forms are excluded. Empty if there is no form.
     pub votes: Vec<u64>,
 }
 
@@ -124,7 +124,7 @@ impl CountHistory {
         self.sums(region, u64::MAX)
     }
 
-    /// The indexes at which a region reached the totals `sums`; includes 0 for empty totals.
+    /// The log indexes at which the region's totals became equal to `sums`. Includes index 0 if `sums` is empty.
     pub fn indexes<'c>(&'c self, region: &str, sums: &'c Sums) -> impl Iterator<Item = u64> + 'c {
         let history = self.regions.get(region).into_iter().flatten();
         let first = (*sums == Sums::default()).then_some(0);

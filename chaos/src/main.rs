@@ -1,11 +1,11 @@
 //! `rakit-chaos`: parses the command line and prints results. Everything else is in the library.
 //!
 //! Exit codes:
-//! - 0: all promises were kept.
-//! - 1: a promise was broken.
-//! - 2: usage error, or too little happened to prove anything.
+//! - 0: no guarantee was violated.
+//! - 1: a guarantee was violated.
+//! - 2: usage error, or the run did too little to prove anything.
 //! - 3: the harness failed.
-//! - 4: the promises were kept, but this machine could not run some faults or the comparison with etcd.
+//! - 4: no guarantee was violated, but this machine could not run some faults or the comparison with etcd.
 
 mod output;
 mod verbs;
@@ -52,7 +52,7 @@ enum Verb {
     Sms(sms::Plan),
     /// Simulate a whole cluster in one thread and virtual time, with faults drawn from a seed.
     Sim(chaos::sim::command::Arguments),
-    /// Run a fault scenario on real processes under mixed load, and check all promises.
+    /// Run a fault scenario on real processes under mixed load, and check all guarantees.
     Live(scenario::Plan),
     /// List scenarios, faults, checkers and injected bugs.
     List {

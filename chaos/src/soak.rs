@@ -1,7 +1,7 @@
 //! `rakit-chaos soak`: repeats all scenarios until stopped or out of time.
 //!
-//! Invariant: each run has its own process and seed. A broken promise ends the soak and prints the command that repeats
-//! it. Totals are sums over runs, never means of means.
+//! Invariant: each run has its own process and seed. If a run violates a guarantee, the soak ends and prints the
+//! command that repeats that run. Totals are sums over runs, never means of means.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ pub struct Plan {
     /// Do not start another run after this number of minutes. Default: run until stopped
     #[arg(long, value_name = "N")]
     pub minutes: Option<u64>,
-    /// Stop after this number of runs. Runs cycle through each scenario with each cluster size
+    /// Stop after this number of runs. The runs cycle through all combinations of scenario and cluster size
     #[arg(long, value_name = "N")]
     pub runs: Option<u64>,
     /// Seconds of faults in each run
@@ -60,9 +60,9 @@ pub struct Total {
     missing_us: u64,
     operations: u64,
     unknown: u64,
-    /// For each kind of fault, one value per injection: the longest write gap, in milliseconds.
+    /// The longest write gap of each fault injection, in milliseconds, grouped by kind of fault.
     waits: BTreeMap<String, Vec<u64>>,
-    /// For each promise, three counts of runs: kept, broken and undecided.
+    /// For each guarantee under test: the number of runs in which it held, was violated, and was undecided.
     verdicts: BTreeMap<String, [u64; 3]>,
 }
 
@@ -132,8 +132,8 @@ impl Total {
     }
 }
 
-/// Runs until the time or run limit is reached or a promise is broken. Reports each run and the running totals to
-/// `say`. Returns the totals and the exit code.
+/// Repeats runs until the time limit, the run limit or the first violation. After each run, passes its result and the
+/// statistics so far to `say`. Returns the final statistics and the exit code.
 pub fn run(plan: &Plan, say: &mut dyn FnMut(&str)) -> (Total, i32) {
     let (mut total, began) = (Total::default(), Instant::now());
     let scenarios =
@@ -173,7 +173,8 @@ const BROKEN: i32 = 1;
 const HARNESS: i32 = 3;
 const SKIPPED: i32 = 4;
 
-/// The more severe of two exit codes. From most to least severe: broken, harness failure, inconclusive, skipped, kept.
+/// Returns the more severe of two exit codes. The order, most severe first: `BROKEN`, `HARNESS`, inconclusive (2),
+/// `SKIPPED`, success (0).
 fn most_severe(one: i32, other: i32) -> i32 {
     let severity = |code: i32| match code {
         0 => 0,

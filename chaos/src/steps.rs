@@ -31,7 +31,7 @@ pub(crate) struct FormSnapshot {
 }
 
 impl FormSnapshot {
-    /// Updates this view after the request `asked`, using the form's resulting state and revision.
+    /// Updates this snapshot after the request `asked`. `state` and `revision` describe the form after that request.
     pub(crate) fn learn(&mut self, asked: &FormStepRequest, state: &str, revision: u32) {
         if revision < self.revision {
             return;
@@ -54,8 +54,8 @@ impl FormSnapshot {
         (self.state, self.revision) = (state.to_owned(), revision);
     }
 
-    /// Chooses the next action on the form. `new` is a value that has not been used yet. A write or a reviewer's
-    /// reading uses it in order to differ from the stored form.
+    /// Chooses the next action on the form. `new` must be a value that has not been used yet. It is used when a write
+    /// or a reviewer's reading should differ from the stored form.
     pub(crate) fn next(&self, new: u64, rng: &mut Rng) -> FormAction {
         let level = Level::UPWARDS.get(rng.index(4)).copied().unwrap_or(Level::District);
         let write = FormAction::Write { value: new, reason: rng.percent(70) };
@@ -63,8 +63,8 @@ impl FormSnapshot {
             return FormAction::Write { value: new, reason: false };
         }
         let drawn = rng.below(100);
-        // The value to enter if this reviewer disagrees with the stored form: either the earlier reviewer's value or a
-        // new one.
+        // The value that this reviewer enters to disagree with the stored form. It is either the value that an earlier
+        // reviewer entered or a new value.
         let other = self.read.filter(|_| rng.percent(70)).unwrap_or(new);
         match (self.state.as_str(), drawn) {
             ("reported" | "reviewed", 0..20) if self.corrected => FormAction::Approve,

@@ -42,9 +42,9 @@ pub(crate) struct ApplyWorker<E: Engine> {
 
 /// Where batches are applied.
 enum ApplyMode<E: Engine> {
-    /// On the caller's thread: the simulator has only one.
+    /// On the caller's thread. Used by the simulator, which is single-threaded.
     Inline(Applier<E>),
-    /// On a dedicated thread, which exits when the sender is dropped.
+    /// A dedicated thread applies the batches. It exits when this channel sender is dropped.
     Thread(mpsc::SyncSender<(Work<E>, Reply)>),
 }
 

@@ -1,4 +1,4 @@
-//! The only source of wall time. The leader derives log time from it.
+//! The only source of wall time. The leader uses it to timestamp Raft entries.
 //!
 //! Invariant: code that needs wall time takes a [`Clock`], so that a simulation can supply its own.
 
@@ -19,7 +19,7 @@ pub struct SystemClock;
 impl Clock for SystemClock {
     #[expect(clippy::disallowed_methods, reason = "this is the one place where wall time enters")]
     fn now(&self) -> LogTime {
-        // A clock before 1970 counts as 1970: log time never goes back anyway.
+        // Treat a time before 1970 as 1970. This is harmless, because timestamps in the log never decrease.
         let elapsed = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
         LogTime(units::millis(elapsed))
     }

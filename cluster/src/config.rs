@@ -6,7 +6,7 @@ use crate::error::StartError;
 use crate::settings::Settings;
 use crate::timers::Timers;
 
-/// `may_lead` is false for a node whose state is quarantined.
+/// Pass `false` for `may_lead` if the node's state is quarantined. The node then starts no elections.
 pub(crate) fn config(settings: &Settings, may_lead: bool) -> Result<Config, StartError> {
     let Timers { heartbeat_ms, election_min_ms, election_max_ms } = settings.timers;
     if let Some(problem) = settings.timers.check() {
@@ -17,15 +17,15 @@ pub(crate) fn config(settings: &Settings, may_lead: bool) -> Result<Config, Star
         heartbeat_interval: heartbeat_ms,
         election_timeout_min: election_min_ms,
         election_timeout_max: election_max_ms,
-        // If this option were on, a restarted leader would stand for election at once, without a pre-vote, even if it
-        // must not lead.
+        // With this option on, a restarted leader would skip the pre-vote and stand for election at once. Even a node
+        // that is not allowed to lead would do so.
         enable_leader_restore: Some(false),
         // A rejoining node must not depose a leader that the others still follow.
         enable_pre_vote: Some(true),
         // Without this probe, a leader behind a one-way partition prevents the other nodes from electing a new one.
         quorum_loss_probe_interval: Some(3 * election_max_ms),
-        // This crate triggers snapshots and log purges itself, instead of openraft. It decides from byte counts and
-        // from how far the state is durable.
+        // Turn off openraft's automatic snapshots and log purges. This crate triggers both itself, based on byte counts
+        // and on how much of the state is durable.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
         // An edge never stands for election, nor does a node whose state is quarantined.

@@ -60,7 +60,7 @@ impl<E: Engine> DiskMonitor<E> {
         self.pressure()
     }
 
-    /// Re-reads free space. Keeps the file that reserves disk space, or releases it if the disk is nearly full.
+    /// Measures free space and updates the file that reserves disk space. A nearly full disk gets that space back.
     pub(crate) async fn refresh(&self) {
         let (machine, pressure) = (self.node.machine().clone(), self.measure().await);
         let kept = TypeConfig::spawn_blocking(move || machine.keep_reserve(pressure <= DiskLevel::NoUploads));

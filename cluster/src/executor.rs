@@ -80,8 +80,8 @@ impl AsyncRuntime for Runtime {
         match simulation::current() {
             None => TokioRuntime::spawn(future),
             Some(process) => {
-                // Boxing erases the future's type, so the compiler does not generate tokio's task code twice per
-                // future.
+                // Boxing erases the future's type. Without it, the compiler would generate tokio's task code a second
+                // time for each type of future.
                 let future: BoxFuture<'static, T::Output> = Box::pin(future);
                 TokioRuntime::spawn(process.within(future))
             }

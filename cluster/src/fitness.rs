@@ -23,7 +23,7 @@ pub(crate) enum Obstacle {
 }
 
 impl Obstacle {
-    /// Whether this obstacle is set in the bits that a peer reported.
+    /// Whether this obstacle's bit is set in `bits`, the mask that a peer reported.
     pub(crate) const fn is_in(self, bits: u8) -> bool {
         bits & self.bit() != 0
     }
@@ -49,8 +49,8 @@ impl Obstacles {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Sets or clears an obstacle. Returns two flags: whether the obstacle changed, and whether all obstacles are now
-    /// clear.
+    /// Sets or clears an obstacle to leadership. Returns two flags: whether this call changed anything, and whether the
+    /// node is free of all obstacles.
     fn set(&self, obstacle: Obstacle, present: bool) -> (bool, bool) {
         let before = if present {
             self.0.fetch_or(obstacle.bit(), Ordering::Relaxed)
@@ -62,7 +62,7 @@ impl Obstacles {
     }
 }
 
-/// This node's obstacles. Disables Raft's elections while there is one.
+/// Tracks the reasons why this node must not lead. While any applies, the node does not stand for election.
 pub(crate) struct Fitness<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,
@@ -78,12 +78,12 @@ impl<E: Engine> Fitness<E> {
         self.obstacles.has(obstacle)
     }
 
-    /// All obstacles, as the bit set sent to peers.
+    /// The conditions that keep this node from leading, as the bit set that is sent to peers.
     pub(crate) fn bits(&self) -> u8 {
         self.obstacles.bits()
     }
 
-    /// Sets or clears an obstacle. Returns whether it changed.
+    /// Sets or clears an obstacle to leadership. Returns false if the obstacle was already in that state.
     pub(crate) fn set(&self, obstacle: Obstacle, present: bool) -> bool {
         let (changed, fit) = self.obstacles.set(obstacle, present);
         if changed {

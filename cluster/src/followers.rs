@@ -15,7 +15,7 @@ use crate::runtime::{self, Instant};
 /// The latest acknowledged heartbeat of each peer.
 #[derive(Debug, Default)]
 pub(crate) struct Followers {
-    /// Term and send time, by peer.
+    /// Maps each peer's id to the term and send time of its latest acknowledged heartbeat.
     acknowledged: Mutex<BTreeMap<u64, (u64, Instant)>>,
     change: Notify,
 }
@@ -30,7 +30,7 @@ impl Followers {
         self.change.notify_one();
     }
 
-    /// Resolves when an acknowledgement has arrived since the last call.
+    /// Waits for a peer's acknowledgement. Returns at once if one has arrived since the last call.
     pub(crate) async fn changed(&self) {
         self.change.notified().await;
     }

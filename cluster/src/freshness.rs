@@ -26,10 +26,10 @@ const STAMP_MASK: u64 = (1 << STAMP_BITS) - 1;
 /// Tracks the age of this node's state.
 pub(crate) struct Freshness {
     started: Instant,
-    /// The random high bits of every timestamp that this process puts in its responses.
+    /// Random bits that identify this process. They form the high bits of every timestamp in its responses.
     run_bits: u64,
     applied: watch::Receiver<u64>,
-    /// A log index, and the time to store in `confirmed_us` once that index is applied.
+    /// A pending update of `confirmed_us`, as (log index, new value). It takes effect once that index is applied.
     pending: Mutex<Option<(u64, u64)>>,
     /// Every write acknowledged before this time is known to be applied here. The value is the microseconds since this
     /// node started, plus one, so that zero can mean "unknown".
@@ -74,14 +74,14 @@ impl Echo {
     /// Builds the freshness data for the leader's next message to the peer.
     pub(crate) fn pulse(&self, freshness: &Freshness) -> Pulse {
         let newest = *self.0.lock();
-        // Read `held_ms` before `age_ms`. If this thread pauses between the two reads, the peer overestimates the age
-        // of its state, which is safe.
+        // Read `held_ms` before `age_ms`. A pause between the two reads can then only make the peer's state seem older
+        // than it is, which is safe.
         let (stamp, held_ms) =
             newest.map_or((0, 0), |(stamp, at)| (stamp, units::millis(runtime::since(at))));
         let age_ms = u32::try_from(freshness.age_ms()).unwrap_or(u32::MAX);
         let held_ms = u32::try_from(held_ms).unwrap_or(u32::MAX);
-        // Read the applied index after `age_ms`. A pause in between can then only make the peer overestimate its
-        // state's age.
+        // Read the applied index after `age_ms`. If this thread pauses between the two reads, the peer can only
+        // overestimate the age of its state, which is safe.
         Pulse { age_ms, stamp, held_ms, applied: freshness.applied() }
     }
 }
@@ -116,13 +116,14 @@ impl Freshness {
         }
         let held_ms = u64::from(pulse.held_ms);
         let age_ms = u64::from(pulse.age_ms);
-        // Allow for drift of the leader's clock, and one millisecond for rounding. No operand exceeds 40 bits.
+        // Allow for drift of the leader's clock, and one millisecond for rounding. The sums below cannot overflow,
+        // because no operand exceeds 40 bits.
         let drift_ms = (held_ms + age_ms).div_ceil(DRIFT_PARTS);
         let less_ms = age_ms + drift_ms + 1;
         let written_ms = (pulse.stamp & STAMP_MASK) + held_ms;
-        // Ignore a time before this process started: clamping it to the start would underestimate the age.
+        // Ignore a confirmation that predates this process. Using the start time instead would understate its age.
         let Some(confirmed_ms) = written_ms.checked_sub(less_ms) else { return };
-        // Only a faulty leader reports a time in the future.
+        // Clamp the time to now. Only a faulty leader reports a time in the future.
         let at_us = (confirmed_ms * 1_000).min(self.elapsed_us());
         let applied = self.applied();
         if pulse.applied <= applied {
@@ -148,7 +149,7 @@ impl Freshness {
         self.age().0
     }
 
-    /// The age as in [`Self::age_ms`], and the uptime from the same clock reading.
+    /// Returns [`Self::age_ms`] and the uptime. Both come from one clock reading.
     pub(crate) fn age(&self) -> (i64, Duration) {
         let running = runtime::since(self.started);
         let age_ms = match self.confirmed_us.load(Ordering::Relaxed) {
@@ -189,8 +190,8 @@ mod tests {
         let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
-        // The follower ignores a `Pulse` until the leader has received a response from this follower and a majority has
-        // acknowledged the leader.
+        // The follower ignores a `Pulse` until two conditions hold. The leader must have received a response from this
+        // follower, and a majority must have acknowledged the leader.
         follower.count(echo.pulse(&leader));
         echo.record(follower.stamp());
         follower.count(echo.pulse(&leader));
@@ -198,7 +199,7 @@ mod tests {
         leader.acknowledged(runtime::now());
         pass(200).await;
         follower.count(echo.pulse(&leader));
-        // One millisecond for clock drift, one for rounding.
+        // 200 ms have passed. The age includes 1 ms more for clock drift and 1 ms for rounding.
         assert_eq!(follower.age_ms(), 202);
         pass(30).await;
         assert_eq!(follower.age_ms(), 232);
@@ -249,7 +250,8 @@ mod tests {
         assert_eq!(follower.age_ms(), 1);
     }
 
-    /// A node starts after the leader has lost its majority. It must not report its own uptime as the age.
+    /// A node starts after the leader has lost its majority. The node must not report its uptime as the age of its
+    /// state.
     #[tokio::test(start_paused = true)]
     async fn staleness_is_unknown_if_leader_lost_quorum_before_node_started() {
         let ((_one, leader), echo) = (node(), Echo::default());

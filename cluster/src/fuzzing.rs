@@ -22,7 +22,8 @@ const fn round_trip(kind: Kind, round_trip: RoundTrip) -> (Kind, RoundTrip) {
     (kind, round_trip)
 }
 
-/// Builds a round trip function for each frame kind. Takes a list of codecs, then pairs of decode and encode functions.
+/// Builds a round trip function for each frame kind. The input is a list of codecs in brackets, followed by one `Kind:
+/// decode => encode;` line for each remaining kind.
 macro_rules! round_trips {
     ([$($codec:expr),*] $($kind:ident: $decode:expr => $encode:expr;)*) => {
         &[

@@ -1,8 +1,8 @@
 //! Adapts the election timers to the measured disk and network latency.
 //!
-//! Invariant: unreachable peers are ignored. Measuring delays the node's startup, so measuring stops after
-//! [`MEASURE_MAX`], or as soon as one series of round trips is fast enough. Flush time and round trip time are added,
-//! because a follower flushes before it answers an append.
+//! The latency is the flush time plus the round trip time, because a follower flushes before it answers an append.
+//! Unreachable peers are ignored. The measurement delays the node's startup, so it stops after [`MEASURE_MAX`], or as
+//! soon as one series of round trips is fast enough.
 
 use std::time::Duration;
 
@@ -65,8 +65,8 @@ async fn slowest_round_trip(others: &[Member], peers: &Peers, enough: Duration) 
     futures_util::future::join_all(asked).await.into_iter().flatten().max()
 }
 
-/// Measures several series of round trips. Each series is rated by its slowest trip, and the time of the best series is
-/// returned. Stops early once no trip in a series takes longer than `enough`.
+/// Measures several series of round trips, and takes the slowest trip of each series. Returns the shortest of these
+/// times. Stops early after a series in which no trip took longer than `enough`.
 async fn round_trip(link: &Link, enough: Duration) -> Option<Duration> {
     // The first request opens the connection and is not measured.
     hello::request(link).await.ok()?;

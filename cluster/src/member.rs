@@ -6,7 +6,8 @@ use tally::ids::NodeId;
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum MemberRole {
-    /// The member may accept writes from officers and may become the leader. It votes only after it is promoted.
+    /// The member may accept writes from officers and may become the leader. It starts voting once it is promoted from
+    /// learner.
     #[default]
     Voter,
     /// Read-only: never votes or forwards writes.
@@ -44,6 +45,6 @@ pub(crate) enum Change {
     },
     /// Change a member's addresses. Id, role and incarnation stay.
     Move(Member),
-    /// Transfer leadership to the given voter, or to the best one.
+    /// Transfer leadership to the given voter. `None` selects the eligible voter with the longest log.
     Transfer(Option<NodeId>),
 }

@@ -61,7 +61,7 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Resolves when the watchdog requests a transfer. Records quorum acknowledgements until then.
+    /// Waits until the watchdog requests a leadership transfer. Meanwhile, records each acknowledgement by a quorum.
     async fn transfer_requested(&self, tracker: &LeaderTracker<E>) {
         loop {
             let requested = std::pin::pin!(self.transfer.requested());
@@ -87,7 +87,7 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Sets or clears the clock obstacle, and transfers leadership away if this node's clock is wrong.
+    /// If this node's clock is wrong, marks the node unfit to lead and transfers leadership. Otherwise clears the mark.
     async fn check_clock(&self, skew: &ClockSkew<E>) {
         let (wrong, deviation_ms) = skew.check();
         if self.fitness.set(Obstacle::Clock, wrong) {
@@ -141,7 +141,7 @@ impl<E: Engine> Monitor<E> {
         }
     }
 
-    /// Compares state hashes. Keeps a node with a quarantined state from leading, until the state is replaced.
+    /// Periodically compares state hashes. If this node's state is quarantined, it may not lead until that is replaced.
     pub(crate) async fn watch_state(self, equality: Arc<Equality<E>>) {
         while self.node.pause(STATE_INTERVAL).await {
             equality.compare_states().await;

@@ -41,7 +41,7 @@ pub struct RecoveryPlan {
 }
 
 impl KnownMembers {
-    /// Decodes a survivor's stored membership.
+    /// Decodes the membership that a surviving node has stored.
     pub fn read(frame: &Bytes) -> Result<Self, String> {
         if frame.is_empty() {
             return Ok(Self::default());
@@ -59,8 +59,8 @@ impl KnownMembers {
         self.configurations.iter().flatten().copied().collect()
     }
 
-    /// Whether `nodes` could have committed an entry without any other node. During a joint change, a majority of
-    /// either the old or the new voters suffices, because the unfinished change may have been rolled back.
+    /// Whether `nodes` alone could have committed an entry. During a joint membership change, a majority of the old
+    /// voters or of the new voters is enough. The reason is that the unfinished change may have been rolled back.
     fn may_have_acknowledged(&self, nodes: &BTreeSet<u64>) -> bool {
         self.configurations.is_empty() || self.configurations.chunks(1).any(|one| is_majority(one, nodes))
     }

@@ -14,20 +14,20 @@ use crate::local::LocalNode;
 use crate::propose::Proposals;
 use crate::runtime;
 
-/// The first feature level that records releases.
+/// The first feature level at which the cluster records which release a node runs.
 const LEVEL: u32 = 2;
-/// Retry interval while the level is too low or there is no leader.
+/// Retry interval while the feature level is below `LEVEL` or there is no leader.
 const PAUSE: Duration = Duration::from_secs(5);
-/// Timeout of one wait for this node to catch up. After a timeout, the wait starts again.
+/// The task that waits for this node to catch up checks for shutdown at this interval.
 const RECOVERY_ROUND: Duration = Duration::from_secs(5);
 
 /// How the recorded release compares with the running one.
 enum ReleaseRecord {
-    /// The active feature level is too low for recording releases.
+    /// Releases cannot be recorded yet, because the cluster's feature level is too low.
     Unsupported,
-    /// The running release is recorded.
+    /// The recorded release is the one that is running.
     Current,
-    /// Another release is recorded, or none.
+    /// The recorded release differs from the running one, or no release is recorded.
     Outdated,
 }
 
@@ -43,7 +43,7 @@ pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals
     });
 }
 
-/// Records this node's release as soon as the active level allows it.
+/// Records this node's release as soon as the active feature level supports release records.
 async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
     let release = &node.settings().release;
     if node.settings().edge {
@@ -58,7 +58,7 @@ async fn record<E: Engine>(node: &LocalNode<E>, proposals: &Proposals<E>) {
             Ok(ReleaseRecord::Unsupported) => {}
             Ok(ReleaseRecord::Current) => return,
             Ok(ReleaseRecord::Outdated) => {
-                // The next iteration reads the state to check whether this write succeeded.
+                // A failure is only logged: the next iteration reads the state, and retries if needed.
                 let noted =
                     proposals.system(Command::NoteStart { node: node.id(), release: release.clone() }).await;
                 if let Err(error) = noted {

@@ -1,4 +1,4 @@
-//! Time and tasks, through openraft's runtime, so that a simulator controls both this crate and openraft.
+//! Reads the time and spawns tasks through openraft's runtime. This lets a simulator control this crate and openraft.
 //!
 //! Invariant: only this module and the types it re-exports use tokio's clock or spawner.
 

@@ -33,14 +33,14 @@ impl Default for LogRetention {
 /// Schedule and rate of the scrubber, which re-reads and verifies the state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Scrub {
-    /// Time between the starts of two passes.
+    /// Time from the start of one scrub to the start of the next.
     pub interval: std::time::Duration,
     pub rows_per_second: u64,
 }
 
 impl Default for Scrub {
     fn default() -> Self {
-        // At this rate a national dataset of eight million rows takes forty seconds. Each row is checked twice a day.
+        // Each row is checked twice a day. One pass over a national dataset of eight million rows takes forty seconds.
         Self { interval: std::time::Duration::from_hours(12), rows_per_second: 200_000 }
     }
 }
@@ -53,7 +53,7 @@ pub struct AttachmentRates {
 }
 
 impl Default for AttachmentRates {
-    /// At these rates, scrubbing or fetching 127 GB takes a little over four hours.
+    /// At these rates, scrubbing or fetching 127 GB of attachments takes a little over four hours.
     fn default() -> Self {
         const RATE: u64 = 8 * 1024 * 1024;
         Self { pull_bytes_per_s: RATE, scrub_bytes_per_s: RATE, scrub_pause_ms: 3_600_000 }
@@ -87,7 +87,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Settings with every default; epoch 1.
+    /// Creates the default settings, with the epoch set to 1.
     pub fn new(node: NodeId, cluster: [u8; 16], incarnation: [u8; 16]) -> Self {
         Self {
             node,
@@ -128,8 +128,8 @@ pub const LINEARIZABLE_DEADLINE_MS: u64 = 2_000;
 /// A proposal is split when its encoded items exceed this many bytes.
 pub const SPLIT_BYTES: usize = 128 * 1024;
 pub const ITEMS_IN_FLIGHT_MAX: usize = 4_096;
-/// Writes from the public have low priority: they are admitted only if the items in flight stay within this limit. This
-/// many items are a few milliseconds of work.
+/// Writes from the public have low priority: they are admitted only if the items in flight stay within this limit. The
+/// limit equals a few milliseconds of work.
 pub const IDLE_ITEMS_MAX: usize = ITEMS_IN_FLIGHT_MAX / 64;
 pub const BYTES_IN_FLIGHT_MAX: usize = 64 * 1024 * 1024;
 /// New proposals are refused while more than this many entries are committed but not yet applied.
@@ -137,8 +137,8 @@ pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum number of appends in flight to one peer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
-/// Maximum time that a proposal waits for the previous group of proposals to complete, in milliseconds. On a slow link
-/// the wait times out, so groups overlap.
+/// Maximum time that a proposal waits for the previous group of proposals to complete, in milliseconds. On a slow
+/// network the wait times out, so several groups are in flight at once.
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
 /// From this feature level on, followers forward writes over one stream.
 pub const FORWARD_STREAM_LEVEL: u32 = 6;
@@ -154,20 +154,21 @@ pub const EDGES_MAX: usize = 16;
 pub const ATTACHMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Maximum number of attachment bytes that one request transfers between nodes.
 pub const ATTACHMENT_PART_BYTES: usize = 256 * 1024;
-/// Maximum number of concurrent foreground fetches of attachments.
+/// Maximum number of concurrent foreground attachment fetches. A fetch is foreground if a caller waits for it.
 pub const ATTACHMENT_FETCHES_MAX: usize = 4;
 /// Maximum number of concurrent background fetches of attachments.
 pub const ATTACHMENT_PULLS_MAX: usize = 2;
-/// Maximum number of concurrent attachment reads for peers.
+/// Maximum number of attachment reads that this node serves to its peers concurrently.
 pub const ATTACHMENT_ANSWERS_MAX: usize = 8;
 /// Maximum number of attachment ids in one request.
 pub const ATTACHMENT_NAMES_MAX: usize = 4_096;
 /// Maximum number of missing attachments that are tracked. The next sweep finds the rest.
 pub const ATTACHMENTS_MISSING_MAX: usize = 50_000;
-/// Age at which an unreferenced attachment is removed, in milliseconds of log time: 48 hours.
+/// Age in milliseconds (48 hours) at which an unreferenced attachment is removed. The current time is taken from the
+/// leader's timestamps in the log.
 pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;
-/// When a node is asked to store an attachment that it already has, it renews the attachment's timestamp if that is
-/// older than this many milliseconds.
+/// Storing an attachment that the node already has renews its timestamp, but only if the timestamp is older than this
+/// many milliseconds.
 pub const ATTACHMENT_RENEW_MS: u64 = 12 * 60 * 60 * 1000;
 
 const _: () = assert!(ATTACHMENT_PART_BYTES <= store::attachments::PART_BYTES_MAX);

@@ -114,7 +114,7 @@ pub(crate) fn current() -> Option<Process> {
     CURRENT.with_borrow(Clone::clone)
 }
 
-/// Whether the current process has the injected leader-restore fault.
+/// Whether the current process has the injected fault that lets a restarted leader resume without an election.
 pub(crate) fn restores_leaders() -> bool {
     current().is_some_and(|process| process.0.leader_restore)
 }

@@ -22,9 +22,9 @@ pub(crate) const DEVIATION_MS_MAX: u64 = 1_000;
 /// Number of consecutive failed checks before a clock counts as wrong. A single failure may be caused by a stall.
 const ROUNDS_MIN: u32 = 2;
 
-/// This node's clock minus the median of the voters' clocks. `offsets_ms` has the other voters' offsets from this
-/// node's clock, and `voters` is the number of voters. `None` unless a majority of the clocks is known. With an even
-/// number of clocks, the median lies between the middle two, as close to this node's clock as possible.
+/// This node's clock minus the median of the voters' clocks; `None` unless a majority of the clocks is known.
+/// `offsets_ms` has the other voters' offsets from this node's clock. `voters` is the number of voters. For an even
+/// number of clocks, the median is the point between the middle two that is closest to this node's clock.
 fn deviation_ms(offsets_ms: &[i64], voters: usize) -> Option<i64> {
     let mut clocks = offsets_ms.to_vec();
     clocks.push(0);
@@ -39,15 +39,15 @@ fn deviation_ms(offsets_ms: &[i64], voters: usize) -> Option<i64> {
     Some(median.saturating_neg())
 }
 
-/// A wall time that a majority of the voters' clocks had reached, and when that was observed.
+/// A majority of the voters' clocks had reached the wall time `ms`. This node observed that at the instant `at`.
 #[derive(Clone, Copy, Debug)]
 struct MajorityTime {
     ms: u64,
     at: Instant,
 }
 
-/// The latest time that the clocks of at least `voters / 2` other voters have reached. Those voters and this node form
-/// a majority. `None` if fewer than `voters / 2` other clocks are known.
+/// The latest time that a majority of the voters has reached, counting this node as one of them. This is the time on
+/// the `voters / 2`-th fastest of the other clocks. `None` if too few other clocks are known.
 fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
     let mut clocks = others_ms.to_vec();
     clocks.sort_unstable_by(|one, other| other.cmp(one));
@@ -58,7 +58,7 @@ fn reached_ms(others_ms: &[u64], voters: usize) -> Option<u64> {
 pub(crate) struct ClockSkew<E: Engine> {
     node: Arc<LocalNode<E>>,
     greetings: Arc<Greetings<E>>,
-    /// The time that a majority of the voters' clocks had reached at the last round of greetings.
+    /// The time that a majority of the voters' clocks had reached when this node last polled its peers.
     reached: Mutex<Option<MajorityTime>>,
     /// Consecutive checks that found this node's clock wrong.
     wrong_rounds: AtomicU32,
@@ -69,9 +69,9 @@ impl<E: Engine> ClockSkew<E> {
         Self { node, greetings, reached: Mutex::default(), wrong_rounds: AtomicU32::new(0) }
     }
 
-    /// The timestamp for a new entry: this node's clock, capped at the time that a majority of the voters' clocks has
-    /// reached. Without the cap, a clock that jumps ahead would advance log time before the jump is detected, and log
-    /// time never goes back.
+    /// The timestamp for a new entry. It is this node's clock, capped at the time that a majority of the voters' clocks
+    /// has reached. Without the cap, a clock that jumps ahead would advance log time before the jump is detected. That
+    /// could not be undone, because log time never goes back.
     pub(crate) fn stamp(&self) -> LogTime {
         let reached = *self.reached.lock();
         let now = self.node.now();
@@ -81,15 +81,16 @@ impl<E: Engine> ClockSkew<E> {
         })
     }
 
-    /// Updates the time that a majority of the clocks has reached. Call after each round of greetings.
+    /// Updates the time that a majority of the voters' clocks has reached. Call it after each round of status requests
+    /// to the peers (greetings).
     pub(crate) fn note_reached(&self) {
         let (others, voters) = self.voter_reports(PeerReport::clock_now_ms);
         let reached = reached_ms(&others, voters).map(|ms| MajorityTime { ms, at: runtime::now() });
         *self.reached.lock() = reached;
     }
 
-    /// This node's clock minus the median of the voters' clocks, in milliseconds. Each voter's offset is first moved
-    /// towards zero by its measurement error.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. Each voter's clock offset counts only
+    /// as far as it exceeds its measurement error.
     pub(crate) fn clock_deviation_ms(&self) -> Option<i64> {
         let (offsets, voters) = self.voter_reports(PeerReport::clock_offset_at_least_ms);
         deviation_ms(&offsets, voters)
@@ -104,8 +105,8 @@ impl<E: Engine> ClockSkew<E> {
         (others.filter_map(|(_, report)| part(report)).collect(), voters.len())
     }
 
-    /// Checks this node's clock. Returns whether the clock has failed at least `ROUNDS_MIN` checks in a row, and its
-    /// deviation from the voters' median.
+    /// Checks this node's clock. The first result is true if at least `ROUNDS_MIN` checks in a row have failed. The
+    /// second is the clock's deviation from the voters' median, in milliseconds.
     pub(crate) fn check(&self) -> (bool, Option<i64>) {
         let deviation_ms = self.clock_deviation_ms();
         let wrong = deviation_ms.is_some_and(|deviation| deviation.unsigned_abs() > DEVIATION_MS_MAX);

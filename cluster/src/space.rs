@@ -2,19 +2,19 @@
 
 use store::engine::disk::Space;
 
-/// A restriction is lifted only when free space exceeds its threshold by this percentage of the disk. On a large disk,
-/// where the threshold is a fixed number of bytes, this margin is scaled down.
+/// Margin for lifting a restriction, in percent of the disk size. Free space must exceed the restriction's threshold by
+/// this margin. On a large disk the threshold is capped at a fixed size, and the margin is capped in proportion.
 const HYSTERESIS_PERCENT: u64 = 3;
 
-/// The free space level of a disk. Each level adds a restriction. The numbers are part of the wire format.
+/// How full a disk is. Each level adds a restriction. The levels' numeric values are part of the wire format.
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub enum DiskLevel {
     /// No restriction.
     #[default]
     Plenty,
-    /// No new attachments.
+    /// The node accepts no new attachments.
     NoUploads,
-    /// Client writes are refused once a majority of the voters is at this level.
+    /// Client writes are refused once a majority of the voters is this short of disk space.
     Scarce,
     /// A follower accepts no client entries and fetches no attachments.
     Critical,
@@ -23,8 +23,8 @@ pub enum DiskLevel {
 impl DiskLevel {
     const ALL: [Self; 4] = [Self::Plenty, Self::NoUploads, Self::Scarce, Self::Critical];
 
-    /// This level begins when free space falls below a threshold. Returns the threshold in two forms: as a percentage
-    /// of the disk and in bytes. The smaller one applies.
+    /// The free space below which this disk level begins, as (percent of the disk, bytes). The smaller of the two
+    /// amounts applies.
     const fn limit(self) -> (u64, u64) {
         match self {
             Self::Plenty => (100, u64::MAX),
@@ -34,14 +34,15 @@ impl DiskLevel {
         }
     }
 
-    /// The threshold in free bytes. For hysteresis, the level's percentage is raised by `extra_percent` points.
+    /// The free space, in bytes, below which this level applies. For hysteresis, `extra_percent` is added to the
+    /// level's percentage.
     fn bytes(self, total_bytes: u64, extra_percent: u64) -> u64 {
         let (percent, bytes) = self.limit();
         let raised_percent = percent + extra_percent;
         (total_bytes / 100).min(bytes / percent) * raised_percent
     }
 
-    /// The new level for the current free space. `before` is the previous level, for hysteresis.
+    /// Returns the disk space level for `space`. `before` is the previous level, which is needed for hysteresis.
     pub(crate) fn after(before: Self, space: Space) -> Self {
         let is_below = |level: &Self| {
             let extra_percent = if *level <= before { HYSTERESIS_PERCENT } else { 0 };

@@ -34,7 +34,7 @@ pub struct MemberStatus {
     pub levels: Option<Levels>,
     /// Whether the member was draining at its last report: see [`Cluster::drain`](crate::Cluster::drain).
     pub draining: bool,
-    /// Its last reported disk space level.
+    /// The disk space level that the member last reported.
     pub disk_pressure: DiskLevel,
     /// The index of an entry that the member acknowledged and then lost. Set only if this node detected the loss while
     /// it was the leader.

@@ -1,7 +1,7 @@
 //! The leader removes expired sessions, so that daily logins do not fill the state.
 //!
-//! Invariant: every node rechecks each expiry against log time, so a valid session is never removed. Each round scans a
-//! bounded number of rows. A leader change only restarts the scan.
+//! Invariant: a valid session is never removed, because every node rechecks the expiry against the time in the Raft
+//! log. Each round scans a bounded number of rows. A leader change only restarts the scan.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::runtime;
 
 /// Interval between two scans.
 const ROUND: Duration = Duration::from_secs(5);
-/// Sessions per scan. At this rate, scanning a million sessions takes an hour and a half.
+/// Sessions per scan. With one scan per `ROUND`, a million sessions take about an hour and a half.
 const SCAN_SESSIONS_MAX: usize = EXPIRED_SESSIONS_MAX;
 
 pub(crate) fn spawn<E: Engine>(node: Arc<LocalNode<E>>, proposals: Arc<Proposals<E>>) {

@@ -18,15 +18,15 @@ use crate::propose::Proposals;
 use crate::runtime::{self, Instant};
 use crate::skew::ClockSkew;
 
-/// The leader writes a `Command::Mark` when log time lags behind the clock by more than this.
+/// The leader writes a `Command::Mark` when the log's newest timestamp is more than this far behind its clock.
 const LAG_MS_MAX: u64 = 10_000;
 const ROUND: Duration = Duration::from_secs(1);
-/// The leader writes a `Command::Mark` this many log entries after the last one.
+/// The leader writes a `Command::Mark` once this many log entries have followed the previous hash point.
 const POINT_ENTRIES: u64 = 1_000;
 /// The leader writes a `Command::Mark` at this interval, if the log has new entries.
 const POINT_INTERVAL: Duration = Duration::from_secs(10);
-/// Maximum number of `Command::Mark` entries written per `ROUND`. After a month of downtime, log time catches up with
-/// the clock in a minute or two. Logins fail until then.
+/// Maximum number of `Command::Mark` entries written per `ROUND`. At this rate, the log's timestamps catch up with the
+/// clock in a minute or two after a month of downtime. Logins fail until they do.
 const MARKS_MAX: usize = 1_000;
 
 /// The task that writes time marks and hash points while this node leads.
@@ -69,7 +69,7 @@ impl<E: Engine> Timekeeper<E> {
         }
     }
 
-    /// Waits until `POINT_ENTRIES` entries have been applied since the last hash point, but no longer than `ROUND`.
+    /// Waits for `POINT_ENTRIES` entries to be applied after the last recorded state hash. Gives up after `ROUND`.
     async fn wait_for_entries(&self) {
         let wanted = self.last_point().saturating_add(POINT_ENTRIES);
         let mut applied = self.node.applied();
@@ -79,7 +79,7 @@ impl<E: Engine> Timekeeper<E> {
             return;
         }
         let reached = async { applied.wait_for(|applied| *applied >= wanted).await.is_ok() };
-        // It does not matter which future finishes first: the caller checks whether to write a `Command::Mark`.
+        // Wait for the entries or the timeout. In both cases the caller then checks whether a `Command::Mark` is due.
         select(std::pin::pin!(reached), std::pin::pin!(self.node.pause(ROUND))).await;
     }
 
@@ -100,8 +100,8 @@ impl<E: Engine> Timekeeper<E> {
         self.node.machine().hash_points().last().map_or(0, |point| point.index)
     }
 
-    /// How far log time lags behind the timestamp that this node would assign to a new entry. `None` before the cluster
-    /// is founded.
+    /// The timestamp that this node would give a new entry, minus the current log time, in milliseconds. `None` before
+    /// the cluster is founded.
     fn log_time_lag_ms(&self) -> Option<u64> {
         let ledger = self.node.view().ledger().ok()?;
         (ledger.epoch != 0).then(|| self.skew.stamp().0.saturating_sub(ledger.log_time.0))

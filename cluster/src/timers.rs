@@ -1,7 +1,8 @@
 //! Raft timers, and whether disk and network are fast enough for them.
 //!
-//! Invariant: heartbeat x 3 <= election minimum < election maximum, as [`Timers::check`] enforces. `Timers::fitting`
-//! never slows the heartbeat, because peers keep their configured election timeouts and would start elections.
+//! Invariant: heartbeat x 3 <= election minimum < election maximum. [`Timers::check`] enforces this. `Timers::fitting`
+//! may lengthen this node's election timeouts, but never its heartbeat interval. Peers keep their own timeouts, so
+//! slower heartbeats would make them start elections.
 
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ impl Timers {
     pub const FAST: Self = Self { heartbeat_ms: 30, election_min_ms: 100, election_max_ms: 150 };
     /// The default, for nodes at one site with shared disks.
     pub const LAN: Self = Self { heartbeat_ms: 50, election_min_ms: 150, election_max_ms: 200 };
-    /// Several sites.
+    /// Timers for nodes that are spread over several sites.
     pub const WAN: Self = Self { heartbeat_ms: 250, election_min_ms: 1_000, election_max_ms: 1_500 };
     /// All profiles, fastest first.
     const PROFILES: [Self; 3] = [Self::FAST, Self::LAN, Self::WAN];
@@ -61,8 +62,8 @@ impl Timers {
         slowest <= self.answer_max()
     }
 
-    /// Returns these timers unchanged if they tolerate a response time of `slowest`. Otherwise takes the election
-    /// timeouts from the first slower profile that tolerates it, or from the slowest profile if none does.
+    /// Returns these timers unchanged if they tolerate a response time of `slowest`. Otherwise uses the election
+    /// timeouts of the first slower profile that does. If no profile does, uses those of the slowest.
     #[must_use]
     pub fn fitting(self, slowest: Duration) -> Self {
         if self.tolerates(slowest) {

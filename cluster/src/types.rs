@@ -69,7 +69,7 @@ pub(crate) fn store_vote(vote: &RaftVote) -> store::Vote {
     store::Vote { term: vote.leader_id.term, node: vote.leader_id.voted_for, committed: vote.committed }
 }
 
-/// The voters of all active configurations.
+/// All voters. During a joint membership change, this includes both the old and the new voters.
 pub(crate) fn voters(membership: &RaftMembership) -> BTreeSet<u64> {
     membership.voter_ids().collect()
 }

@@ -45,7 +45,7 @@ fn step(oldest_unsynced_ms: u64, election_max_ms: u64) -> Step {
     }
 }
 
-/// Reacts to the age of the oldest unsynced log write.
+/// Detects a stalled log disk from the age of the oldest unsynced write, and takes the matching `Step`.
 pub(crate) struct Watchdog<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,
@@ -63,8 +63,8 @@ impl<E: Engine> Watchdog<E> {
         Self { raft, node, admission, transfer }
     }
 
-    /// Starts the watchdog thread (a task in the simulator). Pass the configured `election_max_ms`, even if the node
-    /// raised its timeout at startup because the disk is slow. Otherwise a slow disk would be allowed to stall for
+    /// Starts the watchdog thread (a task in the simulator). `election_max_ms` must be the configured value. A node
+    /// with a slow disk raises its election timeout at startup, and the raised value would let that disk stall for
     /// longer.
     pub(crate) fn spawn(self, election_max_ms: u64) -> io::Result<()> {
         if self.node.settings().apply_inline {
@@ -122,12 +122,12 @@ impl<E: Engine> Watchdog<E> {
     }
 }
 
-/// Milliseconds during which this process was paused. They do not count against the disk.
+/// Milliseconds during which this process was paused. They are subtracted from the measured disk delay.
 #[derive(Debug, Default)]
 struct PauseTime(u64);
 
 impl PauseTime {
-    /// The age of the oldest unsynced write, minus the pauses since it was issued.
+    /// The age of the oldest unsynced write in milliseconds, excluding time during which this process was paused.
     fn correct(&mut self, unsynced_ms: u64, late: Duration) -> u64 {
         if late >= PAUSE_MIN {
             self.0 += units::millis(late);
@@ -148,7 +148,7 @@ mod tests {
         let mut pauses = PauseTime::default();
         assert_eq!(pauses.correct(40, Duration::ZERO), 40);
         assert_eq!(pauses.correct(10_040, Duration::from_secs(10)), 40);
-        // From here on the disk really stalls, so the elapsed time counts as stall time.
+        // The process is running again, so the next 500 ms count as a disk stall.
         assert_eq!(pauses.correct(10_540, ROUND), 540);
         assert_eq!(pauses.correct(0, Duration::ZERO), 0);
         assert_eq!(pauses.correct(700, Duration::ZERO), 700);

@@ -32,31 +32,31 @@ use crate::listeners::{NodeSockets, serve_peers};
 use crate::scratch::ScratchFolder;
 use crate::telemetry::LogControl;
 
-/// At shutdown: how long the officer and public listeners keep serving while ops requests finish.
+/// At shutdown, the `officer` and `public` listeners wait at most this long for the `ops` listener to close first.
 const OPS_FIRST_MAX: Duration = Duration::from_millis(500);
-/// Raft and peers get one thread per this many cores, up to `RAFT_THREADS_MAX`. They run only short tasks, because
-/// flush and apply have their own threads. On a machine with few cores, a second thread costs more in wake-ups (a fifth
-/// of a write's CPU time) than it gains.
+/// Raft and the peer connections share one thread per this many cores, up to `RAFT_THREADS_MAX` threads. Their tasks
+/// are short, because flushing and applying have their own threads. With few cores, a second thread costs more than it
+/// gains: its wake-ups take a fifth of a write's CPU time.
 const CORES_PER_RAFT_THREAD: usize = 4;
 const RAFT_THREADS_MAX: usize = 2;
-/// Officer requests get one thread per this many cores, up to `OFFICER_THREADS_MAX`.
+/// Number of cores per thread for officer requests. `OFFICER_THREADS_MAX` caps the number of threads.
 const CORES_PER_OFFICER_THREAD: usize = 2;
 const OFFICER_THREADS_MAX: usize = 4;
 const OFFICER_NICENESS: i32 = 5;
 const PUBLIC_NICENESS: i32 = 10;
 
-/// The runtimes of a node. The public runtimes are created with their sockets.
+/// The async runtimes of a node, except those of the public listener, which are created when it starts serving.
 pub struct Runtimes {
     raft: Runtime,
     officer: Runtime,
     ops: Runtime,
     /// Runs the peer listener's TLS handshakes, so that unauthenticated clients cannot load Raft's threads.
     handshakes: Runtime,
-    /// Runs the task that signs the vote totals. The task recomputes the totals on a separate low-priority thread, but
-    /// uses this runtime when they are overdue.
+    /// Runs the task that signs the vote totals. The totals are normally recomputed on a separate low-priority thread.
+    /// When they are overdue, they are recomputed on this runtime instead.
     totals: Runtime,
-    /// Renders public pages that are requested on the officer listener, so that a flood of such requests delays neither
-    /// officers nor the publisher.
+    /// Renders the public pages that clients request from the officer listener. With this separate runtime, a flood of
+    /// such requests delays neither officers nor the publisher.
     readers: Runtime,
     /// Sends requests to the object store, and checks the hashes of the objects.
     bucket: Runtime,
@@ -70,7 +70,7 @@ pub struct RunningNode {
     pub gateway: Gateway,
     stopping: watch::Sender<bool>,
     api: api::Api,
-    /// The task and name of each listener except ops.
+    /// The task and name of each listener, except the ops listener.
     servers: Vec<ListenerTask>,
     /// Stops the ops listener.
     stopping_ops: watch::Sender<bool>,
@@ -130,7 +130,7 @@ impl Runtimes {
     }
 }
 
-/// One thread per `cores_per_thread` cores, from 1 to `threads_max`.
+/// Returns the number of cores divided by `cores_per_thread`, but at least 1 and at most `threads_max`.
 fn threads(cores_per_thread: usize, threads_max: usize) -> usize {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     (cores / cores_per_thread).clamp(1, threads_max)
@@ -164,8 +164,8 @@ pub fn start(
     configuration.name.clone_from(&settings.node.name);
     configuration.run = getrandom::u64().ok();
     configuration.timers = Timers::profile(&settings.timers.profile).unwrap_or_default();
-    // `answer_max` is the slowest response that the Raft timers tolerate. A disk flush may take half of it. The other
-    // half is for the round trip to the peers.
+    // The Raft timers need a peer to respond within `answer_max`. A disk flush may take half of that time. The other
+    // half is for the network round trip.
     let enough = configuration.timers.answer_max() / 2;
     let flush = store::slowest_flush(&settings.node.data, enough);
     configuration.slowest_flush = flush.map_err(|error| Failure::precondition(error.to_string()))?;
@@ -223,7 +223,7 @@ struct Listeners<'a> {
     gateway: &'a Gateway,
     scratch: Arc<dyn Scratch>,
     diagnostics: Arc<dyn Diagnostics>,
-    /// See [`NodeSockets::ops_is_local`].
+    /// Whether the ops listener is on loopback and so may use plain HTTP.
     ops_is_local: bool,
     stop: watch::Receiver<bool>,
 }
@@ -267,7 +267,7 @@ impl Listeners<'_> {
         let front = Front::new(Arc::clone(&publisher), routes);
         let start = ThreadStart { name: "public", begin: || nice(PUBLIC_NICENESS) };
         let counters = api.counters();
-        // Validated when the settings were loaded, so the default is never used.
+        // The proxy list was validated when the settings were loaded, so the default is never used.
         let proxies = |listener: &ProxiedListener| listener.trusted_proxies().unwrap_or_default();
         let fronted = (&proxies(&self.settings.listeners.public), &counters.public);
         let accept: Arc<dyn Accept> = if self.settings.tls.public {
@@ -318,8 +318,8 @@ impl RunningNode {
     pub async fn stop(mut self) -> Result<(), Failure> {
         self.gateway.stopping();
         if self.cluster.is_leader() {
-            // Transfer while the listeners are open, so that incoming requests are held and forwarded instead of
-            // failing.
+            // Transfer leadership before the listeners close. Requests that arrive meanwhile then wait and are
+            // forwarded, instead of failing.
             match self.cluster.transfer(None).await {
                 Ok(leader) => tracing::info!(leader = leader.0, "leadership transferred"),
                 Err(error) => tracing::warn!(%error, "leadership transfer failed"),

@@ -1,4 +1,4 @@
-//! Background tasks of a serving node: founding, recovery, certificate reloads and the check for deleted files.
+//! A serving node's background tasks: found the cluster, recover, reload certificates and check for deleted files.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -20,10 +20,10 @@ use tally::region::RegionCode;
 const FOUNDING_PAUSE: Duration = Duration::from_millis(200);
 /// Timeout of each `wait_ready` call during recovery. After a timeout, the node waits again.
 const RECOVERY_MAX: Duration = Duration::from_secs(10);
-/// Interval between checks for deleted files.
+/// Interval between checks that no file was deleted from the data directory.
 const FILES_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Resolves with the name of a file that was deleted from the data directory.
+/// Waits until a file is deleted from the data directory, then returns the file's name.
 pub(crate) async fn missing_file(cluster: &Cluster<RocksEngine>) -> String {
     loop {
         tokio::time::sleep(FILES_INTERVAL).await;
@@ -35,8 +35,8 @@ pub(crate) async fn missing_file(cluster: &Cluster<RocksEngine>) -> String {
     }
 }
 
-/// Waits until this node has applied every entry that it may have served before its last stop, and then logs "ready".
-/// Meanwhile it logs why the node is not ready.
+/// Waits until this node has applied every entry that it may have served before it last stopped. Then logs "ready".
+/// While waiting, it logs why the node is not ready.
 pub(crate) async fn recover(cluster: Cluster<RocksEngine>, advertised: String) {
     let reminders = Reminders::default();
     while cluster.failure().is_none() {

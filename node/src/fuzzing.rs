@@ -103,7 +103,7 @@ fn feed(file: &TableFile) {
     }
 }
 
-/// Small files and messages from other processes. The first byte selects the kind.
+/// Fuzzes the parsers for small files and for messages from other processes. The first byte selects the parser.
 pub fn files(data: &[u8]) {
     let Some((kind, bytes)) = data.split_first() else { return };
     let text = std::str::from_utf8(bytes);

@@ -1,7 +1,8 @@
 //! Socket activation (`sd_listen_fds(3)`). The ports stay open during a restart, so clients wait and are served by the
 //! next process.
 //!
-//! Invariant: every passed socket is used or named in an error. Sockets are identified by name, never by position.
+//! Invariant: the node either uses each inherited socket or reports it in an error. Sockets are identified by name,
+//! never by position.
 
 use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener};
@@ -39,7 +40,7 @@ impl InheritedSockets {
         Ok(Self(sockets))
     }
 
-    /// The socket of that name, if one was passed.
+    /// Takes the inherited socket with this name, if there is one. Fails if several sockets have the name.
     pub fn one(&mut self, name: &str, configured: SocketAddr) -> Result<Option<TcpListener>, Failure> {
         let mut found = self.0.remove(name).unwrap_or_default();
         let listener = found.pop();
@@ -55,7 +56,7 @@ impl InheritedSockets {
         Ok(listener)
     }
 
-    /// Fails if a socket is unused, because its clients would wait indefinitely.
+    /// Fails if an inherited socket was never taken. Clients that connect to such a socket would wait indefinitely.
     pub fn end(self) -> Result<(), Failure> {
         let Some(name) = self.0.into_keys().next() else { return Ok(()) };
         Err(Failure::precondition(text!(

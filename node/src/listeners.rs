@@ -35,7 +35,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub struct NodeSockets {
-    /// For the public: one socket per serving thread.
+    /// The public listener's sockets, one per serving thread.
     pub public: Vec<TcpListener>,
     /// For officers; `None` on an edge.
     pub officer: Option<TcpListener>,
@@ -86,7 +86,7 @@ fn is_local(address: io::Result<SocketAddr>) -> bool {
 
 fn open(address: SocketAddr, shared: bool) -> io::Result<TcpListener> {
     let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-    // A restarted node must not wait for old connections to time out.
+    // Let a restarted node bind the port at once, without waiting for its old connections to time out.
     socket.set_reuse_address(true)?;
     socket.set_reuse_port(shared)?;
     socket.bind(&address.into())?;
@@ -97,7 +97,7 @@ fn open(address: SocketAddr, shared: bool) -> io::Result<TcpListener> {
 
 /// Binds `sockets` sockets to one address. The kernel spreads connections among them.
 fn bind_shared(name: &str, address: SocketAddr, sockets: usize) -> Result<Vec<TcpListener>, Obstacle> {
-    // With `SO_REUSEPORT`, a bind succeeds even if another node has the port, so test with an exclusive bind first.
+    // Bind without `SO_REUSEPORT` first. With that option, a bind succeeds even if another node already uses the port.
     let alone = bind(name, address)?;
     let address = alone.local_addr().unwrap_or(address);
     drop(alone);

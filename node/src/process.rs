@@ -38,7 +38,7 @@ impl Process {
             figures.gauge("process_resident_memory_bytes", "Resident memory").value(bytes);
         }
         if let Ok(open) = std::fs::read_dir("/proc/self/fd") {
-            // Excludes the descriptor used to list the directory.
+            // Subtract the descriptor that `read_dir` itself holds open.
             figures.gauge("process_open_fds", "File descriptors open").value(open.count() - 1);
         }
         if let Some(most) = getrlimit(Resource::Nofile).current {

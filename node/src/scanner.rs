@@ -74,7 +74,7 @@ impl Clamd {
         }
     }
 
-    /// The error of a scanner whose last scan failed recently.
+    /// Returns an error text if a scanner's last scan failed recently, or if a recent scan found no scanner configured.
     pub fn failure(&self) -> Option<String> {
         if self.missed.load().as_ref().is_some_and(|at| at.elapsed() < FAILURE_ALARM_TIME) {
             return Some(NO_SCANNER.to_owned());

@@ -51,8 +51,8 @@ fn halted(halt: Halt) -> Result<(), Failure> {
     }
 }
 
-/// Loads the settings. If the file is missing, loading is retried only with `--wait`. A service manager sets that flag,
-/// because the disk may not be mounted yet. At a terminal, a missing file means a mistyped path.
+/// Loads the settings. A missing file is a temporary error with `--wait`: a service manager sets that flag because the
+/// disk may not be mounted yet. Without the flag, the error is final, because the path is probably mistyped.
 fn read_settings(arguments: &Arguments) -> Result<Settings, Obstacle> {
     let late = arguments.wait.is_some() && matches!(arguments.config.try_exists(), Ok(false));
     let settings = settings::load(&arguments.config, &arguments.set);
@@ -125,8 +125,8 @@ fn serve(running: RunningNode, mut signals: Signals, runtimes: &Runtimes) -> Res
             file = duties::missing_file(&cluster) => {
                 tracing::error!(file, "a file of the data directory was deleted; saving the state and stopping");
                 supervisor::stopping();
-                // Stop gracefully to flush the state to disk. With a file deleted, the state may hold the only copy of
-                // the latest forms.
+                // Stop gracefully, which flushes the state to disk. Because a file was deleted, the state may hold the
+                // only copy of the latest forms.
                 running.stop().await?;
                 Err(Failure::precondition(text!(
                     "{file} terhapus dari direktori data; ganti simpul ini, atau jalankan `rakit recover plan` bila mayoritas terkena",

@@ -11,7 +11,7 @@ use sd_notify::NotifyState;
 use store::RocksEngine;
 use tokio::runtime::Runtime;
 
-/// Each notification extends the startup timeout by this many microseconds: ten minutes.
+/// Each startup notification to systemd extends the startup timeout by this many microseconds (ten minutes).
 const START_EXTENSION_US: u32 = 600_000_000;
 const START_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Startup counts as stuck if the process reads and writes fewer than this many bytes between two checks. The check
@@ -26,7 +26,7 @@ pub fn waiting(reason: &str) {
     ]);
 }
 
-/// Runs the slow part of startup, and extends the startup timeout while the process reads or writes.
+/// Runs `work`, the slow part of startup. Extends systemd's startup timeout as long as the process keeps doing I/O.
 pub fn starting<T>(work: impl FnOnce() -> T) -> T {
     let (_working, ended) = mpsc::channel::<()>();
     let watch = move || {
@@ -38,7 +38,7 @@ pub fn starting<T>(work: impl FnOnce() -> T) -> T {
             }
         }
     };
-    // If the thread cannot start, the unit's own startup timeout applies.
+    // If the thread cannot start, the systemd unit's startup timeout applies without extensions.
     drop(std::thread::Builder::new().name("rakit-start".into()).spawn(watch));
     work()
 }

@@ -15,14 +15,15 @@ use crate::supervisor;
 
 const PAUSE: Duration = Duration::from_millis(250);
 const REMINDER_INTERVAL: Duration = Duration::from_mins(1);
-/// How long startup waits by default for an [`Obstacle::Brief`] or an [`Obstacle::Lasting`] to clear.
+/// Default limits for waiting at startup: `BRIEF_MAX` for an [`Obstacle::Brief`], and `LASTING_MAX` for an
+/// [`Obstacle::Lasting`].
 const BRIEF_MAX: Duration = Duration::from_mins(1);
 const LASTING_MAX: Duration = Duration::from_hours(24);
 
 /// Why a node does not start.
 #[derive(Debug)]
 pub enum Halt {
-    /// A signal asked it to stop.
+    /// A signal asked the node to stop.
     Signal,
     Failure(Failure),
 }
@@ -41,12 +42,12 @@ pub struct Waiter<'r> {
     /// The signal handlers, which are installed when startup first has to wait. Until then, a signal ends the process
     /// at once.
     signals: Option<Signals>,
-    /// Whether the log is set up; before that, lines go straight to standard error.
+    /// Whether logging is initialised. Until it is, messages go straight to standard error.
     pub logging: bool,
 }
 
 impl<'r> Waiter<'r> {
-    /// If set, `limit` is the timeout of every wait, instead of `BRIEF_MAX` and `LASTING_MAX`.
+    /// If `limit` is set, it replaces both default timeouts (`BRIEF_MAX` and `LASTING_MAX`).
     pub const fn new(runtime: &'r Runtime, limit: Option<Duration>) -> Self {
         Self { runtime, limit, signals: None, logging: false }
     }
@@ -81,7 +82,7 @@ impl<'r> Waiter<'r> {
         }
     }
 
-    /// Returns the listener for stop signals, including any signal that it has received since the last wait.
+    /// Returns the receiver of stop signals. A signal that arrived since the last wait is still pending in it.
     pub fn into_signals(mut self) -> Result<Signals, Failure> {
         self.take_signals()
     }

@@ -24,7 +24,7 @@ impl LogId {
 pub struct Vote {
     pub term: u64,
     pub node: u64,
-    /// Whether a majority is known to have granted it.
+    /// Whether a majority is known to have granted this vote.
     pub committed: bool,
 }
 

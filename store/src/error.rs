@@ -16,7 +16,7 @@ pub enum StoreError {
         "{what} needs feature level {found}, this release knows levels up to {known}; nothing was changed: start the release that the rest of the cluster runs, or a newer one"
     )]
     LevelNewer {
-        /// Description of the data directory, snapshot or log entry that needs the feature level.
+        /// Names the data directory, snapshot or log entry that needs feature level `found`.
         what: String,
         found: u32,
         known: u32,
@@ -36,7 +36,7 @@ pub enum StoreError {
         /// The first few names in the directory.
         names: String,
     },
-    /// Creation was interrupted.
+    /// The creation of the data directory was interrupted.
     #[error(
         "the data in {dir} was never completely created and holds nothing: remove the directory and create it again"
     )]

@@ -1,8 +1,8 @@
 //! Measures the disk's flush latency at startup.
 //!
 //! Invariant: the probe ends soon after [`TIME_MAX`]. It writes a file of one block and removes it. If a crash leaves
-//! the file behind, the next probe reuses it. A full disk is not measured and does not prevent startup, since the node
-//! can still vote.
+//! the file behind, the next probe reuses it. If the disk is full, the probe gives no result. The node starts anyway,
+//! because it can still vote.
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -16,12 +16,12 @@ const FILE: &str = "flush-probe";
 const BLOCK: [u8; 4096] = [0x5a; 4096];
 const ROUNDS: usize = 20;
 const FLUSHES: usize = 5;
-/// Time limit of the probe, not counting a flush in progress.
+/// The probe starts no new flush after this time. A flush that has already started still finishes.
 const TIME_MAX: Duration = Duration::from_millis(250);
 
-/// Runs a few rounds of flushes and records the duration of the slowest flush in each round. Returns the shortest of
-/// these durations, which approximates an otherwise idle disk. Stops early if no flush in a round took longer than
-/// `enough`. Returns `None` if the disk has no space for one block.
+/// Estimates the worst flush time of an otherwise idle disk. Runs a few rounds of flushes, scores each round by its
+/// slowest flush, and returns the best score. Stops early once a round's score is at most `enough`. Returns `None` if
+/// the disk has no space for one block.
 ///
 /// # Errors
 /// Any I/O error other than a full disk.
@@ -48,7 +48,8 @@ fn measure(path: &Path, enough: Duration) -> io::Result<Duration> {
         let mut slowest = Duration::ZERO;
         for _ in 0..FLUSHES {
             if began.elapsed() >= TIME_MAX {
-                // Prefer a complete round, because this incomplete one may have missed the slow flushes.
+                // Time is up. Prefer the result of a complete round: this partial round may have missed the slow
+                // flushes.
                 return Ok(best.unwrap_or(slowest));
             }
             let flush = Stopwatch::start();

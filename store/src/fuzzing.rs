@@ -48,7 +48,7 @@ pub fn rows(data: &[u8]) {
     assert_eq!(keys::row(&parsed), key, "a key has one spelling: {parsed:?}");
     let frame = framed(ROW, body);
     round_trip(&frame, |frame| codec::decode_row(&parsed, frame), codec::encode_row);
-    // Also decode the body without a frame. It may happen to be a valid frame itself, so decoding may succeed or fail.
+    // Also decode the unframed body. Ignore the result, because the body may by chance be a valid frame.
     drop(codec::decode_row(&parsed, body));
 }
 
@@ -98,7 +98,7 @@ fn backup(body: &[u8]) {
     assert!(manifest.objects.iter().all(|object| manifest.object(&object.sha256).is_some()));
 }
 
-/// Fuzzes a log entry. The input is its index, term, kind and payload. An entry has exactly one encoding.
+/// Fuzzes the log entry codec. `body` holds an index, term, kind and payload. An entry has exactly one encoding.
 fn entry(body: &[u8]) {
     let Some((index, rest)) = body.split_first_chunk::<8>() else { return };
     let index = u64::from_be_bytes(*index);

@@ -25,7 +25,7 @@ pub struct ExpectedIdentity {
 }
 
 impl Identity {
-    /// The cluster as 32 hexadecimal digits.
+    /// The cluster's identifier as 32 hexadecimal digits.
     pub fn cluster_text(&self) -> String {
         hex(&self.cluster)
     }

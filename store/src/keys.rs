@@ -11,31 +11,31 @@ use tally::ids::{AccountId, AttachmentId, CONTEST_ID_BYTES_MAX, ContestId, NodeI
 use tally::region::{Level, RegionCode, StationCode};
 use tally::row::RowKey;
 
-/// Both databases: format of the data.
+/// Both databases: the version of the data format.
 pub(crate) const FORMAT: [u8; 2] = [0x00, 0x01];
-/// Both databases: the node's identity.
+/// Key of the node's identity, in both the log database and the state database.
 pub(crate) const IDENTITY: [u8; 2] = [0x00, 0x02];
 /// Log database: the Raft vote.
 pub(crate) const VOTE: [u8; 2] = [0x00, 0x03];
 /// Log: last entry known to be committed.
 pub(crate) const COMMITTED: [u8; 2] = [0x00, 0x04];
-/// Log: last entry purged.
+/// Log database: the last entry that was purged.
 pub(crate) const PURGED: [u8; 2] = [0x00, 0x05];
-/// State: last entry applied, membership, running hash.
+/// State database: the last applied entry, the membership and the running hash.
 pub(crate) const APPLIED: [u8; 2] = [0x00, 0x06];
-/// State: prefix of the state hashes saved at hash points (log indexes at which nodes compare their hashes). The log
-/// index follows (8 bytes).
+/// State database: key prefix of the state hashes saved at hash points. A hash point is a log index at which nodes
+/// compare their hashes. The prefix is followed by that index (8 bytes).
 pub(crate) const HASH_POINT: [u8; 2] = [0x00, 0x07];
 /// State database: exclusive upper bound of the `HASH_POINT` keys.
 pub(crate) const HASH_POINT_END: [u8; 2] = SUMS;
-/// State: the running hash sums of the rows, one per bucket.
+/// State database: the running sums of the row hashes, one sum per bucket of rows.
 pub(crate) const SUMS: [u8; 2] = [0x00, 0x08];
 /// Log: prefix of the entries. The index follows (8 bytes).
 const ENTRY: u8 = 0x01;
 
-/// First family of hashed rows.
+/// Inclusive lower bound for the keys of the rows that the state hash covers.
 pub(crate) const ROWS_FIRST: [u8; 1] = [LEDGER];
-/// Exclusive upper bound of the hashed rows.
+/// Exclusive upper bound of the keys whose rows the state hash covers.
 pub(crate) const ROWS_END: [u8; 1] = [0x80];
 
 /// The key families that the state machine's own Bloom filter covers, in order. When a station's first form is applied,
@@ -43,7 +43,7 @@ pub(crate) const ROWS_END: [u8; 1] = [0x80];
 pub(crate) const FILTERED: [u8; 4] = [TALLY, AGGREGATE, REQUEST, NEIGHBOURHOOD];
 
 pub(crate) const CONTESTS_FIRST: [u8; 1] = [CONTEST];
-/// Exclusive upper bound of the contests.
+/// Exclusive upper bound of the key range that holds the contests.
 pub(crate) const CONTESTS_END: [u8; 1] = [CONTEST + 1];
 
 pub(crate) const SESSIONS_FIRST: [u8; 1] = [SESSION];
@@ -85,7 +85,7 @@ const SIGNATURES: u8 = 0x2a;
 /// This key family is used from feature level 9 on.
 const STORAGE: u8 = 0x2b;
 
-/// The key length of a family, in bytes. The keys of user names vary in length.
+/// The length in bytes of the keys in a key family. `None` for user name keys, whose length varies.
 const fn length(family: u8) -> Option<usize> {
     const CODE: usize = 8;
     const REGION_CODE: usize = 1 + CODE;

@@ -21,7 +21,7 @@ use crate::machine::{self, Machine};
 use crate::options::Options;
 use crate::{codec, keys, reserve};
 
-/// A log and a state that belong together.
+/// The Raft log and the state machine of one store.
 pub type Pair<E> = (Log<E>, Machine<E>);
 
 pub fn create_on<D: Disk>(
@@ -63,8 +63,8 @@ fn open_locked<D: Disk>(
     evict(disk)?;
     let (identity, state) = inspect(disk)?;
     check_expected(disk, &identity, expected)?;
-    // Opening the database turns its write-ahead logs into table files. List the WAL files first, so that error
-    // messages can name them.
+    // List the write-ahead log files now, so that error messages can name them. Opening the database turns them into
+    // table files.
     let replayed = write_ahead_logs(disk, LOG);
     let log_engine = disk.open(LOG, Purpose::Log, OpenMode::Open);
     let log_engine = log_engine.map_err(|source| unopenable(disk, "log", LOG, source))?;
@@ -142,7 +142,7 @@ fn check_expected<D: Disk>(
     Ok(())
 }
 
-/// Makes the data of a new node in an empty or missing directory.
+/// Creates the storage of a new node. The directory must be empty or missing.
 #[cfg(feature = "rocks")]
 pub fn create(dir: &Path, identity: &Identity) -> Result<Pair<RocksEngine>, StoreError> {
     create_on(&RocksDisk::new(dir), identity, Options::default())

@@ -16,7 +16,7 @@ pub enum Flusher {
     Driven,
 }
 
-/// Bytes of recent entries kept in memory, unless chosen otherwise.
+/// Default size in bytes of the in-memory cache of recent log entries.
 const TAIL_BYTES_DEFAULT: usize = 16 * 1024 * 1024;
 
 /// Size of a log segment, unless chosen otherwise: about 12,000 forms.
@@ -37,7 +37,7 @@ pub struct StateMemory {
 }
 
 impl Default for StateMemory {
-    /// These sizes give the Bloom filter 14 bits per key in a general election. A preload step takes about 0.1 s.
+    /// With the data of a general election, the Bloom filter has 14 bits per key. A preload step takes about 0.1 s.
     fn default() -> Self {
         Self {
             buffer_bytes_max: 48 << 20,

@@ -10,14 +10,14 @@ use crate::machine::Machine;
 
 pub(crate) const FILE: &str = "RESERVE";
 const BYTES_MAX: u64 = 64 << 20;
-/// Size of the reserve as a percentage of the file system, up to `BYTES_MAX`.
+/// Size of the reserve, as a percentage of the file system's size. The reserve never exceeds `BYTES_MAX`.
 const PERCENT: u64 = 2;
 
 fn bytes_of(space: Space) -> u64 {
     (space.total_bytes.saturating_mul(PERCENT) / 100).min(BYTES_MAX)
 }
 
-/// Releases the reserve if the disk is nearly full.
+/// Deletes the file that reserves disk space, if the disk is nearly full. Returns whether it did.
 pub(crate) fn release_when_needed<D: Disk>(disk: &D) -> std::io::Result<bool> {
     let space = disk.space()?;
     let needed = space.free_bytes < bytes_of(space) && disk.exists(FILE)?;
@@ -34,7 +34,7 @@ impl<E: Engine> Machine<E> {
         self.disk().space().map_err(StoreError::file("checking free space".to_owned()))
     }
 
-    /// Creates the reserve if there is `plenty` of space, and releases it if the disk is nearly full.
+    /// Creates the file that reserves disk space if `plenty` is true. Otherwise deletes it if the disk is nearly full.
     pub fn keep_reserve(&self, plenty: bool) -> Result<(), StoreError> {
         if plenty {
             self.space().map(bytes_of).and_then(|bytes| {

@@ -18,7 +18,7 @@ pub enum ScrubResult {
     Sound {
         /// Index of the last entry checked.
         index: u64,
-        /// Rows or entries read.
+        /// Number of state rows or log entries that were read.
         rows: u64,
     },
     /// The pass was stopped before its end.
@@ -27,7 +27,7 @@ pub enum ScrubResult {
     Wrong(String),
 }
 
-/// Counts rows and triggers the pauses.
+/// Counts rows, and calls `pause` after every `ROWS_BETWEEN_RESTS` rows.
 pub(crate) struct RowCounter<'a> {
     pub(crate) rows: u64,
     pause: Rest<'a>,

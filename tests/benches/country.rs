@@ -12,7 +12,7 @@ use tests::{process, wait};
 use crate::pages::{requests_per_second, rests};
 use crate::report::{Report, Row};
 
-/// Station counts of the two countries. The larger one is Indonesia's.
+/// Number of stations in the small and in the full-size test country. The larger number is Indonesia's.
 const STATIONS: [u32; 2] = [1_000, 820_161];
 const STATIONS_PER_VILLAGE: u32 = 10;
 /// Number of distinct pages that are requested to fill the page cache before memory is measured.
@@ -69,8 +69,8 @@ pub(crate) async fn measure(dir: &Path, seconds: u64, report: &mut Report) {
         rests(pid).await;
         let before = mib(pid);
         let section = format!("{stations} stations");
-        // The village's response is identical in both countries except for its log index. The national page is longer
-        // in the larger country.
+        // The village's response is the same for both country sizes, except for its log index. The national page is
+        // longer for the larger size.
         let small = format!("{base}/api/v1/results/ppwp/{}", villages[0].0);
         for (what, url) in [("a village's figures", small), ("the nation's page", page)] {
             let length =

@@ -1,7 +1,7 @@
 //! Generates abusive traffic from a separate process: floods, pipelining, slow headers and abandoned handshakes.
 //!
-//! Invariant: each kind of client runs until the deadline from its own addresses. Every wait has a short timeout, so
-//! the offered load stays high when the server slows down.
+//! Invariant: each kind of client uses its own source addresses and runs until the deadline. Every wait has a short
+//! timeout, so the offered load stays high when the server slows down.
 
 use std::cell::Cell;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -22,7 +22,7 @@ use crate::wire::HttpConnection;
 
 /// Keep-alive clients that request one page repeatedly.
 const KEEPERS: u32 = 384;
-/// Clients that pipeline requests without waiting for answers, which costs them little.
+/// Clients that pipeline requests without waiting for answers. This is a cheap way for a client to cause load.
 const PILERS: u32 = 48;
 /// Requests per pipelined burst.
 const PILE: usize = 200;
@@ -53,10 +53,10 @@ pub(crate) struct FloodTotals {
     pub(crate) answered: u64,
     /// Answers that asked the client to retry later.
     pub(crate) put_off: u64,
-    /// Number of pipelined requests sent, and number of answers received.
+    /// `piled` counts the pipelined requests sent; `pile_answers` counts their responses.
     pub(crate) piled: u64,
     pub(crate) pile_answers: u64,
-    /// Pipelined searches, and how many of them got a 200.
+    /// Number of pipelined search requests. `found` counts the ones that got a 200.
     pub(crate) sought: u64,
     pub(crate) found: u64,
     /// Connections that were refused or lost.
@@ -97,8 +97,8 @@ struct StatusLineCounter {
 }
 
 impl StatusLineCounter {
-    /// Counts the occurrences of `self.text` that end within `bytes`; they may have begun in an earlier call. The first
-    /// byte of `self.text` must occur in it only once.
+    /// Counts the matches of `self.text` that end within `bytes`. A match may have begun in an earlier call. The first
+    /// byte of `self.text` must not occur again in `self.text`.
     fn count(&mut self, bytes: &[u8]) -> usize {
         let mut begins = 0;
         for byte in bytes {
@@ -294,7 +294,7 @@ impl FloodGenerator {
             let mut open = stream.write_all(b"GET / HTTP/1.1\r\nHost: rakit\r\nX-A: ").await.is_ok();
             while open && !self.over() {
                 let mut byte = [0];
-                // Any answer from the server ends the attempt.
+                // Keep sending one byte at a time until the server responds or closes the connection.
                 open = timeout(SLOW_PACE, stream.read(&mut byte)).await.is_err()
                     && stream.write_all(b"a").await.is_ok();
             }

@@ -57,7 +57,7 @@ impl Writer for PutWriter<'_> {
         let headers = [("content-type", "application/grpc"), ("te", "trailers")];
         let request =
             Request { method: "POST", path: "/etcdserverpb.KV/Put", headers: &headers, body: &body };
-        // A refusal carries no message, only trailers.
+        // If etcd refuses the put, its gRPC response has only trailers and an empty body.
         if self.connection.send(&request).await?.is_empty() {
             Err("etcd refused a put".to_owned())
         } else {
@@ -74,8 +74,8 @@ mod framing {
     fn put_request_has_grpc_framing() {
         let value = [7; 200];
         let frame = put_frame("key", &value);
-        // The frame holds a zero byte (no compression), the message length, then the key and the value. Each of these
-        // two fields has a varint length.
+        // The frame holds a zero byte (no compression), the message length, the key and the value. The key and the
+        // value each start with a tag and a varint length.
         assert_eq!(frame[..5], [0, 0, 0, 0, 208]);
         assert_eq!(frame[5..10], [0x0a, 3, b'k', b'e', b'y']);
         assert_eq!(frame[10..13], [0x12, 0xc8, 0x01]);

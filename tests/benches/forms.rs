@@ -16,7 +16,7 @@ const STATIONS_PER_VILLAGE: u32 = 10;
 /// The number of different forms that a station cycles through, so that each correction changes something.
 const REVISIONS: u32 = 4;
 
-/// The JSON of every form. The stations of a village all have different forms.
+/// The JSON of all forms that the benchmark sends. Within a village, each station gets different forms.
 static FORMS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let form = |number| form::of_votes([100 + number, 60, 20], 4).to_string();
     (0..STATIONS_PER_VILLAGE * REVISIONS).map(form).collect()

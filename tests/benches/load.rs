@@ -14,7 +14,7 @@ pub(crate) trait Writer {
 pub(crate) struct Sample {
     /// Acknowledged records: forms, etcd keys, or successful requests in a benchmark of reads or sign-ins.
     pub(crate) rows: u32,
-    /// Number of failed requests, and the reason for the last failure.
+    /// Number of failed requests. `reason` says why the last one failed.
     pub(crate) failures: u32,
     pub(crate) reason: Option<String>,
     /// Latency of each acknowledged request, in microseconds.

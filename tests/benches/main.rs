@@ -49,7 +49,7 @@ struct Arguments {
     /// Rounds of each comparison
     #[arg(long, default_value_t = 5)]
     rounds: u32,
-    /// Seconds per system in each round; rounds under 10 s hide the cost of flushes and signed totals
+    /// Seconds to run each system per round; under 10 s, results miss the cost of flushing and of signing totals
     #[arg(long, default_value_t = 10, value_name = "SECONDS")]
     seconds: u64,
     /// Directory for all data of the run; must be on a disk
@@ -74,13 +74,13 @@ struct Arguments {
     /// For the election part: number of stations, with five ballots each
     #[arg(long, default_value_t = 823_366, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=823_366))]
     stations: u64,
-    /// For the election part: keep the demo in this directory, so that a later run need not load the forms again
+    /// For the election benchmark: keep the demo in this directory, so that a later run need not load the forms again
     #[arg(long, value_name = "DIR")]
     demo: Option<PathBuf>,
-    /// For the flood's child process (`--only crowd`): addresses of the public listeners
+    /// For the child process of the flood part (`--only crowd`): addresses of the public listeners
     #[arg(long, value_delimiter = ',', value_name = "ADDRESSES", hide = true)]
     public: Vec<String>,
-    /// For the flood's child process (`--only crowd`): addresses of the officer listeners
+    /// Addresses of the officer listeners, for the child process that floods the nodes (`--only crowd`)
     #[arg(long, value_delimiter = ',', value_name = "ADDRESSES", hide = true)]
     officer: Vec<String>,
     /// For the photos part: gigabytes to fill the store with

@@ -39,7 +39,7 @@ pub(crate) struct OfficerLoad {
     pub(crate) seconds: u64,
 }
 
-/// A schedule of requests at a steady rate. Any free client takes the next one.
+/// A schedule of requests at a steady rate. The next request goes to any client that is idle.
 pub(crate) struct Arrivals {
     pub(crate) began: Instant,
     per_second: u32,
@@ -215,8 +215,8 @@ pub(crate) async fn measure_sign_ins(rakit: &Rakit, asked: &OfficerLoad, report:
     ));
 }
 
-/// Revokes a session. Returns how long any node still accepted its token after the revocation was acknowledged, in
-/// microseconds.
+/// Revokes a session. Returns how long the slowest node kept accepting the token, in microseconds. The time counts from
+/// the acknowledgement of the revocation.
 async fn revoked(rakit: &Rakit) -> u32 {
     let nodes = rakit.cluster.nodes();
     let officer = Officer::login(rakit.cluster.http(), &nodes[0].officer, ADMIN, PASSWORD).await;

@@ -71,18 +71,18 @@ impl Nginx {
 
 impl Drop for Nginx {
     fn drop(&mut self) {
-        // Fails only for a server that has ended already.
+        // `kill` fails only if the server has already exited.
         drop(self.child.kill());
         drop(self.child.wait());
     }
 }
 
 pub(crate) struct WrkResult {
-    /// Requests in all.
+    /// Total number of requests.
     pub(crate) requests: f64,
-    /// Requests per second of server CPU time.
+    /// Number of requests divided by the server's CPU time in seconds.
     pub(crate) per_cpu: f64,
-    /// Requests a second.
+    /// Requests per second.
     rate: f64,
     /// Bytes per answer, including headers.
     bytes: f64,
@@ -144,11 +144,11 @@ fn requests_and_bytes(line: &str) -> Option<(f64, f64)> {
     Some((requests.parse().ok()?, bytes))
 }
 
-/// Maximum number of times that wrk is run until its answers have status 304. The first runs can fail: under load the
-/// node raises the polling interval stated in the page, which changes the page's `ETag`.
+/// Maximum number of wrk runs in a measurement that expects status 304. The first runs may get full pages instead.
+/// Under load the node raises the polling interval stated in the page, and that changes the page's `ETag`.
 const ATTEMPTS_MAX: usize = 8;
-/// Limit on the mean answer size in a wrk run that expects status 304. It allows for the headers, and for 2 % of the
-/// answers being full pages, sent while the `ETag` was still changing.
+/// Limit on the mean response size in a wrk run that expects status 304. It covers the headers, and allows 2 % of the
+/// responses to be full pages. The node sends full pages while the `ETag` is still changing.
 const UNCHANGED_BYTES_MAX: f64 = 800.0;
 
 /// Measures the rate of conditional requests (status 304). Load can change the page's `ETag`, so each attempt fetches
@@ -208,7 +208,7 @@ const PAGES: [(&str, &str); 4] = [
     ("district, HTML", "/ppwp/339001"),
     ("wide district, JSON", "/api/v1/results/ppwp/339002"),
 ];
-/// Index of the page used to compare 304 answers.
+/// Index in `PAGES` of the page on which 304 responses are measured.
 const UNCHANGED: usize = 2;
 
 /// Compares pages of about 1, 12 and 40 KiB, and a 304 answer.

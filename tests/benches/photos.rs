@@ -1,7 +1,7 @@
 //! Measures upload time, fetch time and memory after each gigabyte of stored photos.
 //!
-//! Invariant: filler documents take the normal upload path, including the scanner and replication. The timed uploads
-//! are ordinary phone photos.
+//! Invariant: large PDF documents fill the store. They take the normal upload path, including the virus scanner and
+//! replication. The timed uploads are ordinary phone photos.
 
 use std::path::Path;
 use std::time::Instant;
@@ -18,15 +18,15 @@ use tests::{process, program};
 use crate::load::percentile;
 use crate::report::{Report, Row};
 
-/// Size of a filler document, just below the upload limit.
+/// Size of each document that is uploaded to fill the store. It is just below the upload limit.
 const FILLING_BYTES: usize = 9_500_000;
-/// Documents in a gigabyte.
+/// Number of documents of `FILLING_BYTES` that add up to one gigabyte.
 const FILLINGS_PER_GIGABYTE: u32 = 105;
-/// Concurrent filler uploads.
+/// Number of concurrent uploads of the large documents that fill the store.
 const FILLERS: usize = 2;
-/// Number of photos timed in the empty store, and again after each gigabyte.
+/// Number of photos used to measure latency: first in the empty store, then after each gigabyte.
 const PROBES: u32 = 12;
-/// Number of fetches of each timed photo.
+/// How many times each of the `PROBES` photos is fetched.
 const FETCHES: u32 = 4;
 
 struct Store {

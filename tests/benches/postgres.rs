@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::process::Command;
 
-/// Names of the two PostgreSQL workloads, in the order of the rates that a round returns.
+/// Names of the two PostgreSQL workloads. `round` returns their rates in this order.
 pub(crate) const LOADS: [&str; 2] = ["only inserts", "keeps the sums"];
 
 /// Runs one round on new servers. Returns the forms per second for each of [`LOADS`].

@@ -53,7 +53,7 @@ impl Row {
         Self { part, what, unit, rakit: Spread::of(values), peer: None, ratio: None }
     }
 
-    /// Rakit's figures and the other system's, per round.
+    /// Builds a row that compares Rakit with another system. `rakit` and `peer` each hold one figure per round.
     pub(crate) fn pair(part: &str, what: &str, unit: &str, rakit: Vec<f64>, peer: Vec<f64>) -> Self {
         let ratios = rakit.iter().zip(&peer).map(|(rakit, peer)| rakit / peer).collect();
         let row = Self::alone(part, what, unit, rakit);

@@ -1,7 +1,7 @@
 //! Compares acknowledged writes with etcd puts of the same bytes, and with PostgreSQL inserts.
 //!
-//! Invariant: each round starts a new cluster of each system, one after the other, so neither pays for the other's
-//! background work.
+//! Invariant: each round starts a new cluster of each system. The systems run one at a time, so the background work of
+//! one cannot slow down another.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -95,7 +95,7 @@ fn number(amount: u64) -> f64 {
 struct Round {
     /// The mean share of a core that an idle node uses, in percent.
     idle_percent: f64,
-    /// The measurements for each `Scenario`, one entry per scenario.
+    /// One set of measurements for each `Scenario`.
     turns: Vec<Turn>,
 }
 
@@ -136,7 +136,7 @@ async fn turn<W: Writer>(
     let sample = drive(writers, time).await;
     let (server_us, own_us) = (used_us(pids) - before.1, used_us(&own) - before.2);
     let mut threads = threads_since(&before.0, pids);
-    // The remaining time belongs to threads that have exited, such as those that recompute the totals.
+    // Assign the remaining CPU time to threads that have exited, such as the threads that recompute vote totals.
     threads.insert("(exited)".to_owned(), server_us.saturating_sub(threads.values().sum()));
     let flushes = flushes().await.zip(flushed_before).map(|(after, before)| after - before);
     Turn { sample, server_us, own_us, threads, flushes }

@@ -53,7 +53,7 @@ async fn main() {
     write_file(&target.join("expected.json"), &(expected_json + "\n"));
 }
 
-/// Records the public answers once they include all writes up to `index`.
+/// Records the public API's responses once they reflect all writes up to `index`.
 async fn answers(cluster: &Cluster, public: &str, index: u64) -> Map<String, Value> {
     let mut answers = Map::new();
     let stations = stations();
@@ -157,7 +157,7 @@ async fn signed_tree(cluster: &Cluster) -> Value {
     .await
 }
 
-/// Submits a form that breaks the validation rules R07 and R08. The request confirms both violations.
+/// Submits a form that breaks validation rules R07 and R08. It is accepted because `confirm` lists both rules.
 async fn odd(admin: &Officer, station: &str) {
     let odd = form::with(&form::of_votes([100, 60, 40], 5), "/valid", 203);
     let mut body = form::body(&odd);

@@ -85,7 +85,7 @@ async fn session_from_an_activation_code_is_valid_on_every_node() {
     let summary = import(&codes).await;
     assert_eq!((&summary["unchanged"], &summary["kept"]), (&json!(3), &json!(0)), "{summary}");
     assert_eq!(me(http, &bases[1], &token(&again)).await, 200);
-    // An import with another directory revokes none either: existing accounts keep their credentials.
+    // An import with a different `--codes` directory also revokes no session: accounts keep their credentials.
     let summary = import(&cluster.folder().join("kode-lain")).await;
     assert_eq!((&summary["kept"], &summary["printed"]), (&json!(3), &json!(0)), "{summary}");
     assert_eq!(me(http, &bases[1], &token(&again)).await, 200);

@@ -76,8 +76,8 @@ fn agrees(output: &str, answer: &str) -> bool {
     actual.is_empty() == documented.is_empty() && documented.iter().all(present)
 }
 
-/// Reads the shell's output until the example ends. For an event stream, `streamed` is the documented answer, and
-/// reading stops once the output matches it. Returns false if the shell exits first.
+/// Reads the shell's output until the example ends. Returns false if the shell exits first. If the example is an event
+/// stream, pass its documented answer as `streamed`. Reading then stops once the output matches that answer.
 async fn read(
     lines: &mut Lines<BufReader<ChildStdout>>,
     output: &mut String,

@@ -119,7 +119,7 @@ async fn startup_fails_on_wrong_data_directory_or_busy_port() {
     assert_eq!(ended.code, PRECONDITION, "{ended:?}");
     assert_eq!(fingerprint(&ours), before, "nothing may be touched");
 
-    // Start without a data directory: `serve` must not create the data.
+    // If the data directory is missing, `serve` must refuse to start and must not create any data.
     std::fs::rename(&ours, &theirs).unwrap();
     let ended = rakit(&node.command()[1..]).await;
     assert_eq!(ended.code, PRECONDITION, "{ended:?}");

@@ -35,7 +35,7 @@ async fn leader_with_a_hung_disk_loses_leadership() {
 
 #[tokio::test]
 async fn acknowledged_data_survives_a_failed_flush() {
-    // One round keeps the Raft log in RocksDB, the other in segment files.
+    // The test runs two rounds: one with the Raft log in RocksDB, and one with the log in segment files.
     let ended = chaos(&["crash", "--rounds", "2", "--fault", "fail-flush"]).await;
     if !skipped(&ended) {
         let ended = ended.expect_code(0);

@@ -105,7 +105,7 @@ async fn report(cluster: &Cluster, node: usize, places: std::ops::Range<usize>) 
 
 #[tokio::test]
 async fn node_refuses_to_start_and_identifies_the_damaged_file() {
-    // Level 5 is the last that keeps the Raft log in RocksDB. The next test damages segment files.
+    // Feature level 5 is the last that keeps the Raft log in RocksDB. The next test covers a log in segment files.
     let mut cluster = Cluster::with_register_at(5).await;
     let leader = cluster.leader().await;
     let damaged = (leader + 1) % 3;

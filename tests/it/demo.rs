@@ -11,7 +11,7 @@ use tests::client::{Officer, send, trusting};
 use tests::program::path_of;
 use tests::{process, wait};
 
-/// Interrupts the process on drop, so that a demo stops its nodes after a failed test too.
+/// A child process that is interrupted on drop. This makes the demo stop its nodes even if the test fails.
 struct Interrupted(Child);
 
 impl Interrupted {
@@ -125,8 +125,8 @@ async fn demo_stops_all_its_nodes_including_restarted_ones() {
     Officer::login(&http, &text(&node["officer"]), &text(&admin["username"]), &text(&admin["password"]))
         .await;
 
-    // `cluster.json` lists a start command for each node. It must work with an empty environment and from any working
-    // directory.
+    // `cluster.json` lists a start command for each node. The command must work with an empty environment and from any
+    // working directory.
     let pid = |node: &Value| i32::try_from(node["pid"].as_u64().unwrap()).unwrap();
     process::signal(pid(node), Signal::KILL);
     process::gone(pid(node)).await;

@@ -36,7 +36,7 @@ impl World {
         world
     }
 
-    /// GET at the edge.
+    /// Sends a GET request to the edge node's public listener.
     async fn get(&self, path: &str) -> Answer {
         send(self.cluster.http().get(format!("{}{path}", self.edge.public))).await.expect("an answer")
     }
@@ -145,6 +145,6 @@ async fn voter_needs_an_officer_listener() {
     let refused = join(&guest, &invitation, &[]).await.expect_code(2);
     assert!(refused.stderr.contains("listeners.officer"), "{refused:?}");
     assert!(!guest.dir.join("tls").exists());
-    // The settings are valid without an officer listener: only the certificate decides a node's role.
+    // `config check` accepts the missing officer listener, because only the certificate decides if a node is a voter.
     rakit(["config", "check", guest.settings().to_str().unwrap()]).await.expect_code(0);
 }

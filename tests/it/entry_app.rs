@@ -133,13 +133,13 @@ async fn app_handles_misconfigured_phones() {
 
 #[tokio::test]
 async fn photos_are_scaled_and_kept_on_the_phone() {
-    // Level 2 is the last that limits a form to 16 photos.
+    // Feature level 2 is the last that limits a form to 16 photos.
     play_on(cluster_at(Vec::new(), Some(2)).await, "photos").await;
 }
 
 #[tokio::test]
 async fn photos_are_uploaded_before_the_form_at_feature_level_4() {
-    // Use level 4: from level 5 on, photos are uploaded after their form.
+    // Use feature level 4, because later levels upload the photos after their form.
     let scanner = Clamd::start().await.unwrap();
     play_on(cluster_at(vec![scanner.setting()], Some(4)).await, "upload").await;
 }

@@ -12,7 +12,7 @@ use tests::files::{files_below, flip_bits};
 use tests::program::rakit;
 use tests::wait;
 
-/// Forms counted before the corruption, enough to fill several blocks of the file.
+/// Number of forms stored before the test corrupts a file. They fill several blocks of that file.
 const FORMS: usize = 120;
 
 /// The size and modification time of every file below a directory.
@@ -24,8 +24,8 @@ fn files(directory: &Path) -> BTreeMap<PathBuf, (u64, std::time::SystemTime)> {
     files_below(directory).into_iter().map(entry).collect()
 }
 
-/// Flips a bit in a block of stored forms. Picks a block that a node does not read at startup or when other stations
-/// report. Returns the damaged file and the report of `rakit fsck`.
+/// Flips a bit in a block of stored forms. A node reads the chosen block neither at startup nor when other stations
+/// submit forms. Returns the damaged file and the report of `rakit fsck`.
 async fn damage(data: &Path) -> (PathBuf, Value) {
     let state = fs::read_to_string(data.join("CURRENT")).unwrap();
     let tables = files(&data.join(state.split(' ').next().unwrap()));

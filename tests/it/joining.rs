@@ -49,7 +49,7 @@ async fn node_can_join_become_a_voter_rejoin_and_leave() {
     });
     assert_eq!(read.await.json()["totals"]["votes"]["100025"], 30);
 
-    // A running node cannot be replaced.
+    // `join --again` is refused while the node's process is still running.
     let refused = join(&guest, &invitation, &["--again"]).await.expect_code(5);
     assert!(refused.stderr.contains("another process"), "{refused:?}");
 

@@ -92,7 +92,7 @@ async fn cluster_is_founded_once_the_first_node_has_a_majority() {
     .await;
     assert_eq!(waiting.status, 503);
 
-    // Kill the first node, which founds the cluster, as soon as it answers. The third node never runs.
+    // The first node founds the cluster. Kill it as soon as it answers, then restart it. The third node never runs.
     let first = nodes[0].start().unwrap();
     wait::until("the first node", async || levels(&nodes[0]).await).await;
     drop(first);

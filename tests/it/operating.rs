@@ -141,8 +141,8 @@ async fn aborted_rollout_leaves_no_node_drained() {
         assert_eq!(drained(&cluster, node).await, Some(false));
     }
 
-    // With `--settle` set to ten seconds, the test has time to kill another node before the rollout restarts the
-    // drained node.
+    // `--settle 10` gives the test ten seconds between the drain of a node and its restart. The test kills another node
+    // in that time.
     let endangered = rollout("10", "state.json").spawn().unwrap();
     let (node, leader) = (drained_node(&cluster).await, cluster.leader().await);
     let dies = (0..3).find(|other| ![node, leader].contains(other)).unwrap();
@@ -236,8 +236,8 @@ async fn level_is_not_raised_unless_all_nodes_support_it() {
     assert!(
         levels["members"].as_array().unwrap().iter().all(|member| member["newest"] == levels["possible"])
     );
-    // An offline node prevents raising the level, even if it supported that level before: it may come back running
-    // another release.
+    // The feature level cannot be raised while a node is offline, even if that node supported the new level. The node
+    // may come back running another release.
     let away = (cluster.leader().await + 1) % 3;
     cluster.kill(away).await;
     let refused = cluster.rakit_json(&["level", "raise", "--yes"]).await.expect_code(PRECONDITION);

@@ -20,8 +20,8 @@ const HEAD_PATIENCE: Duration = Duration::from_secs(25);
 const BODY_PATIENCE: Duration = Duration::from_secs(50);
 /// Deadline for a normal request while slow clients are connected.
 const ANSWER_PATIENCE: Duration = Duration::from_secs(5);
-/// A header of this size is larger than any that a node accepts. A node's buffer is 64 KiB, but a single read may
-/// return more than that.
+/// A header size that a node always refuses. It is well above the node's 64 KiB buffer size, because a single read may
+/// return more than 64 KiB.
 const HEAD_BYTES: usize = 256 * 1024;
 const SLOW_CONNECTIONS: usize = 12;
 
@@ -75,7 +75,7 @@ impl RawConnection {
         self.input.write_all(bytes).await.is_ok() && self.input.flush().await.is_ok()
     }
 
-    /// Everything received until the node closed the connection.
+    /// Waits until the node closes the connection, and returns all received text. Panics after `patience`.
     async fn closed(self, patience: Duration, what: &str) -> String {
         let received = tokio::time::timeout(patience, self.received).await;
         received
@@ -201,7 +201,7 @@ async fn old_protocols_are_refused() {
     }
 }
 
-/// Sends a normal request.
+/// Sends a well-formed request to the first node and returns the answer. Panics if none arrives in time.
 async fn served(cluster: &Cluster) -> Answer {
     let url = format!("{}/api/v1/me", cluster.nodes()[0].officer);
     let answer = tokio::time::timeout(ANSWER_PATIENCE, send(cluster.http().get(url))).await;
@@ -224,7 +224,7 @@ async fn slow_clients_time_out_without_delaying_others() {
         assert!(line.send(begin.as_bytes()).await);
         lines.push((slow_head, line));
     }
-    // Send a byte now and then until the node closes the connections.
+    // Keep sending single bytes on each slow connection until the node has closed them all.
     wait::until_within(BODY_PATIENCE, "slow lines to be closed", async || {
         assert_eq!(served(&cluster).await.status, 401);
         for (_, line) in &mut lines {

@@ -73,7 +73,7 @@ async fn restarted_follower_catches_up() {
     cluster.equal_state().await;
 }
 
-/// Holds an idle connection. Reconnects whenever the node closes it, up to ten times a second.
+/// Keeps an idle connection open. Reconnects whenever the node closes it, up to ten times a second.
 async fn stranger(address: String) {
     let mut pace = tokio::time::interval(Duration::from_millis(100));
     pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);

@@ -92,7 +92,7 @@ async fn checkers_catch_bugs_injected_into_photos() {
 /// An injected bug, the guarantee that it breaks (as named in the report), and the text that the checker must print.
 type InjectedBug = (&'static str, &'static str, &'static str);
 
-/// Injects each bug. The report must show each bug's guarantee as broken, and no other guarantee.
+/// Injects `bugs`. Each bug names the guarantee that it breaks. The report must show exactly those as broken.
 async fn notices(scenario: &str, bugs: &[InjectedBug]) {
     notices_with(&[scenario], bugs).await;
 }
@@ -153,7 +153,7 @@ async fn checkers_catch_bugs_injected_into_public_responses() {
 
 #[tokio::test]
 async fn rollout_fails_no_request_while_listening_sockets_stay_open() {
-    // If no virus scanner is installed, the run skips photos and reports that it did.
+    // If no virus scanner is installed, the run skips photos and notes this in its report.
     let ended = chaos(&["live", "upgrades", "--seconds", "6", "--no-latency-limits"]).await.expect_well();
     assert!(ended.stdout.contains("kept   maintenance is invisible"), "{ended:?}");
     notices("upgrades", &[("closed-ports", "maintenance is invisible (P9)", "Refused")]).await;

@@ -40,8 +40,10 @@ impl Secrets {
         self.0.push((name.to_owned(), text.to_owned()));
     }
 
-    /// Adds the ways a secret could be printed: whole in base64, its last 6 bytes in hexadecimal (as at the end of a
-    /// UUID), and its last 12 bytes in the two debug formats.
+    /// Adds each form in which a binary secret could be printed:
+    /// - all bytes in base64;
+    /// - the last 6 bytes in hexadecimal, as at the end of a UUID;
+    /// - the last 12 bytes in both debug formats.
     fn bytes(&mut self, name: &str, bytes: &[u8]) {
         let end = &bytes[bytes.len() - 12..];
         let listed = format!("{end:?}");
@@ -95,9 +97,8 @@ async fn add_victim(cluster: &Cluster, secrets: &mut Secrets) {
     let own = send(call(Method::GET, "/api/v1/me/sms")).await.unwrap().json()["key"].take();
     secrets.text("the app's SMS secret", own["secret"].as_str().unwrap());
 
-    // No route returns the SMS key, so search the Raft log. In the log, the key follows its command's tag byte, which
-    // is 32. Try the bytes after each such byte as the key, until the secret derived from them equals the entry app's
-    // SMS secret.
+    // No route returns the SMS key, so search the Raft log for it. There the key follows its command's tag byte (32).
+    // Treat the bytes after each such byte as a candidate key. The right key derives the entry app's SMS secret.
     let numbers =
         [own["account"].as_u64().unwrap(), 0, own["expires_day"].as_u64().unwrap()].map(u64::to_be_bytes);
     let gives_secret = |key: &&[u8]| {
@@ -194,7 +195,7 @@ async fn secrets_never_appear_in_responses_or_diagnostics() {
     environment.push(("RAKIT_TELEMETRY_FILTER".to_owned(), "trace,openraft=trace".to_owned()));
     let cluster = Cluster::with_settings(&std::env::temp_dir(), 2, environment).await;
     cluster.load(&VILLAGES).await;
-    // The test reads the SMS key from this node's first log segment.
+    // Wait until this node stores its Raft log in segment files: the test reads the SMS key from the first one.
     cluster.uses_segments(1).await;
     let account =
         |name: &str, role: &str| json!({"username": name, "password": PASSWORD, "role": role, "scope": "0"});

@@ -16,7 +16,7 @@ use tests::wait;
 use tokio::process::Command;
 use uuid::Uuid;
 
-/// Fields that depend on when an answer was given.
+/// Response fields whose values depend on the time of the request.
 const MOMENT: [&str; 4] = ["as_of", "index", "next_poll_ms", "version"];
 /// Fields whose values come from the photo files. Backups do not contain those files.
 const PHOTO: [&str; 2] = ["media_type", "size"];
@@ -39,7 +39,8 @@ async fn data_and_backups_of_every_release_stay_readable() {
     }
 }
 
-/// Unpacks `data` and `backup` of a release into `folder`, and returns its recorded answers.
+/// Unpacks a release's `data` and `backup` directories into `folder`. Returns the API responses that were recorded with
+/// that release.
 pub(crate) async fn unpack(release: &releases::Release, folder: &Path) -> Value {
     let (packed, recorded) = release.fixture();
     let recorded =
@@ -94,8 +95,8 @@ async fn went_on(folder: &Path, recorded: &Value) {
     let (_processes, served) = (serve(&nodes).await, &nodes[0]);
     let http = client::trusting(&fs::read(folder.join("authority/ca.pem")).unwrap());
     answers_as(served, &http, recorded, &MOMENT).await;
-    // Use a complaint as the test write, because it needs no sign-in. Sign-ins fail until the fixture's old log time
-    // has caught up with the clock.
+    // The fixture's log time is old, and sign-ins fail until log time has caught up with the clock. So the test write
+    // is a complaint, which needs no sign-in.
     let path = format!("/api/v1/stations/{}/complaints", country::stations()[1]);
     let complaint = json!({"contest": country::CONTEST, "revision": 2, "kind": "wrong_number",
         "field": "/votes/100026", "read": 61, "text": "60 terbaca 61"});

@@ -53,7 +53,7 @@ async fn connect(address: &str, authority: &Path, identity: Option<&Identity>, s
 }
 
 fn refused(ended: &CommandOutput) -> bool {
-    // Look for an alert: in TLS 1.3, the server rejects a client's certificate only after the client's handshake ends.
+    // In TLS 1.3 the client's handshake ends before the server rejects its certificate, so check for an alert.
     ended.code != 124 && ended.stderr.contains("alert")
 }
 

@@ -34,7 +34,7 @@ async fn collector() -> (String, Spans) {
     (url, spans)
 }
 
-/// Reads requests of a connection until it ends.
+/// Reads requests from a connection until the connection closes.
 async fn take(mut stream: TcpStream, spans: Spans) {
     let mut bytes = Vec::new();
     loop {

@@ -1,4 +1,4 @@
-//! A cluster of real processes on this machine, which ends with the test.
+//! A cluster of real processes on this machine. The processes stop when the test ends.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -82,7 +82,7 @@ impl Cluster {
         Self::create(parent, count, environment, None).await
     }
 
-    /// [`Cluster::with_settings`] at a feature level; `None` is the default of `rakit init`.
+    /// Like [`Cluster::with_settings`], but at feature level `level`. `None` selects the default of `rakit init`.
     pub async fn create(
         parent: &Path,
         count: u16,
@@ -143,7 +143,7 @@ impl Cluster {
         self.folder.path().join("cluster/cluster.json")
     }
 
-    /// The certificate of the authority.
+    /// Path of the CA certificate.
     pub fn authority_path(&self) -> &Path {
         &self.authority
     }
@@ -181,7 +181,7 @@ impl Cluster {
         .await
     }
 
-    /// GET at a node's listener for operators; `None` while it does not answer.
+    /// Sends a GET request to a node's ops listener. Returns `None` if the node does not answer.
     pub async fn ops(&self, node: usize, path: &str) -> Option<Answer> {
         let url = format!("{}{path}", self.nodes()[node].ops);
         client::send(self.http.get(url)).await.ok()
@@ -226,7 +226,7 @@ impl Cluster {
         }
     }
 
-    /// [`Cluster::start`], then waits until the node is ready for officers.
+    /// Calls [`Cluster::start`], then waits until the node is ready for officers.
     pub async fn restart(&mut self, node: usize) {
         self.start(node);
         self.ready(node).await;

@@ -9,7 +9,7 @@ use crate::files::text;
 use crate::program::{command, run, write_file};
 
 impl Cluster {
-    /// Runs `rakit` with `--cluster`.
+    /// Runs `rakit` with the arguments `words`, and passes this cluster's file as `--cluster`.
     pub async fn rakit(&self, words: &[&str]) -> CommandOutput {
         run(command().args(words).arg("--cluster").arg(self.file_path())).await
     }

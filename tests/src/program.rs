@@ -39,7 +39,7 @@ pub async fn chaos(arguments: &[&str]) -> CommandOutput {
     run(Command::new(path_of("rakit-chaos")).args(arguments).arg("--dir").arg(folder.path())).await
 }
 
-/// [`kit::command::rakit`] for the built program, without arguments.
+/// Builds a command that runs the built `rakit` program, with no arguments yet. Uses [`kit::command::rakit`].
 pub fn command() -> Command {
     kit::command::rakit::<&str>(&path_of("rakit"), [])
 }

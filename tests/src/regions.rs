@@ -83,7 +83,7 @@ pub fn table(regions: &[ShippedRegion], stations: impl Fn(&str) -> u32) -> Strin
         + &regions.iter().map(line).collect::<String>()
 }
 
-/// The shipped contest of 2024, with the names that were on the ballot.
+/// The 2024 presidential contest that ships with Rakit. It has the names that were on the ballot.
 pub fn contest() -> Value {
     serde_json::from_slice(&asset("contest-ppwp-2024.json")).expect("a contest")
 }

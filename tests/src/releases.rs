@@ -33,8 +33,8 @@ pub fn all() -> Vec<Release> {
     releases.release
 }
 
-/// The releases that tests may run, oldest first. By default that is only the newest one, because each takes minutes to
-/// build. `RAKIT_RELEASES=all` selects all of them, and `make chaos` sets it.
+/// The releases that tests may run, oldest first. The default is the newest release only, because each takes minutes to
+/// build. `RAKIT_RELEASES=all` selects all releases. `make chaos` sets that variable.
 pub fn with_programs() -> Vec<Release> {
     if std::env::var_os("RAKIT_RELEASES").is_some_and(|which| which == "all") {
         all()
@@ -68,7 +68,7 @@ impl Release {
         program
     }
 
-    /// Paths of its packed data and of its recorded answers.
+    /// Paths of this release's fixtures: the data archive and the recorded answers.
     pub fn fixture(&self) -> (PathBuf, PathBuf) {
         let fixtures = folder().join("fixtures");
         (fixtures.join(format!("{}.tar.gz", self.version)), fixtures.join(format!("{}.json", self.version)))

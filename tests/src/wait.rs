@@ -15,8 +15,8 @@ pub async fn until_within<T>(patience: Duration, what: &str, ask: impl AsyncFnMu
 }
 
 /// Waits until the signed note at `url` has `signers` signatures. If `entries` is given, the note must also state that
-/// log size. Waiting only for a quorum of signatures is not enough: until the last node has announced its key, the note
-/// can disappear again.
+/// log size. Callers should wait for all nodes' signatures, not just a quorum. A note with only a quorum can disappear
+/// again while some node has yet to announce its key.
 pub async fn signed_note(http: &Client, url: &str, signers: usize, entries: Option<usize>) {
     until(&format!("all signatures in {url}"), async || {
         let note = http.get(url).send().await.ok()?.text().await.ok()?;

@@ -45,7 +45,7 @@ impl BallotOption for contests::ContestOption {
     }
 }
 
-/// An option with its number.
+/// An option on a ballot, with its ballot number.
 pub struct Choice<'a, O> {
     pub option: &'a O,
     /// The index in the contest's options.
@@ -63,7 +63,7 @@ impl<O: BallotOption> Choice<'_, O> {
         }
     }
 
-    /// Number and name.
+    /// The ballot number and the name, formatted as `NUMBER. NAME`.
     pub fn line(&self) -> String {
         format!("{}. {}", self.number(), self.option.name())
     }

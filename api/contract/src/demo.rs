@@ -8,7 +8,7 @@ pub const CLUSTER_NAME: &str = "rakit-demo";
 /// The notice on every page and in every file of a demo.
 pub const NOTICE: &str = "DEMO. Angka rekaan, bukan hasil pemilu.";
 
-/// The notice, if this is the ledger of a demo.
+/// Returns `NOTICE` if the ledger belongs to a demo cluster.
 pub fn notice(ledger: &Ledger) -> Option<String> {
     (ledger.name == CLUSTER_NAME).then(|| NOTICE.to_owned())
 }

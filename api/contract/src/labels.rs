@@ -129,8 +129,8 @@ fn people_name(name: &str) -> String {
             (head, deputy) if head.is_empty() || deputy.is_empty() => String::new(),
             (head, deputy) => format!("{head}\u{2013}{deputy}"),
         },
-        // Do not shorten: the name may be two people joined by an unknown separator. Shortening cuts at the first comma
-        // to drop academic degrees, which could drop the second person too.
+        // Return no short name, because this may be two people joined by an unknown separator. Shortening drops
+        // academic degrees by cutting at the first comma, so it could drop the second person too.
         None if name.contains(['-', '/', '&', '\u{2013}']) => String::new(),
         None => without_titles(name).collect::<Vec<_>>().join(" "),
     }
@@ -140,15 +140,15 @@ fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
 }
 
-/// Returns the words of a name, without its titles. Everything after the first comma is dropped as academic degrees. A
-/// word is also dropped as a title or initial if it has a dot or brackets, or is in `TITLES`.
+/// Returns the words of a name, without titles and initials. Drops everything after the first comma, where academic
+/// degrees are listed. Also drops words that contain a dot or a bracket, and words in `TITLES`.
 fn without_titles(person: &str) -> impl Iterator<Item = &str> {
     let words = person.split(',').next().unwrap_or_default().split_whitespace();
     words.filter(|word| !word.contains(['.', '(', ')']) && !is_among(TITLES, word))
 }
 
 fn first_name(person: &str) -> String {
-    // A title may lack the space after its dot, and an initial may lack its dot.
+    // Add a space after each dot, because a title may be joined to the name. An initial may have no dot at all.
     let person = person.replace('.', ". ");
     let words =
         || without_titles(&person).filter(|word| word.chars().count() > 1 || is_among(COMMON_PREFIXES, word));

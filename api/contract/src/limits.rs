@@ -20,7 +20,7 @@ pub const LIST_DEFAULT: usize = 100;
 /// Maximum number of concurrent reads that wait for the cluster (linearizable, or with `min_index`). The limit applies
 /// separately to the public and officer listeners.
 pub const WAITING_READS_MAX: usize = 256;
-/// Maximum waiting reads per address on the public listener.
+/// Maximum number of reads that wait for the cluster, per client address on the public listener.
 pub const WAITING_READS_PER_ADDRESS_MAX: u32 = 64;
 /// Maximum number of concurrent change feed requests, on the public and officer listeners together. Most are long
 /// polls.
@@ -42,17 +42,17 @@ pub const SEARCHES_PER_ADDRESS_MAX: u32 = 16;
 pub const SEARCHERS_MAX: usize = 4;
 /// Maximum number of station scans that are queued or running. Each scan reads thousands of RocksDB rows.
 pub const WALKS_MAX: usize = 64;
-/// Maximum queued and running station scans per address.
+/// Maximum number of expensive reads, such as seat estimates, that one address can have queued or running.
 pub const WALKS_PER_ADDRESS_MAX: u32 = 16;
-/// Maximum running station scans.
+/// Maximum number of station scans that run at the same time.
 pub const WALKERS_MAX: usize = 2;
 /// Maximum number of queued or running requests for the transparency log's tiles and proofs. Each request reads
 /// hundreds of RocksDB rows.
 pub const PROOFS_MAX: usize = 512;
-/// Maximum number of tile and proof requests that one address can have queued or running. Many phones share their
-/// carrier's address.
+/// Maximum number of tile and proof requests that one address can have queued or running. The limit allows for many
+/// phones that share their carrier's address.
 pub const PROOFS_PER_ADDRESS_MAX: u32 = 64;
-/// Maximum running reads of tiles and proofs.
+/// Maximum number of tile and proof requests that run at the same time.
 pub const PROVERS_MAX: usize = 2;
 /// Maximum number of open event streams (SSE), on the public and officer listeners together.
 pub const EVENTS_MAX: usize = 2_048;
@@ -70,8 +70,8 @@ pub const SIGN_IN_QUEUE_MAX: usize = 16;
 pub const PASSWORD_BYTES_MAX: usize = 1_024;
 /// Maximum number of bytes of a backup object in one response. Both server and client hold these bytes in memory.
 pub const BACKUP_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum staleness of a node's session data, in milliseconds. At most this long after a session ends, all nodes
-/// refuse it.
+/// Maximum staleness of a node's session data, in milliseconds. When a session ends, all nodes refuse it within this
+/// time.
 pub const SESSION_AGE_MS_MAX: i64 = 1_000;
 /// Maximum concurrent writes that record a session's last use.
 pub const TOUCHES_MAX: usize = 64;
@@ -129,7 +129,7 @@ pub const fn session_ms(role: Role) -> (u64, u64) {
 pub struct AddressLimits {
     /// Failed sign-ins for one account.
     pub failures_per_account: u32,
-    /// Failed sign-ins for all accounts.
+    /// Failed sign-ins, summed over all accounts.
     pub failures: u32,
     pub complaints: u32,
 }

@@ -29,12 +29,12 @@ pub(super) struct DiscardLimit {
 }
 
 impl DiscardLimit {
-    /// The HTTP/1 limit. It is enough to discard a form body that arrives in a later packet than the request head. For
-    /// a larger body, reconnecting is cheaper than discarding.
+    /// The HTTP/1 limit. It covers a form body that arrives in a later packet than the request head. For a larger body,
+    /// reconnecting is cheaper than discarding.
     pub(super) const HTTP1: Self = Self { bytes_max: 64 * 1024, time_max: Duration::from_millis(50) };
-    /// The HTTP/2 limit; `bytes_max` is four times the maximum attachment size. Some clients read the response only
-    /// after sending the whole body. Unless the server reads and discards that body, these clients report a stream
-    /// reset.
+    /// The discard limit for HTTP/2. `bytes_max` is four times the maximum attachment size. Some clients read the
+    /// response only after sending the whole body. They report a stream reset unless the server reads and discards that
+    /// body.
     pub(super) const HTTP2: Self = Self { bytes_max: 64 * 1024 * 1024, time_max: Duration::from_secs(10) };
 }
 

@@ -199,7 +199,7 @@ where
     loop {
         match timeout(limits.idle_timeout, connection.as_mut()).await {
             Ok(result) => return log_end(&result),
-            // Responses are pending, but the client has read nothing since the last check.
+            // Close the connection: responses are pending, but the client has read nothing since the last check.
             Err(_elapsed) if !activity.busy() && taken == activity.taken() => return,
             Err(_elapsed) => taken = activity.taken(),
         }
@@ -284,8 +284,8 @@ where
                 let is_read = match unread.map(|unread| unread.discard(DiscardLimit::HTTP1)) {
                     None => true,
                     Some(discard) if !expects_continue => discard.await,
-                    // The client expects `100 Continue`. Poll only once, because waiting for the body would make hyper
-                    // send `100 Continue` and so request the body.
+                    // The client sends the body only after `100 Continue`. Waiting for the body would make hyper send
+                    // that response. The body is not needed, so poll only once.
                     Some(discard) => discard.now_or_never() == Some(true),
                 };
                 // hyper closes the connection if the request body is unread. Without `Connection: close`, the client

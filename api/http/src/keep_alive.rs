@@ -26,9 +26,9 @@ use tokio::time::MissedTickBehavior;
 use super::turn::{PendingIo, Turn, TurnRunner};
 use super::{BoxedStream, Counters, Ready};
 
-/// Capacity of the queue into the loop. When it is full, connections stay on their own tasks.
+/// Capacity of the queue that passes connections to the epoll loop. If it is full, a connection stays on its task.
 const QUEUE_CAPACITY: usize = 256;
-/// Interval of the idle check. A connection with no request for a whole interval returns to its task.
+/// Interval of the idle check. A connection that is idle for a whole interval moves from the loop to its own task.
 pub(super) const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum events per `epoll_wait` call.
 const EVENTS_MAX: usize = 32;
@@ -53,7 +53,7 @@ impl KeepAliveSocket {
     }
 }
 
-/// A handle for lending connections to the event loop.
+/// A connection's task uses this handle to pass its socket to the shared event loop, which returns it later.
 #[derive(Clone)]
 pub(super) struct KeepAliveHandle(mpsc::Sender<KeepAliveSocket>);
 
@@ -112,7 +112,7 @@ impl KeepAliveLoop {
         self.arrivals.len()
     }
 
-    /// Runs until `stopping` turns true, then returns all connections to their tasks.
+    /// Runs the event loop until `stopping` turns true. Then hands each connection back to its own task.
     pub(super) async fn run(self, mut stopping: watch::Receiver<bool>) {
         let Self { epoll, mut arrivals, mut table, idle_interval } = self;
         let mut idle_check = tokio::time::interval(idle_interval);

@@ -20,7 +20,7 @@ const LENGTH_MIN: usize = 8 * 1024;
 /// Extents are page-aligned, so that punching a hole frees all their memory.
 const PAGE_BYTES: usize = 4 * 1024;
 
-/// The process-wide file. `None` if it is unavailable or unsafe to use; bodies are then sent from the heap.
+/// The process's memfd for response bodies. `None` if it is unavailable or unsafe; bodies are then sent from the heap.
 static ARENA: LazyLock<Option<BodyFile>> = LazyLock::new(|| match BodyFile::new() {
     Ok(arena) => Some(arena),
     Err(error) => {
@@ -124,7 +124,7 @@ impl ReadyBody {
         length + if self.place.is_some() { length.next_multiple_of(PAGE_BYTES) } else { 0 }
     }
 
-    /// The memfd and the body's offset in it, if it is stored there.
+    /// The memfd that holds the body, and the body's offset in that file. `None` if the body is only on the heap.
     pub(super) fn in_memfd(&self) -> Option<(&File, u64)> {
         self.place.as_ref().map(|place| (&place.arena.file, place.begin))
     }

@@ -26,8 +26,8 @@ const BURST: Duration = Duration::from_millis(50);
 pub struct Pacer {
     secret: RandomState,
     by_address: Box<[Mutex<()>]>,
-    /// Each response adds a delay; this is the instant at which the accumulated delay ends. The tasks that wait for
-    /// this lock are the listener's shared queue of responses.
+    /// The instant at which the accumulated delay ends. Each response adds to that delay. This lock also serves as the
+    /// listener's shared queue: responses wait for it in turn.
     paid_until: Mutex<Instant>,
 }
 
@@ -43,8 +43,8 @@ impl Pacer {
     pub async fn wait(&self, address: IpAddr, bytes: u64) {
         let Some(queue) = self.by_address.get(cell_of(&self.secret, CELLS, address)) else { return };
         let _turn = queue.lock().await;
-        // Add this response's cost to `paid_until` only after the wait, so that a cancelled request does not delay
-        // other clients.
+        // Add this response's cost to `paid_until` only after the sleep. A request that is cancelled while it sleeps
+        // then does not delay other clients.
         let mut paid_until = self.paid_until.lock().await;
         let debt = paid_until.duration_since(Instant::now());
         if let Some(delay) = debt.checked_sub(BURST) {

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::address::subscriber;
 
-/// Number of counters (64 KiB).
+/// Number of counters in the table. Together they take 64 KiB.
 const CELLS: usize = 1 << 14;
 
 /// Usage counters per client address. Clones share the table.
@@ -62,8 +62,8 @@ impl Drop for Share {
     }
 }
 
-/// Returns how many slots one address may use. Normally that is a quarter of `capacity`. Once half of all slots are in
-/// use (`open`), it is only 1/32 of `capacity`. The result is at least 64, so small listeners have no effective
+/// Returns how many slots one address may use. `open` is the number of slots in use. The limit is 1/4 of `capacity`, or
+/// 1/32 once half of all slots are in use. The limit is never below 64, so small listeners have no effective
 /// per-address limit.
 pub(super) fn per_address_limit(capacity: usize, open: usize) -> u32 {
     const SHARE_MIN: usize = 64;

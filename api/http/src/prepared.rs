@@ -16,7 +16,6 @@ const COPIED_BYTES_MAX: usize = 4 * 1024;
 /// The parts of a request that select a prepared response.
 #[derive(Clone, Copy, Debug)]
 pub struct ReadyRequest<'a> {
-    /// Whether the method is HEAD.
     pub head: bool,
     /// The path, without the query.
     pub path: &'a str,
@@ -48,7 +47,7 @@ pub(super) enum ParseStep {
     /// response body, if the body was too large to copy into the buffer.
     Answered(usize, Option<ReadyBody>),
     Partial,
-    /// The request needs hyper.
+    /// No prepared response fits the request, so hyper must handle it.
     Other,
 }
 

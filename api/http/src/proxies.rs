@@ -18,7 +18,7 @@ use tokio::net::TcpStream;
 const BEGIN_BYTES: usize = 8;
 /// Maximum length of a version 1 header, including CRLF.
 const LINE_BYTES_MAX: usize = 107;
-/// Length of the fixed part of a version 2 header.
+/// Length of the fixed part of a PROXY version 2 header.
 const FIXED_BYTES: usize = 16;
 /// Maximum length of the variable part of a version 2 header: addresses and TLVs.
 const REST_BYTES_MAX: usize = 2_048;
@@ -66,7 +66,7 @@ impl Proxies {
         } else {
             read_v2_header(connection, &begin).await?
         };
-        // A proxy's health check carries no client address.
+        // Fall back to the peer's address if the header has no client address, as in a proxy's health check.
         Ok(named.unwrap_or(remote))
     }
 
@@ -99,7 +99,7 @@ fn invalid_data(error: impl std::fmt::Display) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, error.to_string())
 }
 
-/// Reads the rest of a version 1 header, which is one line of text.
+/// Reads the rest of a PROXY protocol v1 header, which is one line of text.
 async fn read_v1_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<SocketAddr>> {
     let mut header = begin.to_vec();
     let mut peeked = [0; LINE_BYTES_MAX];

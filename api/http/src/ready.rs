@@ -33,7 +33,7 @@ const IDLE_PARTS: u32 = 4;
 
 pub(super) enum FastPathExit {
     Ended,
-    /// hyper must continue with this stream.
+    /// The fast path cannot serve the next request. The caller must pass this stream to hyper.
     Other(ReplayStream),
 }
 
@@ -56,7 +56,7 @@ pub(super) async fn serve(
     let mut timeouts = ReadTimeouts { interrupts, idle_part, header_timeout, idle_checks: 0, begun: None };
     // True until the first response.
     let mut fresh = true;
-    // Responses since the connection last returned from the event loop.
+    // Counts the responses that this task has sent. It is reset when the shared event loop returns the connection.
     let mut task_responses = 0;
     loop {
         let (ending, body, answers) = io.answer(ready);
@@ -172,7 +172,7 @@ struct Interrupts<'s, S> {
     stop: Pin<&'s mut S>,
     /// Shows whether shutdown has started, without polling `stop`.
     stop_flag: watch::Receiver<bool>,
-    /// Whether `timer` and `stop` both hold this task's waker.
+    /// Whether `timer` and `stop` have both been polled, so that either one will wake this task when it fires.
     armed: bool,
 }
 
@@ -183,8 +183,8 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
     }
 
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<WakeReason> {
-        // Check the timer and the shutdown flag on every poll. Either may have fired at the same time as input arrived,
-        // without causing a separate wake-up.
+        // Check the timer and the shutdown flag on every poll. If one of them fires just as input arrives, the task is
+        // woken only once for both events.
         if self.armed && !self.timer.is_elapsed() && matches!(self.stop_flag.has_changed(), Ok(false)) {
             return Poll::Pending;
         }
@@ -194,8 +194,8 @@ impl<S: Future<Output = ()>> Interrupts<'_, S> {
         if self.stop.as_mut().poll(context).is_ready() {
             return Poll::Ready(WakeReason::Stop);
         }
-        // If the task's cooperative scheduling budget is used up, tokio has rescheduled the task and returned `Pending`
-        // without registering the waker. The next call must then poll `timer` and `stop` again.
+        // Once the task has used up its cooperative scheduling budget, tokio returns `Pending` without registering the
+        // waker, and reschedules the task. In that case, the next call must poll `timer` and `stop` again.
         self.armed = tokio::task::coop::has_budget_remaining();
         Poll::Pending
     }
@@ -223,7 +223,7 @@ enum BatchEnd {
     Partial,
     /// The buffered output must be written to the socket before more requests are answered.
     Full,
-    /// The next request needs hyper.
+    /// The fast path cannot answer the next request, so hyper must take over the connection.
     Other,
 }
 

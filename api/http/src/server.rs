@@ -39,7 +39,7 @@ impl Server {
         Self { listener, accept, limits, ready: None, proxies: Proxies::default(), counters: Arc::default() }
     }
 
-    /// Enables the fast path: HTTP/1 connections try `ready` before the service.
+    /// Enables the HTTP/1 fast path. A request goes to the service only if the fast path cannot answer it from `ready`.
     #[must_use]
     pub fn with_ready(self, ready: Arc<dyn Ready>) -> Self {
         Self { ready: Some(ready), ..self }

@@ -62,8 +62,8 @@ impl Activity {
 /// A partly received request head.
 struct Head {
     deadline: Instant,
-    /// The value of [`Activity::begun`] when the head started to arrive. The head is complete once that counter
-    /// changes.
+    /// The value of the request counter [`Activity::begun`] when these headers started to arrive. The headers are
+    /// complete once the counter changes.
     begun: u64,
     timer: Option<Pin<Box<Sleep>>>,
 }

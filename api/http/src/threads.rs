@@ -27,7 +27,7 @@ const BLOCKING_THREADS_MAX: usize = 12;
 pub struct ThreadStart {
     /// The thread name; a number is appended.
     pub name: &'static str,
-    /// Runs first on each new thread, for example to lower its priority.
+    /// Each new thread calls this before it starts serving, for example to lower its priority.
     pub begin: fn(),
 }
 

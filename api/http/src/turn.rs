@@ -11,13 +11,13 @@ use rustix::net::{RecvFlags, SendFlags, recv, send};
 use super::prepared::{BATCH_BYTES_MAX, ParseStep, parse};
 use super::{Counters, Ready, ReadyBody};
 
-/// Maximum bytes read from one connection per turn.
+/// Maximum bytes that the event loop reads from one connection before it moves on to the next.
 const READ_BYTES: usize = 4 * 1024;
 
 /// Unfinished I/O that the event loop hands back to a connection's task, together with the socket.
 #[derive(Default)]
 pub(super) struct PendingIo {
-    /// Unanswered input.
+    /// Request bytes that were read from the socket but not answered yet.
     pub(super) read: Vec<u8>,
     pub(super) unsent: Vec<u8>,
     /// A body to send after `unsent`.
@@ -30,19 +30,19 @@ pub(super) enum Turn {
     Done,
     /// The read filled the buffer, so more input may be waiting.
     More,
-    /// The connection must return to its task.
+    /// The event loop must hand the connection back to the connection's own task, with this unfinished I/O.
     ReturnToTask(PendingIo),
     /// The peer closed the connection, or I/O failed.
     Ended,
 }
 
-/// Buffers and state that all turns reuse.
+/// Serves the event loop's connections one at a time, and reuses the same buffers for all of them.
 pub(super) struct TurnRunner {
     ready: Arc<dyn Ready>,
     counters: Arc<Counters>,
     read: Vec<u8>,
     out: Vec<u8>,
-    /// Number of reads plus responses since the loop last yielded.
+    /// Work done since the event loop last yielded. Each read and each response counts as 1.
     pub(super) work: u64,
 }
 

@@ -16,8 +16,7 @@ pub fn render(view: &dyn StateView, page: ChangePage) -> Result<Changes, ReadErr
     let mut contests: BTreeMap<ContestId, Arc<Contest>> = BTreeMap::new();
     let mut changes = Vec::with_capacity(page.changes.len());
     let ledger = view.ledger()?;
-    // Omit all events during a rehearsal, because rehearsal forms are removed later and the feed cannot retract an
-    // event.
+    // During a rehearsal, omit all events. Rehearsal forms are removed later, and the feed cannot retract an event.
     for entry in page.changes.into_iter().filter(|_| ledger.master_data.rehearsal.is_none()) {
         let contest = match contests.get(&entry.contest) {
             Some(contest) => Arc::clone(contest),

@@ -39,7 +39,7 @@ impl From<SubmitError> for Problem {
 
 impl From<OperationError> for Problem {
     fn from(error: OperationError) -> Self {
-        // The API answers operators in English.
+        // These errors go to operators, so the detail is in English.
         let detail = Some(error.to_string());
         let problem = match error {
             OperationError::Precondition(message) => Self::with_detail(Code::InvalidState, message),

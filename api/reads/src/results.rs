@@ -1,4 +1,4 @@
-//! The sums of a region and of its children.
+//! The summed results of a region and of each of its children.
 
 use std::collections::BTreeMap;
 

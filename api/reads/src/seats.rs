@@ -39,9 +39,8 @@ fn successor_constituency(
 
 /// The council of this region. `None` if there is no such council, or its seat estimate is disabled.
 ///
-/// If the seat plan omits a constituency, the result is normally `None` too. However, if the plan still lists a
-/// constituency that has been closed, the council is returned. Its `missing` field then lists both the closed and the
-/// omitted constituencies.
+/// Also `None` if the seat plan omits a constituency, with one exception: the plan still lists a closed constituency.
+/// In that case the council is returned, and its `missing` field lists the closed and the omitted constituencies.
 pub fn council(
     view: &dyn StateView,
     election: &Election,
@@ -67,8 +66,8 @@ pub fn council(
             None => {}
         }
     }
-    // If a contest has both its own entry and an inherited one, the stable sort keeps its own entry first, so that
-    // entry wins.
+    // A contest may have its own seat count and also inherit one from a closed constituency. Its own count wins,
+    // because the stable sort keeps it first.
     plan.constituencies.append(&mut inherited);
     plan.constituencies.sort_by_key(|entry| entry.contest);
     plan.constituencies.dedup_by_key(|entry| entry.contest);

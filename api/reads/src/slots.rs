@@ -25,7 +25,7 @@ pub struct SlotPermit {
 }
 
 impl SlotPool {
-    /// Creates `all` slots, of which one address may hold `each`.
+    /// Creates `all` slots. A single client address may hold at most `each` of them.
     pub fn new(all: usize, each: u32) -> Self {
         Self { all: Arc::new(Semaphore::new(all)), by_address: AddressCounters::default(), each }
     }

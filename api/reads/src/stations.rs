@@ -120,8 +120,8 @@ fn history(events: &[Event], contest: &Contest) -> Vec<HistoryEntry> {
     entries
 }
 
-/// The most recently attached photos of a form. A correction keeps the earlier photos. An irregular count, such as a
-/// recount, needs new photos.
+/// The most recently attached photos of a form. Photos still apply after a correction. After an irregular count, such
+/// as a recount, the earlier photos do not apply.
 pub fn photos(events: &[Event]) -> &[AttachmentId] {
     for event in events.iter().rev().filter(|event| event.form.is_some() || !event.attachments.is_empty()) {
         if !event.attachments.is_empty() || event.count_kind.is_irregular() {

@@ -84,7 +84,8 @@ impl Walk<'_> {
             return Ok(());
         }
         let sums = elections::aggregate(self.view, &self.contest.id, code)?;
-        // `region.stations` is too high if the contest covers only part of the region. An overestimate is safe here.
+        // `region.stations` is too high if the contest covers only part of the region. At worst, this causes a needless
+        // scan of the region.
         if !self.visitor.possible_in(sums.as_ref(), region.stations) {
             return Ok(());
         }
@@ -98,8 +99,8 @@ impl Walk<'_> {
     }
 
     fn village(&mut self, code: RegionCode, name: &str) -> Result<(), ReadError> {
-        // Read the forms of the constituency itself, not their sums by party. A validation flag refers to a box on the
-        // submitted form, so the original boxes are needed.
+        // Read the constituency's original forms, not their sums by party, because each validation flag refers to a
+        // field of the submitted form.
         let contest = elections::narrowed(self.view, self.contest, code);
         for (station, tally) in with_forms(self.view, contest, code)? {
             if self.after.is_some_and(|after| station.code <= after) {

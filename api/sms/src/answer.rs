@@ -15,7 +15,7 @@ const QUOTE_CHARACTERS_MAX: usize = 16;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Rejection {
-    /// The text is not a form.
+    /// The SMS is not recognised as a tally form.
     Unknown,
     /// A message from the entry app was corrupted in transit.
     Damaged,
@@ -23,7 +23,7 @@ pub enum Rejection {
     Key,
     /// The printed code has too few or too many digits.
     CodeLength,
-    /// The printed code fails its check digit.
+    /// The check digit of the officer's printed SMS code is wrong.
     CodeTypo,
     /// The printed code matches no account.
     Code,
@@ -42,41 +42,41 @@ pub enum Rejection {
     Count {
         /// How many options the ballot has.
         options: usize,
-        /// How many numbers follow the printed code.
+        /// How many numbers the message has after the officer's SMS code.
         found: usize,
     },
     /// A number is too large for a box of the form.
     TooLarge { digits: String, count_max: u32 },
-    /// The typed total is not the sum of the valid and invalid votes.
+    /// The total that the officer typed is not the sum of the valid and invalid votes.
     Sum {
         /// The votes as typed.
         votes: Vec<u32>,
         invalid: u32,
-        /// The typed total.
+        /// The total that the sender typed.
         total: u32,
     },
     /// A rehearsal is running, but the message is not marked as a rehearsal.
     RehearsalRuns,
     /// The message is marked as a rehearsal, but no rehearsal is running.
     RehearsalOver,
-    /// A typed message was sent before the polling day, and is not marked as a rehearsal.
+    /// A hand-typed SMS was sent before polling day, and is not marked as a rehearsal.
     BeforePoll,
-    /// The message is a typed correction, but the station has no form.
+    /// The officer typed a correction by hand, but the station has no form to correct.
     NothingToReplace,
-    /// The station already has a partial form, and the typed message does not give that form's revision number.
+    /// The station already has a partial form. To replace it, the typed message must give its revision number.
     Replaceable {
         /// The stored revision.
         revision: u32,
         /// The stored votes, in ballot order.
         votes: Vec<u32>,
-        /// The stored invalid votes.
+        /// The number of invalid votes on the stored form.
         invalid: Option<u32>,
     },
     /// The station has a complete form, which a typed message cannot replace.
     WholeFormExists,
     /// The stored revision is not the one that the entry app's message expects.
     Stale,
-    /// The form needs a confirmation, because it breaks the listed rules. An empty list means that the form is invalid.
+    /// The form breaks the listed rules and needs a confirmation. If the list is empty, the form is invalid instead.
     Rules(Vec<RuleId>),
     /// The form is certified, the station is withdrawn, or the contest is retired.
     Locked,
@@ -204,7 +204,7 @@ pub fn parts_missing(numbers: &[usize], count: usize) -> String {
     )
 }
 
-/// The code of a receipt, which `/b/CODE` verifies.
+/// The receipt's code: station, revision and start of the digest. The page `/b/CODE` verifies it.
 pub fn receipt_code(receipt: &Receipt) -> String {
     let digest: String = hex(&receipt.digest.0).chars().take(RECEIPT_DIGEST_DIGITS).collect();
     format!("{}-{}-{}", receipt.station, receipt.revision, digest.to_uppercase())

@@ -8,7 +8,7 @@ pub(crate) fn value_of(character: u8) -> Option<u64> {
     (0..).zip(ALPHABET).find(|(_, known)| **known == character).map(|(value, _)| value)
 }
 
-/// The character of a value below 64.
+/// Encodes a 6-bit value as one character. Returns `None` if `value` is 64 or more.
 pub(crate) fn character_of(value: u64) -> Option<char> {
     ALPHABET.get(usize::try_from(value).ok()?).copied().map(char::from)
 }
@@ -74,7 +74,7 @@ impl Writer {
     }
 }
 
-/// Reads a string of bits. A read returns `None` if the bits run out.
+/// A reader over a sequence of bits. A read returns `None` if the bits run out.
 pub(crate) struct Reader(std::vec::IntoIter<bool>);
 
 #[warn(clippy::arithmetic_side_effects, clippy::as_conversions)]

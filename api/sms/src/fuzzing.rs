@@ -5,14 +5,14 @@ use crate::packed::SealedWrite;
 use crate::part::{self, Part};
 use crate::typed::TypedMessage;
 
-/// Reads the bytes as each kind of message.
+/// Parses the bytes with every SMS message parser.
 ///
 /// # Panics
 /// If a parser panics, or if a reply does not fit one SMS.
 pub fn texts(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let joined = Part::parse(&text).ok().and_then(|part| part::join(vec![part]));
-    // Random bytes rarely pass the checksum. If they fail it, decode them directly as message content.
+    // Random input rarely has a valid checksum. So if it does not parse, decode it directly as message content.
     let sealed = SealedWrite::decode(joined.as_deref().unwrap_or(&text));
     assert!(sealed.and_then(|sealed| sealed.open(&[0; 32], &["1", "2", "3"])).is_none(), "a MAC was guessed");
     let rejection = match TypedMessage::parse(&text) {

@@ -11,7 +11,7 @@ use crate::bits;
 /// The prefix of a message in format version 1.
 pub(crate) const VERSION: &str = "RK1";
 pub const PARTS_MAX: usize = 4;
-/// Length of the MAC in characters: 66 bits. That is enough, because each guess costs an attacker one SMS.
+/// The MAC's 11 characters hold 66 bits. That is enough, because each guess costs an attacker one SMS.
 pub(crate) const MAC_CHARACTERS: usize = 11;
 const GROUP_CHARACTERS: usize = 4;
 const CHECKSUM_CHARACTERS: usize = 3;
@@ -22,7 +22,7 @@ const PIECE_MAX: usize = SINGLE_PIECE_MAX - GROUP_CHARACTERS;
 /// Longest word that a person would type. A text with a longer word is taken to come from the entry app.
 const WORD_LETTERS_MAX: usize = 30;
 
-/// A message with a valid checksum.
+/// One SMS that carries all or part of a form. Its checksum has been verified.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Part {
     /// The part's number, from 1.
@@ -35,7 +35,7 @@ pub struct Part {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum PartError {
-    /// The text is not from the entry app. It may be a typed form.
+    /// The text is not from the entry app. It may be a form that a person typed by hand.
     OtherText,
     /// The text is from the entry app, but was corrupted in transit.
     Damaged,

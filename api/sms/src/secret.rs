@@ -45,14 +45,14 @@ const fn may_send(account: &Account) -> bool {
     account.active && matches!(account.role, Role::Officer)
 }
 
-/// The key from which the entry app's secret is derived. Its source depends on the feature level.
+/// The key from which the data entry app's secret is derived. The feature level decides which key is used.
 fn key_of(account: &Account, level: u32) -> Option<Vec<u8>> {
     if level >= SMS_KEY_LEVEL {
         return account.current_sms_key().map(Vec::from);
     }
-    // The key cannot be the digest of the one-time code, because the printed sheet reveals that digest. Use the salted
-    // password hash. If the account has no password, use the ID of the session that used the one-time code. The
-    // password hash and the session ID exist only in the replicated state.
+    // At older feature levels, the key is the salted password hash. For an account without a password, it is the ID of
+    // the session that used the one-time code. Both values exist only in the replicated state. The digest of the
+    // one-time code would not be secret, because the printed sheet reveals it.
     let session = account.code.as_ref().and_then(|code| code.used).map(|used| used.session.0.to_vec());
     account.password_hash.clone().map(String::into_bytes).or(session)
 }

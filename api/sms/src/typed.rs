@@ -25,22 +25,22 @@ pub fn ballot_word(kind: &str) -> Option<&'static str> {
     BALLOTS.iter().find(|(known, _)| *known == kind)?.1.first().copied()
 }
 
-/// A parsed message that an officer typed. Only the check digit of its printed code has been verified.
+/// A parsed message that an officer typed. The officer's printed code is not verified yet, except for its check digit.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct TypedMessage {
     /// The digits of the printed code.
     pub code: String,
-    /// The kind of contest, if a word names it.
+    /// The kind of contest, if the message names one.
     pub ballot: Option<&'static str>,
     /// The digits after `TPS`.
     pub station: Option<String>,
     /// The revision that this message replaces; 0 for a first form.
     pub revision: u32,
     pub rehearsal: bool,
-    /// The first word of the message that is unknown or conflicts with an earlier word.
+    /// The first invalid word in the message. A word is invalid if it is unknown or conflicts with an earlier word.
     pub wrong_word: Option<String>,
     numbers: Vec<String>,
-    /// Whether more digits follow the code's 16th digit without a separator.
+    /// Whether the 16 digits of `code` are followed by more digits without a separator.
     code_overruns: bool,
 }
 
@@ -90,7 +90,8 @@ impl TypedMessage {
         }
     }
 
-    /// Consumes a keyword and any digits attached to it, as in `TPS87`. Returns whether the keyword is valid here.
+    /// Consumes a keyword and any digits attached to it, as in `TPS87`. Returns `false` if the keyword is invalid at
+    /// this point in the message.
     fn word(&mut self, token: &str) -> bool {
         let word = token.trim_end_matches(|character: char| character.is_ascii_digit());
         let digits = token.strip_prefix(word).unwrap_or_default();
@@ -114,7 +115,7 @@ impl TypedMessage {
         text.bytes().filter(u8::is_ascii_digit).count() >= DIGITS_MIN
     }
 
-    /// Parses a text. Returns the account number from its printed code, and the message.
+    /// Parses a typed SMS. Returns the account number, which is part of the SMS code in the text, and the message.
     pub fn parse(text: &str) -> Result<(AccountId, Self), Rejection> {
         if !Self::is_meant_as_form(text) {
             return Err(Rejection::Unknown);

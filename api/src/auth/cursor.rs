@@ -22,14 +22,14 @@ impl SessionCursor {
         Self(bytes)
     }
 
-    /// Whether this cursor refers to `id`, the last session of the previous page. If that session has been removed,
-    /// other sessions with the same id prefix may be listed twice.
+    /// Whether `id` is the session that this cursor was created from: the last one on the previous page. If that
+    /// session has been removed, no id matches. Other sessions with the same id prefix may then be listed twice.
     pub fn names(self, id: SessionId) -> bool {
         self.0.starts_with(&id.0[..PREFIX_BYTES]) && self == Self::of(id)
     }
 
-    /// The id at which the next page's scan starts. The caller skips everything up to the session that the cursor
-    /// names.
+    /// The id at which the scan for the next page starts. This id is only the cursor's prefix, padded with zeros. The
+    /// caller must therefore skip sessions up to the last one of the previous page.
     pub fn scan_start(mut self) -> SessionId {
         self.0[PREFIX_BYTES..].fill(0);
         SessionId(self.0)

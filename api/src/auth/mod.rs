@@ -1,7 +1,7 @@
 //! Authentication on the `officer` listener.
 //!
-//! Invariant: a token is never stored, logged or sent to another node; only part of its hash is stored. The check here
-//! only allows an early refusal. The authoritative check runs when the command is applied.
+//! Invariant: a token is never stored, logged or sent to another node; only part of its hash is stored. This module
+//! checks a token only to refuse bad requests early. The authoritative check runs when the command is applied.
 
 pub mod cursor;
 pub mod password;
@@ -34,9 +34,9 @@ impl Caller {
     }
 }
 
-/// Finds the caller by its bearer token. Checks again in a linearizable view if the session is unknown, because it may
-/// be newer than this node's applied index. Also uses a linearizable view if the node has had no leader contact for
-/// [`SESSION_AGE_MS_MAX`], because the node may have missed a sign-out.
+/// Finds the caller by its bearer token. Uses a local view first, and a linearizable view in two cases:
+/// - The session is unknown locally. It may be newer than this node's applied index.
+/// - The node has had no leader contact for [`SESSION_AGE_MS_MAX`]. It may have missed a sign-out.
 pub async fn authenticate(queries: &dyn Queries, headers: &HeaderMap) -> Result<Caller, Problem> {
     let session = bearer(headers).ok_or_else(|| Problem::new(Code::Unauthenticated))?;
     let now = queries.now();

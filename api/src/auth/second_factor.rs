@@ -52,7 +52,7 @@ fn code_at(secret: &[u8], step: u64) -> Option<String> {
     Some(format!("{:06}", number % 1_000_000))
 }
 
-/// A secret as authenticator apps read it.
+/// Encodes a secret as unpadded Base32, the format that authenticator apps read.
 pub fn base32(secret: &[u8]) -> String {
     let mut text = String::with_capacity(32);
     let (mut pending, mut bits) = (0_u32, 0_u32);

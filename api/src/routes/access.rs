@@ -13,7 +13,7 @@ fn is_below(path: &str, root: &str) -> bool {
     path.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Whether a path belongs to the API, where even an unknown path needs a token.
+/// Whether a path belongs to the API. API paths need a token, even if they match no route.
 pub(super) fn is_guarded(path: &str) -> bool {
     path == const { PublicCall::GetOpenApi.route().path } || is_below(path, "/api/v1")
 }

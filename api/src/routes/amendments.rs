@@ -24,8 +24,8 @@ pub(super) async fn amend(
     let (parts, key, value) = read_request(request).await?;
     let (reason, amendments) = amendments::AmendmentsBody::parse(&value)?;
     allowed(&caller)?;
-    // Check the feature level before proposing. A leader on an earlier release cannot decode the command, so it could
-    // not explain the refusal.
+    // Check the feature level here, before proposing. A leader on an earlier release could not decode the command, so
+    // it could not report that the feature level is too low.
     let level = state.linearizable().await?.ledger()?.level;
     if amendments.iter().any(|amendment| level < amendment.level_required()) {
         return Err(Problem::of_refusal(&Refusal::LevelTooLow { level }));

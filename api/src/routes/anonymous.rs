@@ -21,19 +21,19 @@ use tower::Service;
 use super::access::{PacingExemption, is_public};
 use super::{Api, HandlerState, Listener, health, short_path};
 
-/// Runs a handler on the readers' thread, which serves the public pages. Dropping the future cancels the handler.
+/// Runs a handler on the thread that serves the public pages. Dropping the future cancels the handler.
 async fn on_readers(api: &Api, handler: impl Future<Output = Response> + Send + 'static) -> Response {
     let Some(readers) = &api.0.readers else { return handler.await };
     let mut task = JoinSet::new();
     task.spawn_on(handler, readers);
-    // The task is cancelled if the readers' thread has stopped, which means that the node is stopping.
+    // The task is cancelled if the thread for public pages has stopped. That happens when the node shuts down.
     task.join_next()
         .await
         .and_then(Result::ok)
         .unwrap_or_else(|| Problem::new(Code::Overloaded).into_response())
 }
 
-/// Wraps the router of the `officer` listener: moves public pages to the readers' thread, and paces responses.
+/// Wraps the `officer` listener's router. Serves public pages on the readers' thread, and rate-limits responses.
 #[derive(Clone)]
 pub struct OfficerService {
     state: HandlerState,

@@ -87,8 +87,8 @@ pub(super) async fn submit(
                 let outcome = outcomes.next().unwrap_or(Err(SubmitError::Unknown));
                 let view = view.as_deref().filter(|_| outcome.as_ref().is_ok_and(|answer| answer.replay));
                 let mut result = result(key, &ready, outcome, id);
-                // A replayed refusal includes a form digest. It identifies the station's form at the time of the
-                // original refusal.
+                // When a retry gets a stored refusal, the refusal includes a digest. That digest identifies the form
+                // that the station had when the request was first refused.
                 let named = || result.problem.as_ref()?.extra.digest.as_ref()?.as_ref();
                 let digest = result.receipt.as_ref().map(|receipt| &receipt.digest).or_else(named);
                 if let (Some(view), Some(digest)) = (view, digest) {
@@ -128,8 +128,8 @@ fn limit_write_rate(
     Ok(ready)
 }
 
-/// Returns one error for the whole batch if every item failed with a temporary error, so that the client must resend
-/// all items.
+/// If every item failed with a temporary error, returns one error for the whole batch. The client must then resend all
+/// items.
 fn nothing_known(outcomes: &[Result<Answer, SubmitError>]) -> Option<SubmitError> {
     let passing = |outcome: &Result<Answer, SubmitError>| match outcome {
         Err(
@@ -143,7 +143,7 @@ fn nothing_known(outcomes: &[Result<Answer, SubmitError>]) -> Option<SubmitError
     if !outcomes.iter().all(passing) {
         return None;
     }
-    // Prefer `Unknown` (the item may be stored) over errors that mean that the item is not stored.
+    // `Unknown` means that an item may have been stored, so it takes priority. Other errors mean "not stored".
     let errors = || outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
     errors().find(|error| **error == SubmitError::Unknown).or_else(|| errors().next()).cloned()
 }

@@ -15,7 +15,7 @@ pub(super) async fn json_body(request: Request) -> Result<Value, Problem> {
     precheck::body(&parts.headers, body, JSON_BYTES_MAX).await
 }
 
-/// Reads a write that has no precondition: first its JSON body, then its idempotency key.
+/// Parses a write request that has no precondition. Reads the JSON body first, then the idempotency key.
 pub(super) async fn read_write(
     request: Request,
     bytes_max: usize,
@@ -25,7 +25,8 @@ pub(super) async fn read_write(
     Ok((identity(&parts, &body)?, body))
 }
 
-/// The key and fingerprint of a write without a precondition. `body` is `Null` if the call has none.
+/// Returns the idempotency key and the request fingerprint, for a write that has no precondition. `body` is `Null` if
+/// the request has no body.
 pub(super) fn identity(parts: &Parts, body: &Value) -> Result<RequestIdentity, Problem> {
     let key = precheck::key(&parts.headers)?;
     let fingerprint = precheck::fingerprint(parts.method.as_str(), parts.uri.path(), None, body);

@@ -42,7 +42,7 @@ fn one_by_one<S: Serializer>(contests: &[Arc<contest::Contest>], serializer: S) 
     serializer.collect_seq(contests.iter().map(|contest| Contest::of(contest)))
 }
 
-/// Lists all contests. A large response takes a download slot.
+/// Lists all contests. A large response counts against the limit on concurrent downloads.
 pub(super) async fn all(
     State(state): State<HandlerState>,
     ClientAddress(address): ClientAddress,

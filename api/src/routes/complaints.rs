@@ -121,7 +121,7 @@ pub(super) async fn file_complaint(
     taken
 }
 
-/// Proposes a complaint, unless its address or this node is at its rate limit for complaints.
+/// Proposes a complaint, unless the client's address or this node has reached its rate limit for complaints.
 async fn propose(
     state: &HandlerState,
     item: Item,

@@ -21,7 +21,7 @@ const COMPRESSED_BYTES_MAX: usize = 512 * 1_024;
 /// Compression level for a body that many clients share.
 const SHARED_EFFORT: u32 = 6;
 
-/// A response body. It is attached to the response until [`negotiate`] chooses the encoding.
+/// A response body that is not yet encoded. The response carries it until [`negotiate`] chooses the encoding.
 #[derive(Clone)]
 pub(super) struct TaggedBody {
     plain: Bytes,

@@ -17,8 +17,8 @@ pub(super) struct Credentials {
     pub(super) kept: BTreeSet<String>,
 }
 
-/// Refuses a role that needs a higher feature level. The check runs before the proposal, because a leader on an earlier
-/// release cannot decode the role, and so could not explain the refusal.
+/// Refuses a role if the cluster's feature level is too low for it. This check runs before the command is proposed. A
+/// leader on an earlier release could not decode the role, so it could not report why it refuses.
 pub(super) async fn check_role_level(state: &HandlerState, role: Role) -> Result<(), Problem> {
     if role != Role::SmsGateway {
         return Ok(());
@@ -64,7 +64,7 @@ pub(super) async fn credentials(
             }
         }
     }
-    // Weak hashes only cause a warning. Released versions accept them, so a refusal would break existing clients.
+    // Only warn about weak password hashes. Released versions accept them, so a refusal would break clients.
     let weak =
         requests.iter().filter(|request| matches!(&request.secret, Secret::Hash(hash) if is_weak(hash)));
     if let count @ 1.. = weak.count() {

@@ -1,4 +1,4 @@
-//! The log settings and the processor profile of a running node.
+//! Routes for the log settings and the CPU profile of a running node.
 
 use std::time::Duration;
 

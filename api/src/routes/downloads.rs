@@ -27,13 +27,13 @@ use super::HandlerState;
 /// Mbit/s.
 const PACE_BYTES: u64 = 32 * 1024 * 1024;
 
-// An attachment download must finish within one `DOWNLOAD_MS_MAX` period.
+// Even at the minimum rate, the largest attachment must download within one `DOWNLOAD_MS_MAX` period.
 const _: () = assert!(UPLOAD_BYTES_MAX <= PACE_BYTES);
 
 struct Download {
     content: Arc<dyn Content>,
     offset: u64,
-    /// The offset that an unfinished download must reach by the deadline in `ends`.
+    /// The next target offset. The download is aborted if it has not reached this offset by the time `ends`.
     due: u64,
     ends: Instant,
     _place: SlotPermit,
@@ -96,8 +96,8 @@ pub(super) fn in_slot(
 #[derive(Clone)]
 pub(super) struct DownloadSlot(pub(super) Arc<SlotPermit>);
 
-/// Holds the guard `kept` until the client has read the last chunk. The body is split into chunks, because sending it
-/// in one piece would drop the guard at once, however slowly the client reads.
+/// Wraps `body` so that the guard (`kept`) lives until the client has read the last chunk. The body is sent in chunks.
+/// If it were sent in one piece, the guard would be dropped at once, even for a slow client.
 pub(super) fn with_guard(body: Body, kept: impl Send + Unpin + 'static) -> Body {
     Body::new(GuardedBody { body, rest: Bytes::new(), _kept: kept })
 }

@@ -8,8 +8,8 @@ use std::time::Duration;
 use api_reads::exposition::{DurationHistogram, Family, Labels};
 use tally::units;
 
-/// Upper bound of each bucket, in microseconds; the last bucket has none. The smallest is about the duration of a write
-/// on an idle disk, and the largest reach the request deadlines.
+/// Upper bound of each histogram bucket, in microseconds. The last bucket is unbounded. The bounds range from about the
+/// duration of one write on an idle disk up to the request deadlines.
 const BOUNDS_US: [u64; 12] =
     [1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000, 5_000_000];
 const CLASSES: usize = 13;

@@ -52,7 +52,7 @@ pub(super) async fn envelope(State(state): State<HandlerState>, request: Request
     response
 }
 
-/// Runs a request and completes its response.
+/// Runs the handler, then adds the common headers to its response and records the metrics.
 pub(super) async fn around<F: Future<Output = Response>>(
     state: &HandlerState,
     id: &str,
@@ -131,7 +131,7 @@ fn asks_for_freshness(query: &str) -> bool {
     names.into_iter().any(|name| name.contains('%') || OPTIONS.contains(&name))
 }
 
-/// Whether a query asks the node to wait instead of answering with the current state.
+/// Whether the query string has `min_index` or `wait_ms`, which can make the node wait before it answers.
 fn asks_to_wait(query: &str) -> bool {
     ["min_index", "wait_ms"].iter().any(|name| query.contains(name))
 }
@@ -204,7 +204,7 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     headers.insert(const { HeaderName::from_static("rakit-node") }, HeaderValue::from(freshness.node.0));
     headers.insert(const { HeaderName::from_static("rakit-index") }, HeaderValue::from(index));
     headers.insert(const { HeaderName::from_static("rakit-leader-age-ms") }, HeaderValue::from(age_ms));
-    // This header makes clients fail over. Omit it on `ops`, because operators address one specific node.
+    // `rakit-draining` makes clients fail over. Omit it on the `ops` listener: operators address a specific node.
     if freshness.draining && state.listener != Listener::Ops {
         headers.insert(const { HeaderName::from_static("rakit-draining") }, HeaderValue::from_static("true"));
     }

@@ -98,7 +98,7 @@ struct Connection {
     follower: Follower,
     /// Id of the last event sent on this connection.
     sent: Option<u64>,
-    /// The client's last event id from an earlier connection. Older states are not sent.
+    /// The last event id that the client saw before it reconnected. States older than this id are not sent.
     least: u64,
     retry_sent: bool,
     ends: Instant,

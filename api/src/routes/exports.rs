@@ -56,8 +56,8 @@ pub(super) async fn download(
     let Ledger { epoch, master_data, .. } = view.ledger()?;
     let stamp = ViewStamp::of(view.as_ref());
     drop(view);
-    // The file must have a minimum log index as well as a minimum version of the vote sums. Changes to names or
-    // stations do not raise the version of the sums. Only the file's log index shows whether it includes such changes.
+    // The export must be recent enough by both log index and version of the vote sums. The version alone is not enough,
+    // because changes to names or stations do not raise it.
     let index = match options.consistency {
         Consistency::Local => options.min_index.unwrap_or_default().max(master_data.index),
         Consistency::Bounded { .. } | Consistency::Linearizable => stamp.index,
@@ -70,8 +70,8 @@ pub(super) async fn download(
     let mut response = Response::new(Body::empty());
     describe(response.headers_mut(), &export, order);
     let (index, confirmed) = export.moment();
-    // If the file has the same log index as this request's view, use the view's confirmation time, which may be later
-    // than the file's.
+    // If the file and this request's view have the same log index, they are equally fresh. Then use the view's
+    // confirmation time, because it may be the later one.
     let confirmed = if index == stamp.index { stamp.confirmed } else { confirmed };
     response.extensions_mut().insert(ViewStamp { index, confirmed });
     *response.body_mut() = downloads::body(export, place);
@@ -111,7 +111,7 @@ async fn get_or_build(
     export.await.map_err(|failure| problem(failure, freshness.index))
 }
 
-/// Converts an export failure to a `Problem`. `index` is the minimum log index that the request required of the file.
+/// Converts an export failure to a `Problem`. The request asked for a file at log index `index` or later.
 fn problem(failure: Failure, index: u64) -> Problem {
     let overloaded = |detail| {
         let problem = Problem::with_detail(Code::Overloaded, detail);
@@ -126,8 +126,8 @@ fn problem(failure: Failure, index: u64) -> Problem {
         Failure::Overloaded => overloaded(texts::exports_busy()),
         Failure::Unread => overloaded(texts::exports_unread()),
         Failure::NotYet if index == 0 => overloaded(texts::export_pending()),
-        // Give the client a fixed log index to request in its retry. While writes continue, a file can never catch up
-        // with the newest index.
+        // Tell the client to retry with this same log index. If each retry asked for the newest index while writes
+        // continue, the export file would always be too old.
         Failure::NotYet => overloaded(texts::export_pending_at(index)),
         Failure::DiskFull => Problem::new(Code::DiskFull),
         Failure::Failed => Problem::new(Code::Internal),

@@ -1,7 +1,7 @@
 //! The change feed. It is served from the stored history, which is complete from log index 0.
 //!
-//! Invariant: history is read off the request threads, with limited concurrency. Each long-polling client takes one of
-//! a limited number of slots, and a single poll serves all waiting clients.
+//! Invariant: history reads never run on the request threads, and their concurrency is limited. Each long-polling
+//! client takes one of a limited number of slots. A single poll serves all waiting clients.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -63,7 +63,7 @@ pub(super) async fn changes(
         let news = async {
             tokio::select! {
                 result = news => result,
-                // The node is stopping. Return now, so that the client fails over.
+                // The node is stopping. End the long poll early, so that the client fails over.
                 _ = leaving.wait_for(|leaving| *leaving) => Ok(()),
             }
         };
@@ -71,14 +71,14 @@ pub(super) async fn changes(
             result?;
         }
     }
-    // A page of a thousand forms is a megabyte, so large pages take a download slot.
+    // A page of a thousand forms is a megabyte, so large pages count toward the limit on concurrent downloads.
     downloads::in_slot(&state, address, encoded.response)
 }
 
 /// The feed reader that all requests share.
 pub(super) struct Feed {
     readers: Arc<Semaphore>,
-    /// Log index of the last view that had new events.
+    /// The log index at which a poll last found new events.
     news: watch::Sender<u64>,
     /// Last log index polled for new events.
     polled_index: AtomicU64,
@@ -120,8 +120,8 @@ impl Feed {
         }
     }
 
-    /// Takes the `poller` permit, then checks for new events whenever log entries are applied. Runs until the request
-    /// stops waiting.
+    /// Checks for new events whenever log entries are applied, until this request stops waiting. It first takes the
+    /// `poller` permit, so only one waiting request polls at a time.
     async fn poll_for_events(&self, queries: &Arc<dyn Queries>) -> Result<(), ReadError> {
         let _poller = self.poller.acquire().await;
         let mut applied = queries.applied();

@@ -23,7 +23,7 @@ use super::reading::contest_or_election;
 use super::{HandlerState, ViewStamp, listed};
 use crate::auth::Caller;
 
-/// To find a review by the caller, at most this many of a form's newest events are searched.
+/// `has_read` searches at most this many of a form's newest events for a review or correction by the caller.
 const EVENTS_MAX: usize = 16;
 
 #[derive(Clone, Copy, Debug, Default)]

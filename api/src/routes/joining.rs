@@ -1,5 +1,5 @@
-//! Joining a cluster: the operator creates an invitation on `ops`, and the new node sends its join request on
-//! `officer`.
+//! Joining a cluster. The operator creates an invitation on the `ops` listener. The new node sends its join request to
+//! the `officer` listener.
 //!
 //! Invariant: a new node has no account or certificate, only its invitation's secret. That secret is valid only for the
 //! join endpoint.
@@ -59,8 +59,8 @@ pub(super) async fn answer(
     json(StatusCode::OK, &invitation)
 }
 
-/// Waits until the invitation expires. Then removes the new member if it has not finished joining and the cluster has
-/// never reached it.
+/// Waits until the invitation expires. Then removes the new member, unless it has finished joining or the cluster has
+/// had contact with it.
 async fn remove_unfinished(
     operations: Arc<dyn Operations>,
     id: NodeId,

@@ -45,8 +45,8 @@ pub(super) fn pages(state: &HandlerState) -> Router {
         }))
 }
 
-/// Routes on `public` that redirect to the complaint page, which the `officer` listener of this or another node serves.
-/// Station pages are identical on all nodes, so they cannot link to a specific listener.
+/// Routes of the `public` listener that redirect to the complaint page on an `officer` listener. Station pages are
+/// identical on all nodes, so they cannot link directly to one node's listener.
 pub(super) fn redirects(state: &HandlerState) -> Router {
     Router::new().route("/lapor/{station}/{contest}", get(redirect)).with_state(state.clone())
 }
@@ -61,7 +61,7 @@ async fn redirect(
     let status = ports.operations.status();
     let has_page = |member: &&Member| !member.officer_url.is_empty();
     let here = status.nodes.iter().find(|member| member.id == own.0 && has_page(member));
-    // A read-only node has no officer listener, so it picks another member.
+    // A read-only node has no officer listener and cannot serve the page, so it redirects to another member.
     let member = here.or_else(|| status.nodes.iter().find(|member| member.reachable && has_page(member)));
     let base = state.api.0.common_url.as_ref().or_else(|| member.map(|member| &member.officer_url));
     let Some(base) = base.map(|base| base.trim_end_matches('/')) else { return not_found() };
@@ -130,7 +130,7 @@ impl ComplaintFields {
     }
 
     fn filled(&self) -> ComplaintInput {
-        // Browsers keep line breaks, but a complaint is a single line.
+        // A complaint must be a single line, so replace the line breaks that the browser sends with spaces.
         let text = self.text("teks").split_whitespace().collect::<Vec<_>>().join(" ");
         let own = |name: &str| self.text(name).to_owned();
         ComplaintInput { kind: own("jenis"), field: own("kotak"), read: own("angka"), text }

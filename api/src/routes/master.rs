@@ -31,14 +31,14 @@ use super::credentials::{Credentials, credentials};
 use super::{HandlerState, json, precheck, replayed};
 use crate::auth::Caller;
 
-/// Limits for one command: the number of definitions, and the total size of their text fields in bytes. Both limits
+/// Maximum number of definitions in one command. `CHUNK_BYTES_MAX` limits their total size. Together, the two limits
 /// keep a command far below the maximum size of a log entry.
 const CHUNK_ITEMS_MAX: usize = 500;
 const CHUNK_BYTES_MAX: usize = 64 * 1024;
 /// Size of a definition in bytes, excluding its text fields.
 const DEFINITION_BYTES: usize = 32;
 
-/// A command and the position of its definitions in the body.
+/// A command built from a chunk of the request body. `list` and `offset` locate that chunk in the body.
 pub(super) struct Part {
     pub(super) command: Command,
     pub(super) list: &'static str,
@@ -48,7 +48,7 @@ pub(super) struct Part {
 /// The commands built from a body.
 pub(super) struct Commands {
     parts: Vec<Part>,
-    /// Accounts that keep the credential they have.
+    /// Names of the accounts whose existing credential stays unchanged.
     kept: BTreeSet<String>,
 }
 
@@ -91,9 +91,9 @@ pub(super) async fn regions_by_operator(
     define(&state, Principal::Operator, &parts, key, &value, commands).await
 }
 
-/// Parses the contests in a request body. Parsing normalises names, but earlier releases stored names as sent. If a
-/// stored contest differs from the parsed one only by that normalisation, the stored contest is used. So resending the
-/// same body changes nothing.
+/// Parses the contests in a request body and normalises their names. Earlier releases stored names without normalising
+/// them. If that is the only difference between a stored contest and the parsed one, returns the stored contest, so
+/// that resending the same body changes nothing.
 fn definitions(state: &HandlerState, value: &Value) -> Result<Vec<Contest>, Problem> {
     let mut definitions = contests::Contests::parse(value)?;
     let Ok(view) = state.ports().queries.local() else { return Ok(definitions) };
@@ -289,13 +289,13 @@ pub(super) async fn define(
     Ok(replayed(json(StatusCode::OK, &defined)?, replay))
 }
 
-/// The problem for a refused definition, with its position in the body.
+/// Builds the error response for a refused definition. A JSON pointer locates the definition in the request.
 pub(super) fn refused(refusal: &Refusal, list: &str, offset: usize) -> Problem {
     let mut problem = Problem::of_refusal(refusal);
     let Refusal::DefinitionConflict(conflict) = refusal else { return problem };
     let at = |position: u32| {
-        // A command holds only one contest or amendment. Its `position` points inside that item, so it is not an index
-        // into the request's list.
+        // Each contest or amendment has a command of its own. For these, `position` points inside the item, not into
+        // the request's list, so ignore it.
         let position = if matches!(list, "contests" | "amendments") { 0 } else { position as usize };
         format!("/{list}/{}", offset + position)
     };

@@ -44,7 +44,7 @@ pub(super) struct ResponseSample {
     pub(super) status: StatusCode,
     /// Whether the request could change anything.
     pub(super) writes: bool,
-    /// The response time; `None` if the client asked to wait.
+    /// The response time; `None` if the request asked the node to wait for data (`min_index` or `wait_ms`).
     pub(super) took: Option<Duration>,
 }
 

@@ -100,7 +100,6 @@ const SUBMIT_MS_MAX: u64 = 6_000;
 
 #[derive(Clone, Debug, Default)]
 pub struct ApiSettings {
-    /// Limits per client address.
     pub address_limits: AddressLimits,
     /// One URL for the `officer` listeners of all nodes, without a trailing slash.
     pub common_url: Option<String>,
@@ -112,7 +111,7 @@ pub struct ApiSettings {
     pub uploads_max: usize,
 }
 
-/// What the routers of one node share: its ports, its counters, its limits.
+/// The state that all routers of one node share: the interfaces to the node (`Ports`), counters and limits.
 #[derive(Clone)]
 pub struct Api(Arc<ApiState>);
 
@@ -308,12 +307,12 @@ impl HandlerState {
         Err(Problem { retry_after_s: Some(wait_s), ..problem })
     }
 
-    /// A view with every write acknowledged so far.
+    /// Returns a view of the state that includes every write that has been acknowledged so far.
     async fn linearizable(&self) -> Result<Arc<dyn StateView>, Problem> {
         self.view(ReadOptions { consistency: Consistency::Linearizable, min_index: None }).await
     }
 
-    /// Proposes items. Returns one outcome or error per item, in order, even if the port misbehaves.
+    /// Proposes items. Returns one result per item, in order, even if the backend returns too few or too many.
     async fn submit(&self, principal: Principal, items: Vec<Item>) -> Vec<Result<Answer, SubmitError>> {
         let count = items.len();
         let deadline = Duration::from_millis(SUBMIT_MS_MAX);
@@ -329,7 +328,8 @@ impl HandlerState {
     }
 }
 
-/// The log index and confirmation time of the view behind a response. They become response headers.
+/// Values for the response headers: the log index of the view that was read, and when that view was last known to be up
+/// to date.
 #[derive(Clone, Copy)]
 struct ViewStamp {
     index: u64,

@@ -26,7 +26,7 @@ pub(crate) fn router(api: &Api) -> Router {
             .layer(from_fn_with_state(state.clone(), envelope))
     };
     let calls = || dispatch::router(&state, Operation::all());
-    // The back office uses the same API as other clients, and its pages pass through the same layers.
+    // The back office uses the same API as other clients. Its pages also pass through the API's middleware.
     let node = state.clone();
     let desk = api_desk::back_office::router(whole(calls()), move || node.ports().queries.freshness().demo);
     let pages = super::public::pages(api)
@@ -36,8 +36,8 @@ pub(crate) fn router(api: &Api) -> Router {
     whole(calls().merge(pages))
 }
 
-/// The credential that a request must present. If the path does not support the request's method, the first route
-/// defined for that path decides.
+/// The credential that a request must present. A request with an unsupported method needs the same credential as the
+/// first route defined for its path.
 fn required_access(route: Option<&str>, method: &Method, path: &str) -> Access {
     let of_row = route.and_then(|route| {
         let first = || routes::access_at(Listener::Officer, route).next().map(|(_, access)| access);
@@ -61,8 +61,8 @@ async fn authenticated(
         Access::SignIn => {
             let mut response = next.run(request).await;
             if response.status().is_success() {
-                // Exempt a successful sign-in from the rate limit for anonymous traffic. A district's officers may
-                // share their address with a client that floods the node.
+                // Exempt a successful sign-in from the rate limit for anonymous traffic, because officers may share
+                // their IP address with a client that floods the node.
                 response.extensions_mut().insert(access::PacingExemption);
             }
             Ok(response)
@@ -75,8 +75,8 @@ async fn authenticated(
             let mut response = match with_session(&state, request, run).await {
                 Ok(response) => response,
                 Err(problem) if problem.code == Code::Unauthenticated => return Err(problem),
-                // This node cannot check sessions. Do not delay this error with the anonymous rate limit: the officer's
-                // client needs it at once in order to fail over.
+                // This node cannot check sessions. The officer's client needs the error at once in order to fail over,
+                // so bypass the rate limit for anonymous traffic.
                 Err(problem) => problem.into_response(),
             };
             response.extensions_mut().insert(access::PacingExemption);

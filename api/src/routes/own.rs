@@ -1,4 +1,4 @@
-//! Reads of the caller's own account and stations.
+//! Endpoints that return the caller's own account and stations.
 
 use api_contract::dto::session::{Account, OwnStation, OwnStations};
 use api_contract::dto::text::station_name;
@@ -96,7 +96,7 @@ impl Walk<'_> {
         }
     }
 
-    /// Recursion depth is bounded by the number of region levels.
+    /// Collects the stations in `region`. Recursion depth is bounded by the number of region levels.
     fn region(&mut self, region: RegionCode) -> Result<(), ReadError> {
         if self.collected.len() >= self.wanted
             || !elections::held_in(self.view, self.contest, region)

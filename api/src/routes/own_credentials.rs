@@ -19,8 +19,8 @@ use super::responses::{no_content, no_store};
 use super::{HandlerState, json, precheck};
 use crate::auth::{Caller, second_factor};
 
-/// The stored outcome of a repeated request. Call this before verifying the credential: if the first attempt succeeded
-/// and its response was lost, the retry carries an outdated credential.
+/// Returns the stored response if this request is a retry. Call this before verifying the credential: the first attempt
+/// may have changed the credential already, and the retry still carries the old one.
 async fn replay_stored(
     state: &HandlerState,
     caller: &Caller,
@@ -100,7 +100,7 @@ pub(super) async fn set(
     if let Some(wait_s) = failures.wait_s(name, address, now) {
         return Err(Problem { retry_after_s: Some(wait_s), ..Problem::new(Code::TooManyRequests) });
     }
-    // A code is valid once: a code already used to sign in cannot remove the factor.
+    // A one-time password works only once. One that was used to sign in cannot also remove the second factor.
     let used = caller.account.second_factor.as_ref().map_or(0, |factor| factor.last_step);
     let step = second_factor::step_of(&secret, &totp, now).filter(|step| setting_up || *step > used);
     let Some(last_step) = step else {

@@ -76,7 +76,7 @@ impl Params {
         }
     }
 
-    /// The `next` cursor, as a station code.
+    /// Parses the pagination cursor in the `next` parameter as a station code.
     pub(super) fn after_station(&self) -> Result<Option<StationCode>, Problem> {
         self.after(StationCode::parse)
     }

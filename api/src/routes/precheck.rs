@@ -1,7 +1,7 @@
 //! Checks that run before a command is proposed.
 //!
-//! Invariant: these checks only keep doomed commands out of the log. The state machine repeats them when it applies the
-//! command. A refusal that newer data could overturn is first confirmed in a linearizable view.
+//! Invariant: these checks only keep commands that would fail out of the log. The state machine repeats the checks when
+//! it applies the command. If stale data could have made a check fail, it is retried in a linearizable view.
 
 use std::time::Duration;
 
@@ -158,9 +158,9 @@ pub(super) async fn check_state<T: Send>(
     }
 }
 
-/// Looks up the stored outcome of an account's request. Returns an `IdempotencyMismatch` refusal if the idempotency key
-/// was used for a different request. Returns `None` if the view has no record of the key. Also returns `None` if the
-/// request produced a form event, because rebuilding that response needs the command.
+/// Looks up the stored outcome of an account's request by its idempotency key. If a different request used the key,
+/// returns an `IdempotencyMismatch` refusal. Returns `None` if the view does not know the key. Also returns `None` if
+/// the outcome was a form event, because that response cannot be rebuilt without the command.
 pub(super) fn remembered(
     view: &dyn StateView,
     account: AccountId,

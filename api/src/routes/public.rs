@@ -49,7 +49,7 @@ pub(super) async fn limit_per_address(
     let wait = waits.then(|| shared.waits_by_address.enter(address, WAITING_READS_PER_ADDRESS_MAX));
     let _wait = wait.map(|wait| wait.ok_or_else(address_busy)).transpose()?;
     let response = next.run(request).await;
-    // Event streams hold their own slots while they are open.
+    // Release `share` now for an event stream, because an open stream counts against a separate limit.
     if response.headers().get(CONTENT_TYPE).is_some_and(|kind| kind == events::MEDIA_TYPE) {
         return Ok(response);
     }

@@ -52,7 +52,7 @@ pub(super) async fn region(
     params: Params,
 ) -> Result<Response, Problem> {
     let options = params.read_options()?;
-    // No region has a malformed code, so return 404 without reading the store.
+    // A malformed code cannot match any region, so return 404 without reading the store.
     let code = RegionCode::parse(&region).ok_or_else(not_found)?;
     let view = state.view(options).await?;
     let read = api_reads::regions::read(view.as_ref(), code)?.ok_or_else(not_found)?;
@@ -100,7 +100,7 @@ pub(super) async fn tally(
     }
     let mut tally = api_reads::stations::read_tally(view.as_ref(), &contest, &station)?;
     let pinned = ViewStamp::of(view.as_ref());
-    // Attachment metadata is outside the replicated state. Do not hold a view while fetching it.
+    // Release the view before fetching attachment metadata, which is not part of the replicated state.
     drop(view);
     attachments::describe(&state, &mut tally.attachments).await;
     page(pinned, &tally)

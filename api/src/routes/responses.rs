@@ -1,4 +1,4 @@
-//! Builds responses.
+//! Helpers that build HTTP responses: JSON bodies, paginated lists and 204 responses to commands.
 
 use api_contract::dto::outcome::unexpected;
 use api_contract::error::{Code, Problem};

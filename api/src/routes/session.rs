@@ -144,8 +144,8 @@ async fn open_session(
 ) -> Result<Option<Response>, Problem> {
     let (token, id) = token::new()?;
     let (lifetime_ms, idle_ms) = session_ms(account.role);
-    // The proposal needs an idempotency key, because the cluster may retry it. The key is logged, so it must not be the
-    // session id.
+    // The proposal needs an idempotency key, because the cluster may retry it. Idempotency keys appear in logs, so use
+    // a substitute for the session id.
     let key = token::public_name(id);
     let item = Item {
         request: Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) }),

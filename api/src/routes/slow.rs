@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// Duration at which a request is logged as slow. An officer starts to notice a delay at half this value.
+/// A request that takes at least this long is logged as slow. Officers notice delays from about 500 ms.
 pub(super) const SLOW: Duration = Duration::from_secs(1);
 /// Limit on log lines per second.
 const LINES_MAX: u32 = 10;

@@ -1,4 +1,4 @@
-//! `PUT /tallies`: an officer's write, and the checks that all steps on a form share.
+//! `PUT /tallies`, with which an officer writes a form. Also holds the checks shared by all actions on a form.
 
 use std::sync::Arc;
 
@@ -74,8 +74,8 @@ fn parse_request(parts: &Parts, bytes: &[u8]) -> Result<FormWrite, Problem> {
     Ok(FormWrite { key, precondition, fingerprint, body })
 }
 
-/// The problem for a write without a precondition: normally 428. Such a write never gets an idempotency record. So if
-/// its key has a record, another request used that key, and the problem is `IdempotencyMismatch`.
+/// The error response for a write without a precondition: normally 428. Returns `IdempotencyMismatch` if `key` has an
+/// idempotency record. Writes without a precondition are never recorded, so a different request must have used the key.
 pub(super) async fn unconditional(state: &HandlerState, caller: &Caller, key: RequestKey) -> Problem {
     let view = match state.linearizable().await {
         Ok(view) => view,

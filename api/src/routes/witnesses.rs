@@ -24,7 +24,7 @@ use super::bodies::json_body;
 use super::log::in_pool;
 use super::{HandlerState, precheck};
 
-/// Maximum length of a witness's verifier key, in bytes. The name in the key is repeated in every cosignature.
+/// Maximum length of a witness's verifier key, in bytes. The key includes a name, which every cosignature repeats.
 const KEY_BYTES_MAX: usize = 255;
 
 async fn submit(state: &HandlerState, principal: Principal, command: LogCommand) -> Result<(), Problem> {

@@ -31,7 +31,7 @@ pub struct Column {
     /// these names, the one that is earlier in this list wins.
     pub names: Vec<String>,
     pub required: bool,
-    /// The column's name in one particular file. Overrides `names`.
+    /// The name that one particular file uses for this column. If set, it is used instead of `names`.
     pub mapped: Option<String>,
 }
 
@@ -57,7 +57,7 @@ impl Column {
 #[derive(Clone, Debug)]
 pub struct Shape {
     pub columns: Vec<Column>,
-    /// Whether row keys are numbers. If so, a key that starts with a word such as `Jumlah` marks a row of sums.
+    /// Whether row keys are numbers. If so, a row whose key starts with a word like `Jumlah` (total) is a row of sums.
     pub skips_sums: bool,
 }
 
@@ -82,8 +82,8 @@ pub struct Header {
     /// The number of cells up to the last named column.
     pub(crate) width: usize,
     pub(crate) converted: bool,
-    /// If the file is a rejects file from an earlier import, the number of columns that were added before the original
-    /// columns.
+    /// An import writes rejected rows to a file, with extra columns in front. This is the number of those columns, or 0
+    /// for any other file.
     pub(crate) reject_cells: usize,
 }
 
@@ -176,7 +176,7 @@ impl Header {
         unused.map(|(_, name)| name.as_str())
     }
 
-    /// A fault in the header line, about the column `name`.
+    /// Builds the error for a problem with the column `name` in the header line.
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
         let (name, crate::Cause { indonesian, english }) = (shortened(name), cause);
         Fault::of_line(self.line, cause!("kolom {name:?} {indonesian}", "column {name:?} {english}"))
@@ -202,7 +202,8 @@ impl Header {
             let near = |known: &&String| {
                 key.len() < 100 && strsim::damerau_levenshtein(&normalised(known), &key) <= distance_max
             };
-            // A misspelled optional column would otherwise be ignored silently.
+            // Refuse a name that resembles a missing optional column. Otherwise the misspelled column is silently
+            // ignored.
             if let Some(known) =
                 self.missing().filter(|column| !column.required).flat_map(|column| &column.names).find(near)
             {

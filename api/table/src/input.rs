@@ -1,4 +1,4 @@
-//! A file as text: unpacked, decoded, and readable as often as needed.
+//! Opens an input file as text: unpacks and decodes it. The text can be read any number of times.
 //!
 //! Invariant: a file's format is detected from its content, never from its name.
 

@@ -1,6 +1,6 @@
-//! A JSON list of objects as a table. Nested keys are joined with dots.
+//! Reads a JSON list of objects as a table. Nested keys are joined with dots.
 //!
-//! Invariant: one entry of limited size is in memory at a time. Entry 1 is line 2, below the header.
+//! Invariant: one object of limited size is in memory at a time. The first object counts as line 2, after the header.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -17,11 +17,11 @@ use crate::{Fault, cause};
 const LISTS: [&str; 3] = ["stations", "regions", "accounts"];
 /// The column limit of a spreadsheet.
 const COLUMNS_MAX: usize = 16_384;
-/// Keys of the metadata that a JSON file may hold outside the list. The metadata describes the list's origin.
+/// A JSON file may have these keys outside its list. Their values describe where the list came from.
 const FACTS: [&str; 2] = ["contest", "as_of"];
 const FACTS_MAX: usize = 32;
-/// A nested object is flattened only if its dotted name has at most this many bytes. An object with a longer name stays
-/// in one cell, because flattening would copy that name for each of its keys.
+/// Maximum length in bytes of a nested object's dotted name. An object with a longer name is not flattened and stays in
+/// one cell, because flattening copies the name once for each key.
 const NAME_BYTES_MAX: usize = 256;
 /// Size limit of one entry in bytes, the same as for a line of a text file.
 const ENTRY_BYTES_MAX: usize = 1 << 20;
@@ -42,7 +42,7 @@ impl<R: io::Read> io::Read for LimitedReader<'_, R> {
 }
 
 impl EntryLimit {
-    /// A reader that fails once an entry is too long.
+    /// Wraps `text` in a reader that fails when one JSON entry exceeds `ENTRY_BYTES_MAX`.
     pub fn watch<R: io::Read>(&self, text: R) -> impl io::Read {
         LimitedReader(text, self)
     }
@@ -52,7 +52,7 @@ impl EntryLimit {
         self.0.set(0);
     }
 
-    /// The refusal, if an entry was too long.
+    /// Returns the error for the file if an entry has exceeded `ENTRY_BYTES_MAX`.
     pub fn fault(&self) -> Option<Fault> {
         (self.0.get() > ENTRY_BYTES_MAX).then(|| {
             Fault::of_file(cause!(
@@ -71,7 +71,7 @@ pub(crate) fn looks_like_json(text: impl BufRead) -> bool {
 }
 
 /// Writes a JSON list as rows. `text` is called twice: the first pass finds the columns, and the second writes the
-/// rows. Returns the metadata under the `FACTS` keys.
+/// rows. Returns the file's metadata, which is the values of the keys listed in `FACTS`.
 pub(crate) fn convert<R: io::Read>(
     text: impl Fn() -> R,
     limit: &EntryLimit,

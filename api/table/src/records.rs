@@ -91,7 +91,8 @@ impl Records {
         line.split(|byte| *byte == self.separator).count() >= self.width
     }
 
-    /// Completes `text`, which ends inside a quote, with the next lines. `None` if those lines are separate rows.
+    /// `text` ends inside a quoted cell. Appends the next lines until the quote closes, and returns the record. Returns
+    /// `None` if the quote does not close, or if the next lines are rows of their own.
     fn continued(&mut self, mut text: Vec<u8>) -> Result<Option<StringRecord>, Fault> {
         let full = self.is_full_row(&text);
         for position in 0..CELL_LINES_MAX {

@@ -12,8 +12,8 @@ use crate::{Cause, ColumnKey, Fault, Header, Input, REJECT_COLUMNS, Shape, cause
 /// largest real table has 1.6 million lines.
 const LINE_MAX: u64 = 20_000_000;
 
-/// Yields the rows that hold data. Iteration stops after an error, but continues after a faulty row; see
-/// [`Row::check`].
+/// An iterator over the rows that hold data. It ends after it yields an `Err`. A row that fails [`Row::check`] does not
+/// end it.
 pub struct Table {
     header: Arc<Header>,
     records: Option<Records>,
@@ -30,8 +30,8 @@ impl Table {
         let mut records = Records::new(input, header.separator);
         let (spellings, mut first_key) = (Spellings::of(shape), None);
         while let Some(record) = records.next()?.filter(|record| record.line < header.line) {
-            // The chosen header may belong to a second table in the file. The first table's rows must then be refused,
-            // not skipped as title lines.
+            // Refuse data rows above the header. They may belong to an earlier table in the same file, and must not be
+            // skipped as title lines.
             let has_key = first_key.and_then(|key| record.cells.get(key)).is_some_and(is_number);
             if has_key || is_row_of_counts(&record) {
                 let line = header.line;
@@ -58,8 +58,8 @@ impl Table {
         Ok(Self { header: Arc::new(header), records: Some(records), spellings, names })
     }
 
-    /// Whether a row is a header, which means that most of its cells are column names. In a table with numeric keys, a
-    /// row that contains the key column's name also counts as a header.
+    /// Whether a row is a header. A row is a header if most of its cells are column names. If the table's keys are
+    /// numeric, it is enough that the row contains the key column's name.
     fn is_header(&self, row: &Row) -> bool {
         if is_number(row.cell(0)) {
             return false;
@@ -140,7 +140,7 @@ impl Row {
         &self.header
     }
 
-    /// False for an empty row and a row of sums.
+    /// Whether the row contains data. False if the row is empty or is a total of other rows.
     fn holds_data(&self) -> bool {
         let cells = || self.record.cells.iter().map(cell::trimmed);
         let is_sum = cell::begins_like_sum;
@@ -148,8 +148,8 @@ impl Row {
         let sums = if self.header.shape.skips_sums {
             is_sum(key) || key.is_empty() && cells().any(is_sum)
         } else {
-            // This table's keys may be words. So treat a row as a sum only if it has nothing but a sum label and
-            // numbers.
+            // A real key in this table may be a word that looks like a sum label. So a row counts as a sum only if it
+            // holds just a sum label and numbers.
             let mut words = cells().filter(|cell| cell.contains(char::is_alphabetic));
             words.next().is_some_and(cell::is_sum_label) && words.next().is_none()
         };
@@ -190,7 +190,7 @@ impl Row {
         cell::trimmed(self.raw(column))
     }
 
-    /// A cell with its spaces, as for a password.
+    /// Returns a cell's text without trimming spaces. Use it for values such as passwords.
     pub fn verbatim(&self, column: impl ColumnKey) -> Cow<'_, str> {
         let text = self.raw(column);
         if self.header.reject_cells > 0 { cell::unescaped(text) } else { Cow::Borrowed(text) }
@@ -212,7 +212,8 @@ impl Row {
         count.map(Some).ok_or_else(|| self.fault(column, cause!("lebih dari {most}", "is more than {most}")))
     }
 
-    /// A code without dots and without the marks that spreadsheets add. Fails only if rounding has lost digits.
+    /// Reads a code, and removes its dots and any marks that a spreadsheet added. Fails only if the spreadsheet rounded
+    /// the code and lost digits.
     pub fn code(&self, column: impl ColumnKey) -> Result<String, Fault> {
         cell::code(self.cell(column)).map_err(|cause| self.fault(column, cause))
     }
@@ -233,7 +234,7 @@ impl Row {
         Err(self.fault(column, cause))
     }
 
-    /// The header for a file of rejects.
+    /// The header row for the file of rejected rows.
     pub fn reject_header(&self) -> Vec<String> {
         let names = self
             .header
@@ -244,7 +245,7 @@ impl Row {
         REJECT_COLUMNS.map(str::to_owned).into_iter().chain(names).collect()
     }
 
-    /// Formats this row for a rejects file. Its cells keep their values after a round trip through a spreadsheet.
+    /// Formats this row for the file of rejected rows. Cells are escaped, so that a spreadsheet does not alter them.
     pub fn reject(&self, cause: &str) -> Vec<String> {
         let key = 0.position(&self.header).filter(|_| self.header.shape.skips_sums);
         let cells =

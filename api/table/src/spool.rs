@@ -5,7 +5,7 @@ use std::io::{self, BufWriter, Read, Write};
 use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 
-/// Cheap to clone. Each clone reads from its own position.
+/// Readable bytes, in memory or in a file. Cloning is cheap, and each clone has its own read position.
 #[derive(Clone, Debug)]
 pub(crate) struct Content {
     storage: Arc<Storage>,
@@ -27,8 +27,8 @@ impl Content {
         Self { storage: Arc::new(Storage::File(file)), position: 0 }
     }
 
-    /// Creates an empty `Spool` with the same kind of storage as this content. Content in memory is never spooled to a
-    /// file, because a node has no directory for temporary files.
+    /// Creates an empty `Spool`. It uses memory if `self` is in memory, and a temporary file if `self` is a file.
+    /// Content in memory must stay in memory, because a node has no directory for temporary files.
     pub(crate) fn spool(&self, bytes_max: u64) -> io::Result<Spool> {
         let target = match *self.storage {
             Storage::Memory(_) => Target::Memory(Vec::new()),
@@ -71,7 +71,7 @@ impl io::Seek for Content {
     }
 }
 
-/// Content that is being written, up to a limit.
+/// A writer that collects up to `bytes_max` bytes, in memory or in a file.
 pub(crate) struct Spool {
     target: Target,
     bytes: u64,

@@ -137,7 +137,7 @@ fn check_ods(xml: impl io::BufRead, bytes_max: u64) -> io::Result<()> {
     }
 }
 
-/// Collects cells, which come in reading order, into rows.
+/// Groups cells into rows. The cells must arrive in reading order.
 struct Grid<'w> {
     rows: &'w mut RowWriter,
     row: u32,

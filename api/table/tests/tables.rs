@@ -1,4 +1,4 @@
-//! One small table, saved in every way that people save it.
+//! Tests that read one small table in all the file formats and variants that users produce.
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::io::{Cursor, Write as _};
@@ -21,7 +21,7 @@ fn open(bytes: impl Into<Vec<u8>>) -> Result<Table, Fault> {
 
 type Entry = (String, String, Option<u32>);
 
-/// For each row, its code, name and vote count, or the message of its fault.
+/// Parses a table. Returns one result per row: the code, name and vote count, or an error message.
 fn rows(bytes: impl Into<Vec<u8>>) -> Vec<Result<Entry, String>> {
     let entry = |row: table::Row| {
         row.check()?;
@@ -243,8 +243,8 @@ fn second_header_row_must_match_the_first() {
         let read = rows(CLEAN.replace("1234\n", &format!("1234\n{other}\n")));
         assert!(matches!(&read[..], [Ok(_), Err(fault)] if fault.starts_with(refusal)), "{other}: {read:?}");
     }
-    // A file holds two tables, and the second table's header matches the expected columns better. The first table's
-    // data must be refused, not skipped.
+    // The file holds two tables, and the second header is the better match for the expected columns. The reader must
+    // report an error instead of silently skipping the first table's rows.
     for first in ["kode,nama\n31,DKI", "TPS;p1;p2\n3101011001003;5;6"] {
         let read = rows(format!("{first}\n{CLEAN}"));
         assert!(

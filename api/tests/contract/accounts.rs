@@ -260,7 +260,7 @@ async fn audit_log_records_failed_sign_ins_and_denied_requests() {
     let petugas = world.token("petugas").await;
     refused(&world.by(&petugas, "GET", "/api/v1/audit", &[], None).await, 403, "forbidden");
     let auditor = world.token("pemantau").await;
-    // Rejected requests are batched before they reach the audit log.
+    // Poll, because the node collects rejected requests and writes them to the audit log later, in a batch.
     let records = loop {
         let records = whole_log(&world, &auditor).await;
         if records.iter().any(|record| record["event"] == "denied") {

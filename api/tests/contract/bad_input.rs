@@ -1,4 +1,4 @@
-//! Malformed requests get the contract's error code and a pointer, and store nothing.
+//! A malformed request stores nothing. Its response has the contract's error code and a JSON pointer to the bad field.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! The typed client over the routers, with nodes that fail.
+//! Tests the typed client against the routers, including cases where nodes fail.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -51,8 +51,8 @@ impl Transport for FakeTransport {
 
     fn pause(&self, milliseconds: u64) -> BoxFuture<'static, ()> {
         let now_ms = Arc::clone(&self.now_ms);
-        // The client also calls `pause` to time out an attempt. A pause above 4 s is such a timeout, so it never ends.
-        // Shorter pauses advance the clock.
+        // The client also uses `pause` for its attempt timeouts. Treat a pause above 4 s as such a timeout, and never
+        // let it fire. Shorter pauses advance the clock.
         if milliseconds > 4_000 {
             return std::future::pending().boxed();
         }

@@ -48,7 +48,7 @@ async fn send(router: &Router, request: Builder) -> Response {
     router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap()
 }
 
-/// Copies the path that the router matched into the response.
+/// Adds the route that the request matched (`MatchedPath`) to the response's extensions.
 async fn echo_match(request: Request, next: Next) -> Response {
     let matched = request.extensions().get::<MatchedPath>().cloned();
     let mut response = next.run(request).await;
@@ -138,7 +138,7 @@ async fn country_of_the_examples() -> World {
 #[tokio::test]
 async fn example_requests_are_well_formed() {
     let skipped = [
-        // The event stream never ends.
+        // Skipped because its response, an event stream, never ends.
         Operation::Public(PublicCall::StreamResults),
         // The next three calls need extra input. The upload needs a file, the cosignature needs a witness's signature,
         // and the seat definition needs a council's constituencies.

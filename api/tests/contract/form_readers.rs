@@ -54,7 +54,7 @@ fn variants(body: &Value) -> Vec<String> {
     ];
     let mut places = Vec::new();
     pointers(body, "", &mut places);
-    // Every group of male, female and total boxes uses the same parser, so skip most of these groups.
+    // All male/female/total groups on the form use the same parser, so skip most of them.
     places.retain(|place| {
         !["/turnout/dp", "/turnout/total/", "/disabled/"].iter().any(|row| place.contains(row))
     });
@@ -99,8 +99,8 @@ async fn compare(method: &str, path: &str, body: &Value, is_plain: impl Fn(&[u8]
     ];
     let (mut plain, mut stored) = (0, 0);
     for text in variants(body) {
-        // An escape sequence forces the general parser, because the fast parser accepts no escapes. The unescaped text
-        // is padded to the same length, so that both error messages report the same column.
+        // The fast parser accepts no escapes, so an escape sequence forces the general parser. Pad the unescaped text
+        // to the same length, so that both parsers report errors at the same column.
         let escaped = text.replace(r#""100025""#, r#""\u003100025""#);
         let text = text.replace(r#""100025""#, r#""100025"     "#);
         assert!(!is_plain(escaped.as_bytes()) || !text.contains("100025"), "{escaped}");

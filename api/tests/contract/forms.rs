@@ -1,4 +1,4 @@
-//! Lists of forms by state and flag, and the stored outcome of a request.
+//! Tests listing forms by state and by flag, and reading the stored outcome of a request.
 
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ fn stations(reply: &Reply) -> Vec<(String, String)> {
     forms.iter().map(|form| (text(form, "station"), text(form, "state"))).collect()
 }
 
-/// The expected content of a list.
+/// Converts (station, state) pairs to owned strings, for comparison with a list of forms.
 fn owned(forms: &[(&str, &str)]) -> Vec<(String, String)> {
     forms.iter().map(|(station, state)| ((*station).to_owned(), (*state).to_owned())).collect()
 }

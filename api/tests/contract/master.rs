@@ -1,4 +1,4 @@
-//! Master data in bulk.
+//! Tests of bulk uploads of master data.
 
 use serde_json::{Value, json};
 use tally::region::RegionCode;

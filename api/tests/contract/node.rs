@@ -34,7 +34,7 @@ pub(crate) struct ModelNode {
     pub(crate) clock_ms: AtomicU64,
     /// Number of calls to `local`, which returns a view of this node's state.
     pub(crate) local_views: AtomicU64,
-    /// While the node simulates lag: the old rows and index that local reads see.
+    /// The old rows and log index that local reads see. `None` unless the node is simulating lag.
     lagging: Mutex<Option<(BTreeMap<RowKey, Row>, u64)>>,
     /// How long ago this node last heard from a leader.
     pub(crate) leader_age_ms: AtomicI64,

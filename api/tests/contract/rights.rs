@@ -57,7 +57,7 @@ fn reads() -> Vec<RightsCase> {
         read("/api/v1/anomalies/ppwp/0"),
         read("/api/v1/trend/ppwp/0"),
         read("/api/v1/changes"),
-        // Use an unknown contest, because a real stream would never end. Authorization is checked before the contest.
+        // A real contest would open an endless stream. An unknown one suffices, because authorization is checked first.
         read("/api/v1/events?contest=tidak-ada&region=0"),
         read("/api/v1/exports/ppwp/0.csv"),
         read("/api/v1/status"),

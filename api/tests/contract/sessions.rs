@@ -96,7 +96,7 @@ async fn abandoned_sign_ins_count_as_failures() {
         let mut left = Box::pin(call(&world.officer, "POST", "/api/v1/session", &[], Some(&wrong)));
         assert!(futures_util::poll!(&mut left).is_pending(), "a hash takes its time");
     }
-    // Hashes are computed one at a time, so this sign-in finishes after all the earlier ones.
+    // The node hashes one password at a time, so this sign-in finishes after all the abandoned ones.
     let other = json!({"username": "lain", "password": PASSWORD});
     assert_eq!(call(&world.officer, "POST", "/api/v1/session", &[], Some(&other)).await.status, 201);
     let closed = call(&world.officer, "POST", "/api/v1/session", &[], Some(&right)).await;

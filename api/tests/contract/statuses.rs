@@ -59,8 +59,8 @@ async fn unconfirmed_form_that_breaks_a_rule_is_refused_with_422() {
         json!(["/valid", "/votes/100025", "/votes/100026", "/votes/100027"]),
         "all boxes of the sum"
     );
-    // The vote count 68 may be a misread 60, or 99 may be a misread 91. Either change fixes the sum, so the response
-    // proposes both, and neither is applied.
+    // The votes add up to 8 too many. Two corrections would each fix the sum: 68 to 60, or 99 to 91. The response
+    // proposes both and applies neither.
     for (option, count) in [("100027", 60), ("100026", 91)] {
         let wanted = json!({ format!("/votes/{option}"): count });
         let proposals = reply.body["proposals"].as_array().expect("a list");
@@ -105,7 +105,7 @@ async fn likeliest_repair_is_proposed_first() {
     let world = World::new().await;
     let token = world.token("petugas").await;
     let mut form = form();
-    // The sum is 40 too high. Either 130 was misread as 170, which happens often, or 0 was misread as 40.
+    // The votes add up to 40 too many. Two misreadings explain that: 130 as 170 (common), or 0 as 40.
     form["votes"] = json!({"100025": 170, "100026": 30, "100027": 40});
     let reply = world.put(&token, STATION, 0, &tally(&form)).await;
     refused(&reply, 422, "confirmation-required");

@@ -29,7 +29,7 @@ pub(crate) const PASSWORD: &str = "kata sandi yang panjang";
 /// of these tests.
 pub(crate) const PASSWORD_HASH: &str =
     "$argon2id$v=19$m=8,t=1,p=1$Z2FyYW0gdW50dWsgdWppIQ$hS75e/PTgx+NXHkYzuDJPV1ZjLrNB/XhnKWjlyuCOMs";
-/// If this environment variable is set, forms go through the router instead of bypassing it.
+/// If this environment variable is set, forms take the normal path through the router, not the fast path.
 pub(crate) const WITHOUT_SHORT_PATH: &str = "RAKIT_TEST_WITHOUT_SHORT_PATH";
 
 /// A node with its three routers.
@@ -99,15 +99,15 @@ pub(crate) fn form() -> Value {
     })
 }
 
-/// Like `form()`, but the first option gets `votes` votes instead of 41. With 91, the sum is off by 50, so rule R07
-/// puts the form on hold.
+/// Like `form()`, but the first option gets `votes` votes instead of 41. For example, `misread(91)` makes the sum 50
+/// too high, so rule R07 puts the form on hold.
 pub(crate) fn misread(votes: u32) -> Value {
     let mut form = form();
     form["votes"]["100025"] = votes.into();
     form
 }
 
-/// The body of a PUT.
+/// The body of a PUT request that submits `form`.
 pub(crate) fn tally(form: &Value) -> Value {
     json!({"form": form, "confirm": [], "reason": null, "attachments": [], "observed_at": null})
 }

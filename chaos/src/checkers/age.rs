@@ -16,7 +16,7 @@ pub fn check(node: u64, age_ms: i64, silent_ms: u64) -> Option<Violation> {
 /// The highest acknowledged log index over time.
 #[derive(Clone, Debug, Default)]
 pub struct AckTimeline {
-    /// Ascending times in microseconds, each with the highest index acknowledged by then.
+    /// Pairs of (time in microseconds, highest index acknowledged by that time), sorted by time.
     highest: Vec<(u64, u64)>,
 }
 

@@ -51,7 +51,7 @@ impl Agreement {
     /// entry at a given index.
     pub fn leads(&self, node: u64, term: u64, has: impl Fn(u64) -> Option<u64>) -> Option<Violation> {
         let (index, seen) = self.last_committed()?;
-        // A leader is only required to have the committed entries of earlier terms.
+        // Skip an entry of the leader's own term or a later one. Raft's guarantee covers only earlier terms.
         if seen.term >= term {
             return None;
         }

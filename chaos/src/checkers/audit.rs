@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 
 use super::{Violation, sum_reported};
 
-/// The content of a line, without its index.
+/// The content of an audit log line, without its index.
 #[derive(Clone, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct LineContent {
     pub actor: String,
     pub event: String,
     /// The account acted on.
     pub subject: String,
-    /// Further details, one word or more.
+    /// Further details of the event.
     pub detail: String,
 }
 
@@ -23,22 +23,22 @@ pub struct LineContent {
 pub struct Line {
     pub index: u64,
     pub content: LineContent,
-    /// For a failed sign-in line: the number of failures that it stands for.
+    /// If the line records failed sign-ins, the number of failures that it covers.
     pub count: u64,
 }
 
 /// An action that was requested and may have taken effect.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Act {
-    /// The expected content of its line.
+    /// The expected content of the action's line in the audit log.
     pub content: LineContent,
     pub called_us: u64,
     /// When it was acknowledged; `None` if the outcome is unknown.
     pub ended_us: Option<u64>,
 }
 
-/// Compares audit lines with the requested actions. Both lists must cover the same accounts, and must omit nothing for
-/// those accounts.
+/// Compares audit lines with the requested actions. For the same set of accounts, `acts` must hold every action and
+/// `lines` every audit line.
 pub fn check(acts: &[Act], lines: &[Line]) -> Option<Violation> {
     let mut by_content: BTreeMap<&LineContent, (Vec<&Act>, Vec<&Line>)> = BTreeMap::new();
     for act in acts {
@@ -121,7 +121,7 @@ mod tests {
         }
     }
 
-    /// An action that starts at `10 * number` microseconds and takes 5.
+    /// An action that starts at `10 * number` microseconds and lasts 5 microseconds.
     fn act(number: u64, event: &str, subject: &str) -> Act {
         let called_us = number * 10;
         Act { content: content(event, subject), called_us, ended_us: Some(called_us + 5) }

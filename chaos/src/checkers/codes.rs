@@ -13,12 +13,12 @@ struct Code {
     sent: BTreeSet<u64>,
     /// Attempts whose last answer was a refusal.
     refused: BTreeSet<u64>,
-    /// The attempt for which this code opened a session.
+    /// The sign-in attempt that opened a session with this code.
     served: Option<u64>,
     /// Whether revocation of the code was requested.
     ending: bool,
     ended: bool,
-    /// Whether the code's retry window may have expired.
+    /// Whether the time limit for resending an attempt with this code may have passed.
     late: bool,
 }
 
@@ -57,12 +57,12 @@ impl Codes {
     }
 
     /// Records that the code's retry window may have expired. The window starts when the code is first used, and is
-    /// measured in log time.
+    /// measured by the timestamps of Raft log entries.
     pub fn late(&mut self, code: u64) {
         self.code(code).late = true;
     }
 
-    /// Checks an attempt that received a session.
+    /// Checks a sign-in attempt that opened a session.
     pub fn opened(&mut self, code: u64, attempt: u64) -> Option<Violation> {
         let kept = self.code(code);
         let before = kept.served.replace(attempt);
@@ -125,7 +125,7 @@ mod tests {
     fn code_refused_for_every_attempt_is_detected() {
         let (mut codes, code) = codes();
         assert!(codes.refused(code, 1).is_some());
-        // Two concurrent attempts must not both be refused.
+        // Of two concurrent attempts, one may be refused. Refusing both is a violation.
         codes.sent(code, 1);
         codes.sent(code, 2);
         assert_eq!(codes.refused(code, 1), None);

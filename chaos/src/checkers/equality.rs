@@ -18,7 +18,7 @@ impl States {
         })
     }
 
-    /// Number of indexes observed.
+    /// Number of log indexes for which a state hash was recorded.
     pub(crate) fn len(&self) -> usize {
         self.0.len()
     }

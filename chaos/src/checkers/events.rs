@@ -55,7 +55,7 @@ impl Stream {
     pub fn saw(&mut self, id: u64, numbers: EventNumbers) -> Option<Violation> {
         let violation = self.check(id, &numbers);
         self.here = Some(id);
-        // Keep each event once for the final check.
+        // Store the event for the final check, but only if its id is higher than all stored ids.
         if self.last().is_none_or(|last| last < id) {
             self.seen.push((id, numbers));
         }
@@ -80,8 +80,8 @@ impl Stream {
             .then(|| format!("event {id} says {numbers:?}, and said {shown:?} before"))
     }
 
-    /// Checks each event against the totals that `history` recomputed from the change feed. Also returns how many
-    /// events could be compared with a `/results` page of the same version.
+    /// Checks each event against the totals that `history` recomputed from the change feed, and against the `/results`
+    /// page of the same version. Returns the first violation, and the number of events that had such a page.
     pub fn end(&self, region: &str, history: &CountHistory, pages: &Pages) -> (Option<Violation>, usize) {
         let mut met: usize = 0;
         for (id, numbers) in &self.seen {

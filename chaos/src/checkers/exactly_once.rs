@@ -1,4 +1,4 @@
-//! P2: a request has at most one effect: none if refused, one if acknowledged.
+//! Checks guarantee P2: a request has at most one effect. It has none if refused, and one if acknowledged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ pub struct WriteOutcomes {
     pub unknown: BTreeSet<u64>,
 }
 
-/// Checks all writes that a node holds, each given with its value.
+/// Checks a node's stored writes (`effects`, as ID and value) against the outcomes that clients saw (`sent`).
 pub fn check(sent: &WriteOutcomes, effects: &[(WriteId, u64)]) -> Option<Violation> {
     let mut seen: BTreeMap<u64, WriteId> = BTreeMap::new();
     for (place, value) in effects {

@@ -77,8 +77,8 @@ impl Feed {
         violation
     }
 
-    /// Returns a violation if the reader's cursor has reached an acknowledged life-cycle step, but the reader never
-    /// received that step.
+    /// Returns a violation if the reader skipped one of the acknowledged form actions in `steps`. An action is skipped
+    /// if the reader's cursor has reached its log index, but the reader never received it.
     pub fn lacks(&self, steps: &[(u64, u64)]) -> Option<Violation> {
         let lost = steps
             .iter()
@@ -145,9 +145,9 @@ mod tests {
         // A revision was skipped.
         assert!(after(&[(&one, 5), (&[change(1, 3, 12, 9)], 9)]).1.is_some());
         assert!(after(&[(&[change(1, 2, 12, 9)], 9)]).1.is_some());
-        // Not in the order of the log.
+        // The changes are not in log order.
         assert!(after(&[(&[change(2, 1, 11, 6), change(1, 1, 10, 5)], 6)]).1.is_some());
-        // The cursor goes back, or is below the index of a change on the page.
+        // The cursor moves backwards. In the second case, it is lower than the index of a change on its page.
         assert!(after(&[(&one, 5), (&[], 4)]).1.is_some());
         assert!(after(&[(&one, 4)]).1.is_some());
     }
@@ -175,13 +175,13 @@ mod tests {
         };
         let one = [change(1, 1, 10, 5)];
         assert_eq!(feed.end(0, &expected(&one), &sent(&[(10, (1, 1))], &[11])), None);
-        // Never received.
+        // The feed never delivered an expected change.
         let lost = expected(&[change(3, 1, 12, 4)]);
         assert!(feed.end(0, &lost, &sent(&[(12, (3, 1))], &[10, 11])).is_some());
         // The change was received, but with the wrong form or at the wrong index.
         assert!(feed.end(0, &expected(&[change(1, 1, 13, 5)]), &sent(&[(13, (1, 1))], &[10, 11])).is_some());
         assert!(feed.end(0, &expected(&[change(1, 1, 10, 4)]), &sent(&[(10, (1, 1))], &[11])).is_some());
-        // Received a value that no client wrote.
+        // The reader received a value that no client wrote.
         assert!(feed.end(0, &expected(&one), &sent(&[(10, (1, 1))], &[])).is_some());
     }
 

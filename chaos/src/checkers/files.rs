@@ -34,7 +34,8 @@ impl File {
         })
     }
 
-    /// Checks that all rows show the state at the same log index.
+    /// Checks that there is one log index at which all rows match `history`. If the file claims an index, the rows must
+    /// match at that index.
     pub fn check(&self, history: &CountHistory) -> Option<Violation> {
         let sums = Sums::of(self.rows.iter().map(|(_, row)| row));
         let wrong = |index: u64| self.rows.iter().find(|(station, row)| *row != history.row(station, index));
@@ -68,7 +69,7 @@ mod tests {
 
     const STATIONS: [&str; 3] = ["3101011001001", "3101011001002", "3101021001001"];
 
-    /// The nation's file as it was at an index.
+    /// The national export file as of log index `index`.
     fn file(index: u64) -> File {
         let rows = STATIONS.map(|station| (station.to_owned(), some().row(station, index))).into();
         File { source: "file".to_owned(), region: "0".to_owned(), index: None, rows }
@@ -88,7 +89,7 @@ mod tests {
         mixed.rows[0] = file(7).rows[0].clone();
         assert!(mixed.check(&some()).unwrap().contains("of no index"));
         assert!(File { index: Some(11), ..mixed }.check(&some()).unwrap().contains("3101011001001"));
-        // The same totals, but a different form.
+        // A row with a wrong revision is detected, even if the totals are right.
         let mut held = file(11);
         held.rows[1] = file(12).rows[1].clone();
         assert_eq!(held.check(&some()), None, "that is index 12");

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Violation;
 
-/// The observed feature levels and log times, by index.
+/// The feature level and the leader's timestamp that were observed at each log index.
 #[derive(Clone, Debug, Default)]
 pub struct Levels(BTreeMap<u64, (u32, u64)>);
 

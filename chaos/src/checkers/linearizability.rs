@@ -35,7 +35,7 @@ pub enum Action {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Operation {
     pub called: u64,
-    /// When it returned; `None` if it never did.
+    /// When the operation returned; `None` if it never did.
     pub returned: Option<u64>,
     pub action: Action,
 }
@@ -50,7 +50,7 @@ pub enum Linearizability {
     Open,
 }
 
-/// A station: revision and value.
+/// The state of one station: its revision and its value.
 type State = (u32, u64);
 
 /// The state after an action; `None` if the action's result is impossible in `state`.
@@ -132,7 +132,7 @@ impl Events {
         }
     }
 
-    /// Unlinks the operation whose call is at `call`.
+    /// Removes an operation's call event and return event from the linked list. `call` is the call event's position.
     fn lift(&mut self, call: usize, operation: usize) {
         for place in [call, self.returns.get(operation).copied().unwrap_or_default()] {
             if let Some(event) = self.at(place) {
@@ -268,11 +268,11 @@ mod tests {
             vec![write(0, 9, 0, 7, Accepted(1)), write(0, 9, 0, 8, Accepted(1))],
             // A lost write.
             vec![write(0, 5, 0, 7, Accepted(1)), write(6, 9, 0, 8, Accepted(1))],
-            // Refused as stale without any earlier write.
+            // A write is refused as stale, although no other write came before it.
             vec![write(0, 5, 0, 7, Stale(1)), read(6, 7, 0, 0)],
             // A value that was never written.
             vec![write(0, 5, 0, 7, Accepted(1)), read(6, 7, 1, 8)],
-            // A write with an unknown outcome is read once, and then disappears.
+            // One read sees a write whose outcome is unknown, but the next read does not see it.
             vec![write(0, 0, 0, 7, Unknown), read(5, 6, 1, 7), read(7, 8, 0, 0)],
         ];
         for history in bad {

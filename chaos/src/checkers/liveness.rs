@@ -2,7 +2,7 @@
 
 use super::Violation;
 
-/// Time limit for the first successful write, in milliseconds.
+/// Time limit from the end of all faults to the first successful write, in milliseconds.
 pub const WRITE_MS_MAX: u64 = 3_000;
 /// Time limit for all nodes to reach the same applied index, in milliseconds.
 pub const CATCH_UP_MS_MAX: u64 = 20_000;

@@ -6,7 +6,7 @@ use super::Violation;
 
 /// An error line that a fault explains.
 struct Cause {
-    /// Substring of the line.
+    /// Text that the error line must contain.
     text: &'static str,
     /// Substring of the fault's name.
     fault: &'static str,
@@ -17,30 +17,30 @@ const CAUSES: &[Cause] = &[
     // If the disk fails before the process is killed, the node logs its first failed flush and exits.
     Cause { text: "the disk failed; this process ends now", fault: "power loss" },
     Cause { text: "the state could not be flushed", fault: "power loss" },
-    // A read can hit the failed disk before a flush does. The client is then sent to another node.
+    // After a power loss, a read may fail before any flush does. The node then sends the client to another node.
     Cause { text: "the store could not be read", fault: "power loss" },
-    // A node scans all its data after each start. After a power loss fault, this scan can hit the failed disk before a
-    // flush does.
+    // A node scans all its data after each start. A simulated power loss makes the disk fail, and this scan can hit the
+    // failure before a flush does.
     Cause { text: "the data could not be read to its end", fault: "power loss" },
-    // Any other component that uses the failed disk logs its own error.
+    // Components not listed above can also hit the failed disk, and then log the I/O error.
     Cause { text: "Input/output error", fault: "power loss" },
     // A full disk causes the same errors as a power loss.
     Cause { text: "the disk failed; this process ends now", fault: "full disk" },
     Cause { text: "the state could not be flushed", fault: "full disk" },
-    // Operations in progress also log this error. It comes from the write that precedes the flush, and from the Raft
-    // call that issued that write.
+    // Operations in progress also report the full disk. Both the failed write (before the flush) and the Raft call that
+    // issued the write log this error.
     Cause { text: "No space left on device", fault: "full disk" },
-    // Photos are on the same disk. The uploader is sent to another node.
+    // Photos are stored on the disk that failed, so uploads fail too. The client is sent to another node.
     Cause { text: "the attachment store failed", fault: "power loss" },
     Cause { text: "the attachment store failed", fault: "full disk" },
     Cause { text: "an attachment could not be read to its end", fault: "power loss" },
-    // A disk that blocks writes without returning an error.
+    // The `hangs` fault makes the disk block writes without returning an error.
     Cause { text: "the disk failed; this process ends now", fault: "hangs" },
     Cause { text: "a log write timed out", fault: "hangs" },
     // Release 0.3.0 reports a timed-out log write with this text.
     Cause { text: "a write waited too long for the disk", fault: "hangs" },
-    // If the node reads the certificate files during a copy, the files may not match each other. They are complete by
-    // the node's next poll.
+    // The node may read its certificate files while they are being replaced, and find that they do not match. The
+    // replacement is complete by the node's next poll.
     Cause { text: "new certificates are not used", fault: "new authority" },
     // A node with a skewed clock must warn the operator.
     Cause { text: "this node's clock is wrong", fault: "clock" },

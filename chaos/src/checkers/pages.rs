@@ -1,6 +1,6 @@
 //! Results pages: for a given region and version, every node must show the same numbers, in both HTML and JSON.
 //!
-//! Invariant: a version that was seen only once cannot be compared, but the numbers on each page must still add up.
+//! Invariant: the numbers on each page must add up, even if no other page of that version was seen.
 
 use std::collections::BTreeMap;
 

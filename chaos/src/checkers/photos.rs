@@ -14,7 +14,7 @@ pub type Name = String;
 pub enum PhotoAnswer {
     /// Not found.
     Nothing,
-    /// Bytes with this hash.
+    /// The node returned content. Holds the hash of that content.
     Bytes(Name),
     /// The node did not answer or asked for a retry. Holds the reason.
     NoAnswer(String),

@@ -1,7 +1,7 @@
 //! Sessions: a token works on every node while its session is open, and cannot write on any node once it is closed.
 //!
-//! Invariant: the caller reports each token's requests and answers in time order. After an unanswered sign-out the
-//! session may be open or closed, until a sign-out is answered.
+//! Invariant: the caller reports each token's requests and answers in time order. If a sign-out gets no answer, the
+//! session may be open or closed. It stays uncertain until a later sign-out gets an answer.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ impl Tokens {
         self.0.insert(token, State::Closing);
     }
 
-    /// Whether the session may have ended without an acknowledgement.
+    /// Whether a request to end the session got no answer. The session may or may not have ended.
     pub fn is_closing(&self, token: u64) -> bool {
         self.0.get(&token) == Some(&State::Closing)
     }
@@ -62,9 +62,9 @@ impl Tokens {
         })
     }
 
-    /// Checks a node's answer to a request that used `token`. A lagging node may still accept reads with a token whose
-    /// session has ended. For such a token, report reads only after the node has answered a linearizable read that used
-    /// it.
+    /// Checks a node's answer to a request that used `token`. A lagging node may still accept reads after the token's
+    /// session has ended. So once the session has ended, the caller must first send the node a linearizable read with
+    /// the token. Only reads after that one may be passed to this check.
     pub fn used(&self, token: u64, node: u64, answer: &Answer) -> Option<Violation> {
         match (self.0.get(&token).copied().unwrap_or(State::Closed), answer) {
             (State::Open, Answer::Unauthenticated) => {
@@ -113,7 +113,7 @@ mod tests {
         assert_eq!(tokens.used(one, 1, &Answer::Unauthenticated), None);
         assert_eq!(tokens.used(one, 1, &Answer::None), None);
         assert!(tokens.used(one, 3, &Answer::Accepted).unwrap().contains("node 3"));
-        // Any refusal other than `Unauthenticated` shows that the closed token passed authentication.
+        // The token is revoked, so only `Unauthenticated` is correct. Any other refusal means it passed authentication.
         assert!(tokens.used(one, 3, &refused).is_some());
         assert_eq!(tokens.used(two, 3, &Answer::Accepted), None);
     }

@@ -1,4 +1,4 @@
-//! P9: an interrupted rollout resumes where it stopped, or rolls back.
+//! Checks promise P9 (`docs/start/promises.md`): an interrupted rollout resumes where it stopped, or rolls back.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -12,7 +12,7 @@ pub enum Answer {
     Found(Vec<String>),
     /// The node has not built its search index yet.
     NotYet,
-    /// Another refusal, with this status.
+    /// The node refused the search for any other reason. Holds the HTTP status.
     Refused(u16),
 }
 

@@ -1,4 +1,5 @@
-//! P4: a client that sends its last seen index as `min_index` gets monotonic reads and reads its own writes.
+//! Checks guarantee P4: a client that sends its last seen index as `min_index` gets monotonic reads and reads its own
+//! writes.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,7 @@ impl Session {
         *seen = (*seen).max(revision);
     }
 
-    /// Checks the answer to a read that had `asked` as its `min_index`.
+    /// Checks the answer to a read. `asked` is the `min_index` that the client sent.
     pub fn saw(&mut self, asked: u64, index: u64, station: u64, revision: u32) -> Option<Violation> {
         let seen = self.revisions.get(&station).copied().unwrap_or_default();
         let violation = if index < asked {

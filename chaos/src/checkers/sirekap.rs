@@ -11,9 +11,9 @@ use crate::count_history::{CountHistory, Sums};
 pub enum SirekapContent {
     Region {
         sums: Sums,
-        /// Votes of each child, row by row.
+        /// The votes in each row of the file. A row is a child region or a station.
         children: Vec<Vec<u64>>,
-        /// The number of stations with a form, if the rows are stations.
+        /// If the children are stations: how many of them have a form. Otherwise `None`.
         reported: Option<u64>,
     },
     /// A station's file: its votes, or `None` without a form.
@@ -30,7 +30,7 @@ pub struct File {
 }
 
 impl File {
-    /// Checks that the file is consistent in itself.
+    /// Checks that a region's sums equal the sum of its children's rows in the same file.
     pub fn check(&self) -> Option<Violation> {
         let SirekapContent::Region { sums, children, reported } = &self.content else { return None };
         let mut parts = Sums { reported: sums.reported, votes: Vec::new() };
@@ -43,7 +43,8 @@ impl File {
         (parts != sums).then(|| format!("{}, {}: {sums:?}, its lines make {parts:?}", self.source, self.code))
     }
 
-    /// Checks that the file matches `history` at some index. If `at_rest` is set, it must match the final state.
+    /// Checks that this Sirekap file matches one of the states in `history`. If `at_rest` is set, the file must match
+    /// the final state.
     pub fn end(&self, history: &CountHistory, at_rest: bool) -> Option<Violation> {
         let (source, code) = (&self.source, &self.code);
         match &self.content {

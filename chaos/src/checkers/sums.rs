@@ -11,7 +11,7 @@ use super::Violation;
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Count {
     pub reported: u64,
-    /// The totals of the forms that are not held.
+    /// The totals of the counted forms. Forms on hold are excluded.
     pub totals: Totals,
 }
 

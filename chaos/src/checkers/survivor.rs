@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 use super::Violation;
 
-/// Allowance for messages in flight when the other nodes die.
+/// After the other nodes die, their last messages may still reach the surviving node for this long.
 const IN_FLIGHT_MS: u64 = 50;
-/// Ages are reported in whole milliseconds.
+/// The resolution of reported data ages: nodes report whole milliseconds.
 const RESOLUTION_MS: i64 = 1;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -52,7 +52,7 @@ impl Survivor {
                 "{address} says that it is {age_ms} ms old, after {called_ms} ms of silence"
             ));
         }
-        // Do not compare ages yet: a message that is still in flight may lower the age.
+        // It is too early to compare this age with other answers. A message still in flight may lower the age.
         if called_ms < IN_FLIGHT_MS {
             return None;
         }

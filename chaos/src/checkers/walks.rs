@@ -43,8 +43,8 @@ impl Walk {
         violation
     }
 
-    /// Checks that the finished pass through the pages received every item in `throughout`, which lists the items that
-    /// existed the whole time.
+    /// Call after the last page. Checks that the pages included every item in `throughout`. These are the items that
+    /// existed from the first page to the last.
     pub fn end<'c>(&self, mut throughout: impl Iterator<Item = &'c String>) -> Option<Violation> {
         let lost = throughout.find(|code| !self.met.contains(*code))?;
         Some(format!("{lost} is there throughout and was not met, {} others were", self.met.len()))

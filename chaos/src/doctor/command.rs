@@ -45,7 +45,7 @@ pub(super) fn finish(command: &mut Command) -> Result<(bool, String), String> {
     Ok((status.success(), printed))
 }
 
-/// Waits for a child to exit without reaping it.
+/// Waits up to `deadline_s` seconds for a child to exit, and returns whether it did. Does not reap the child.
 pub(super) fn ended_within(child: &Child, deadline_s: i64) -> Result<bool, String> {
     let handle =
         pidfd_open(Pid::from_child(child), PidfdFlags::empty()).map_err(|error| error.to_string())?;

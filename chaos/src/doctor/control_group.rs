@@ -39,7 +39,7 @@ impl Group {
         Ok(Self { path, unified })
     }
 
-    /// Writes the v1 or the v2 control file, whichever applies.
+    /// Writes a control file: `unified` on cgroup v2, `old` on cgroup v1. Each pair is a file name and its text.
     fn set(&self, old: (&str, &str), unified: (&str, &str)) -> Result<(), String> {
         let (name, text) = if self.unified { unified } else { old };
         write_control(&self.path.join(name), text)

@@ -1,4 +1,5 @@
-//! Probes full disks, I/O errors and the loss of unflushed writes, on private tmpfs mounts and loop devices.
+//! Checks that this machine can inject disk faults: a full disk, I/O errors and the loss of unflushed writes. The
+//! probes use private tmpfs mounts and loop devices.
 
 use std::fs::File;
 use std::io::{self, Write as _};

@@ -61,14 +61,14 @@ impl Pair {
 
 impl Drop for Pair {
     fn drop(&mut self) {
-        // Deleting the namespaces deletes the interfaces. It fails only for a namespace that was never created.
+        // Deleting a namespace also deletes its interfaces. The command fails only if the namespace was never created.
         for space in [&self.left, &self.right] {
             drop(run("ip", &["netns", "delete", space]));
         }
     }
 }
 
-/// Creates a pair and checks that it is connected.
+/// Creates two linked network namespaces and checks that one can reach the other.
 fn connected(scratch: &Scratch) -> Result<Pair, String> {
     let pair = Pair::new(scratch)?;
     if pair.reachable() { Ok(pair) } else { Err("two joined namespaces do not reach each other".to_owned()) }
@@ -147,7 +147,7 @@ fn link_down(scratch: &Scratch) -> ProbeResult {
 
 fn reset_sockets(scratch: &Scratch) -> ProbeResult {
     let pair = connected(scratch)?;
-    // Killing sockets is harmless here, because the namespace has no other sockets. A kernel without this feature
-    // refuses the request.
+    // `ss -K` kills sockets. It is harmless here, because the namespace has no other sockets. A kernel that cannot kill
+    // sockets refuses the request.
     pair.on_left(&["ss", "-K", "dst", RIGHT]).map(|_printed| "request accepted".to_owned())
 }

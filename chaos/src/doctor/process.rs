@@ -1,4 +1,4 @@
-//! Probes stopping and isolating a process.
+//! Checks whether this machine can suspend, kill and isolate a process.
 
 use std::process::{Child, Command, Stdio};
 

@@ -1,4 +1,4 @@
-//! Formats the findings as a table for people, and as JSON for tests that skip unavailable faults.
+//! Formats the findings as a table or as JSON. Tests read the JSON to skip faults that are unavailable.
 
 use serde::Serialize;
 
@@ -26,7 +26,7 @@ impl Report {
         text
     }
 
-    /// Formats the findings as a plain-text table. The last line counts the available and missing faults.
+    /// Formats the findings as a plain-text table. The last line says how many faults can and cannot be injected.
     pub fn to_table(&self) -> String {
         let width = self.findings.iter().map(|finding| finding.fault.len()).max().unwrap_or_default();
         let mut lines: Vec<String> = self

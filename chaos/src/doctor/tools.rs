@@ -1,4 +1,4 @@
-//! Probes the diagnostic tools that a run needs. These are not faults.
+//! Checks that the diagnostic tools for a run work. Unlike other probes, these do not test a way to inject faults.
 
 use super::command::run;
 use super::probe::{Probe, ProbeResult, Scratch};

@@ -28,8 +28,8 @@ const HANG_VARIABLE: &str = "RAKIT_CHAOS_HANG";
 /// little-endian.
 const CLOCK_VARIABLE: &str = "RAKIT_CHAOS_CLOCK";
 
-// This preloaded library blocks flushes itself. Freezing the file system is not an option, because a process that waits
-// for a frozen file system cannot be killed.
+// The source of a preloaded library that can block flushes. Freezing the file system would block them too, but a
+// process that waits for a frozen file system cannot be killed.
 const MACHINE: &str = "#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <endian.h>

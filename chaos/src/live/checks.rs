@@ -1,7 +1,7 @@
-//! Reads the nodes' data and passes it, with the recorded history, to the checkers of P1, P2, P3 and P6.
+//! Checks the nodes' data against the recorded history. The properties are: no acknowledged write is lost (P1), each
+//! request has one effect (P2), linearizability (P3), and equal states (P6).
 //!
-//! Invariant: nodes are read through their HTTP API while no officer writes. A node that does not answer is a
-//! violation.
+//! Invariant: nodes are read over HTTP while no officer writes. A node that does not answer is a violation.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::checkers::exactly_once;
 use crate::checkers::linearizability::{self, Linearizability};
 use crate::report::OperationOutcome;
 
-/// Prefix for the text of a recorded finding. It marks the finding as undecided rather than as a violation.
+/// A recorded finding that starts with this text means that the check was inconclusive. It is not a violation.
 pub(super) const OPEN: &str = "not decided:";
 /// Step budget of the linearizability search, per station.
 const STEPS_MAX: u64 = 20_000_000;

@@ -12,14 +12,14 @@ use kit::form::{self, ROLL};
 use super::{RunError, harness};
 use crate::steps;
 
-/// Default number of stations. It includes all stations that officers write to.
+/// Default number of stations. The stations that officers write to are all among them.
 pub(super) const STATIONS: u64 = 264;
 /// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 80;
-/// Number of distinct ways to assign votes to the three options. Forms numbered `TRIPLES` or higher repeat the same
-/// votes, but differ in their number of returned ballots.
+/// Number of distinct ways to assign votes to the three options. The votes repeat after this many forms, so later forms
+/// use a different number of returned ballots to stay distinct.
 const TRIPLES: u64 = VOTES * VOTES * VOTES;
-/// Exclusive upper bound for returned ballots. It keeps used plus returned ballots within the ballots received.
+/// A form has fewer returned ballots than this, so used plus returned ballots never exceed the ballots received.
 const RETURNED: u64 = 14;
 /// Names of all regions, parents first. They differ enough that a name with one letter missing is still unambiguous.
 const NAMES: [(&str, &str); 15] = [

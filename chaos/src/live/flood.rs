@@ -1,4 +1,4 @@
-//! The `flood` scenario: clients without an account must not delay forms, whichever listener they flood (guarantee P8).
+//! The `flood` scenario: clients without an account flood the listeners. This must not delay writes (guarantee P8).
 //!
 //! Invariant: the run measures write latency during each flood and in two quiet periods, one before the floods and one
 //! after. Each flood is compared with the slower quiet period. The harness also flushes a file of its own. If those
@@ -112,7 +112,7 @@ async fn steady_period(
     period(stage, name, seconds).await
 }
 
-/// Writes forms at a fixed rate, at all nodes.
+/// Sends forms to all nodes at a fixed rate.
 async fn period(stage: &mut Stage<'_>, name: &str, seconds: u64) -> Result<WriteFigures, RunError> {
     let (record, clients) = (stage.record, stage.fleet.officer_clients(&stage.officers, OFFICERS, 0));
     let (window, began) = (Window::open(record), Instant::now());

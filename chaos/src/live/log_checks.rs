@@ -1,6 +1,6 @@
-//! Passes the whole transparency log, with the recorded history, to the checker `log`.
+//! Reads the whole transparency log and checks it against the run's recorded history, using `checkers::log`.
 //!
-//! Invariant: the log is read while no officer writes. A node without a current checkpoint is a violation.
+//! Invariant: the log is read while no officer writes. A node that has no current checkpoint counts as a violation.
 
 use kit::wait::{PATIENCE, poll_every};
 use serde_json::Value;
@@ -47,8 +47,8 @@ pub(super) async fn is_kept(fleet: &Fleet) -> Result<bool, RunError> {
     Ok(node.status().await.map_err(violation)?.value.level >= LOG_LEVEL)
 }
 
-/// Checks each member's latest checkpoint. Then reads the whole transparency log from the newest member, checks it and
-/// returns it.
+/// Checks each member's latest checkpoint. Then downloads the whole transparency log from the last member in the list,
+/// checks the log and returns it.
 async fn whole(
     fleet: &Fleet,
     record: &Record,
@@ -94,7 +94,7 @@ pub(super) async fn finish(fleet: &Fleet, record: &Record) -> Result<(), RunErro
 
 /// Checks the transparency log after a restore or recovery that kept the writes up to `index`.
 pub(super) async fn succeeds(fleet: &Fleet, record: &Record, index: u64) -> Result<(), RunError> {
-    // Until its new log is signed, a node may still serve the old one.
+    // A node may serve the old transparency log until the new one is signed. Wait for each node to switch.
     for node in members(fleet) {
         let is_new =
             async || SignedCheckpoint::parse(&file(&node, CHECKPOINT).await.ok()?).ok()?.statement.previous;

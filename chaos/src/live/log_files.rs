@@ -78,7 +78,7 @@ pub(super) fn tiles(kind: TileKind, size: u64) -> impl Iterator<Item = Tile> {
     (0..u64::MAX).map_while(move |index| Tile::in_tree(kind, index, size))
 }
 
-/// The entries of one bundle.
+/// Fetches and decodes the transparency log entries in `tile`.
 pub(super) async fn entries_of(node: &Visitor, tile: Tile) -> Result<Vec<Entry>, Violation> {
     let bundle = file(node, &format!("/log/{}", tile.path())).await?;
     let entries =

@@ -1,7 +1,7 @@
 //! Simulated officers who submit and correct forms. They generate the write load of every live scenario.
 //!
-//! Invariant: a write with an unknown outcome is retried on any node, with the same idempotency key. It counts as
-//! unknown only when the retries run out. Every node receives requests.
+//! Invariant: a write without a definite answer is retried on any node, with the same idempotency key. Its outcome is
+//! recorded as unknown only when the retries run out. Every node receives requests.
 
 use std::cell::Cell;
 use std::time::Duration;

@@ -79,7 +79,7 @@ impl Record {
         Self { began: Instant::now(), inner: RefCell::default(), checkpoints: RefCell::default() }
     }
 
-    /// Resets the record after a restore or recovery. Only the writes acknowledged up to `index` are kept.
+    /// Clears the recorded history after a restore or recovery, except for acknowledged writes up to log index `index`.
     pub(super) fn keep_through(&self, index: u64) {
         let (kept, forms) = (self.acknowledged(), self.inner.borrow().forms);
         drop((self.inner.take(), self.checkpoints.take()));
@@ -196,7 +196,7 @@ impl Record {
         inner.note(call, "read-linearizable", now, (OperationOutcome::Done, revision, index));
     }
 
-    /// Records any read except an answered linearizable read. The read may be unanswered.
+    /// Records a read that is either unanswered or not linearizable.
     pub(super) fn other_read(&self, call: &Call, kind: &'static str, result: (OperationOutcome, u32, u64)) {
         let now = self.now_us();
         self.inner.borrow_mut().note(call, kind, now, result);
@@ -296,7 +296,7 @@ impl Record {
         self.checked("age", violation);
     }
 
-    /// Checks a sample of a node's resident memory.
+    /// Checks one measurement of a node's resident memory, and updates the node's peak.
     pub(super) fn memory(&self, node: u64, resident_kib: u64) {
         let mut inner = self.inner.borrow_mut();
         let most = inner.memory.entry(node).or_default();

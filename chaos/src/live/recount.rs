@@ -18,8 +18,8 @@ use super::record::Record;
 use super::visitor::Visitor;
 use crate::checkers::Violation;
 
-/// Recounts the first `size` log entries. `totals` is a signed checkpoint that includes the root hash of the totals.
-/// That hash must match the recount at the checkpoint's tree size.
+/// Recounts the first `size` log entries. `totals` is a signed checkpoint with a root hash of the vote totals. When the
+/// recount reaches the checkpoint's tree size, it must produce the same hash.
 async fn count(
     node: &Visitor,
     contest: ContestId,

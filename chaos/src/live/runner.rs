@@ -15,16 +15,16 @@ use super::transport::{HttpClient, PATIENCE};
 use super::{RunError, checks, harness, log_checks, log_files, on_one_thread};
 use crate::rng::Rng;
 
-/// Pause after each form under `Load::Paced`. Gives about 75 forms a second.
+/// Each officer's pause after a form under `Load::Paced`. Together, the officers send about 75 forms a second.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// How the officers write during a script.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Load {
-    /// Officers send single forms and batches. Some writes race or use a stale revision. Only the checkers decide what
-    /// is a violation.
+    /// Officers send single forms and batches. Some writes race or use a stale revision, so a refusal is not an error.
+    /// Only the checkers report violations.
     Contended,
-    /// Single forms at each officer's own stations. Every write must be accepted.
+    /// Each officer sends one form at a time, only for the officer's own stations. Every write must be accepted.
     Steady,
     /// Like `Steady`, but each officer writes to only one station. This keeps the checks fast in a run with many
     /// rounds.
@@ -122,8 +122,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Checks the transparency log, and checks the history and the nodes' final state against guarantees P1, P2, P3 and
-    /// P6. Call after writes have stopped.
+    /// Checks that acknowledged writes survive (P1), requests take effect once (P2), the history is linearizable (P3)
+    /// and the nodes' states are equal (P6). Also checks the transparency log. Call after writes have stopped.
     pub(super) async fn check(&self) -> Result<(), RunError> {
         checks::equal_states(&self.fleet).await?;
         checks::all_writes(&self.fleet, self.record).await;

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::{RunError, harness};
 use crate::checkers::maintenance::RequestFailure;
 
-/// Connect timeout, the same as in the `rakit` command. It is long enough for a SYN retransmission (one second) and for
+/// Connect timeout; the `rakit` command uses the same value. It allows for one SYN retransmission (one second), and for
 /// a planned node restart.
 const CONNECT_MAX: Duration = Duration::from_secs(3);
 
@@ -38,7 +38,6 @@ type Attempt = (u16, Instant, RequestFailure);
 /// Maximum number of failed requests to remember. A run with more has failed anyway.
 const MISSED_MAX: usize = 10_000;
 
-/// Classifies a failure.
 fn missed(error: &reqwest::Error) -> RequestFailure {
     let text = format!("{error:?}");
     if error.is_timeout() {

@@ -13,7 +13,7 @@ use super::{RunError, violation};
 /// Interval for polling the number of acknowledged writes.
 const PACE: Duration = Duration::from_millis(2);
 
-/// The start of a measurement.
+/// A window in which writes are measured. It stores the baseline values from the window's start.
 pub(super) struct Window<'r> {
     record: &'r Record,
     last_write_us: u64,

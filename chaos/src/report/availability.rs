@@ -12,7 +12,7 @@ const WAIT_US: u64 = 100_000;
 /// A period in which writes were pending and none was answered.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Gap {
-    /// When the gap began: at the previous answer. If no write was pending then, the gap began at the next request.
+    /// Start: the previous answer, or the next request if no write was pending at that answer.
     pub from_us: u64,
     /// End: the next answer, or the end of the run.
     pub to_us: u64,
@@ -37,7 +37,7 @@ pub struct Availability {
 struct PendingWrites<'w> {
     /// Writes not yet sent, in reverse order: the next write is at the end.
     later: Vec<&'w Operation>,
-    /// Pending writes as (start, end). `ends` has the same writes as (end, start).
+    /// The (start, end) times of the pending writes. `ends` holds the same pairs reversed, so it is sorted by end time.
     waiting: BTreeSet<(u64, u64)>,
     ends: BTreeSet<(u64, u64)>,
 }
@@ -49,7 +49,7 @@ impl<'w> PendingWrites<'w> {
         Self { later, waiting: BTreeSet::new(), ends: BTreeSet::new() }
     }
 
-    /// The start time of the oldest write that was pending at some time in the interval `before..until`.
+    /// Finds the oldest write that was pending at any time between `before` and `until`. Returns its start time.
     fn first(&mut self, before: u64, until: u64) -> Option<u64> {
         while let Some(write) = self.later.pop_if(|write| write.called_us < until) {
             self.waiting.insert((write.called_us, write.ended_us));
@@ -94,7 +94,7 @@ impl Availability {
         self.all.push(gap);
     }
 
-    /// Length of the longest gap. Gaps of any length count.
+    /// Length of the longest gap. Gaps shorter than `WAIT_US` are considered too.
     pub fn longest_us(&self) -> u64 {
         self.longest_within(0, u64::MAX).map_or(0, |gap| gap.length_us())
     }
@@ -110,7 +110,7 @@ impl Availability {
         self.gaps.iter().map(Gap::length_us).sum()
     }
 
-    /// Share of the run outside gaps of more than 100 ms, in percent with three decimals.
+    /// Write availability in percent, with three decimals. Only gaps longer than 100 ms count as downtime.
     pub fn percent(&self) -> String {
         percent_available(self.took_us, self.missing_us())
     }

@@ -1,7 +1,7 @@
 //! The report of a run: one HTML page for people, JSON for programs.
 //!
-//! Invariant: the page is one self-contained file, and every number on it was recorded by the run. A promise that no
-//! checker could decide is never shown as kept.
+//! Invariant: the page is one self-contained file, and every number on it was recorded by the run. The page never shows
+//! a guarantee as met if no checker could decide whether it was.
 
 mod availability;
 mod drawing;

@@ -1,6 +1,7 @@
 //! The HTML page of a report.
 //!
-//! Invariant: the page's first line says whether the promises were kept. The template escapes all external text.
+//! Invariant: the page's first line says whether the run kept the guarantees in `docs/start/promises.md`. The template
+//! escapes all external text.
 
 use std::io;
 
@@ -15,7 +16,7 @@ use super::run::RunReport;
 struct Page<'a> {
     report: &'a RunReport,
     drawing: Drawing,
-    /// `kept`, `broken` or `open`.
+    /// `kept` if all guarantees held, `broken` if one was violated, or `open` if some could not be checked.
     outcome: &'static str,
     description: String,
     figures: Vec<(String, String)>,

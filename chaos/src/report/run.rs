@@ -9,7 +9,7 @@ use super::operation::Operation;
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
     Leader,
-    /// The node answered and did not lead.
+    /// The node answered and was not the leader.
     Follower,
     /// The node did not answer.
     Silent,
@@ -30,7 +30,7 @@ pub struct FaultSpan {
     /// The affected nodes, as positions in `RunReport::nodes`.
     pub nodes: Vec<usize>,
     pub from_us: u64,
-    /// End; equal to the start for an instantaneous fault.
+    /// The end of the fault. Equals `from_us` for an instantaneous fault.
     pub to_us: u64,
 }
 
@@ -38,12 +38,12 @@ pub struct FaultSpan {
 pub struct Verdict {
     #[serde(rename = "judge")]
     pub checker: String,
-    /// The promise, in words.
+    /// The property that the checker tests, as human-readable text.
     pub promise: String,
     /// How much the checker examined, as text such as "3 regions".
     #[serde(rename = "looked_at")]
     pub coverage: String,
-    /// Whether the promise was kept; `None` if the checker could not decide.
+    /// Whether the guarantee in `promise` held; `None` if the checker could not decide.
     pub kept: Option<bool>,
     /// The violations, or why the checker could not decide.
     pub why: String,
@@ -56,15 +56,15 @@ pub struct Waits {
     pub fault: String,
     /// How often the fault was injected.
     pub times: usize,
-    /// Median of `longest_ms`. That list has one value per injection of the fault: the longest write gap.
+    /// Median of the write gaps in `longest_ms`.
     pub median_ms: u64,
     pub percentile_99_ms: u64,
     pub worst_ms: u64,
     /// When the worst gap began, in microseconds since the start of the run.
     pub worst_from_us: u64,
-    /// One value per injection of the fault: the longest write gap. Sorted in ascending order.
+    /// The longest write gap for each injection of the fault, in ascending order.
     pub longest_ms: Vec<u64>,
-    /// The longest gap that is allowed for this fault, if there is a limit.
+    /// The longest time that this fault may leave all writes unanswered. `None` if there is no limit.
     pub must_ms: Option<u64>,
 }
 
@@ -92,7 +92,7 @@ pub struct RunReport {
 }
 
 impl RunReport {
-    /// Whether all promises were kept; `None` if none was broken but at least one is undecided.
+    /// Whether all checks passed; `None` if no check failed but at least one is undecided.
     pub fn kept(&self) -> Option<bool> {
         if self.verdicts.iter().any(|verdict| verdict.kept == Some(false)) {
             return Some(false);

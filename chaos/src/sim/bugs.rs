@@ -10,9 +10,9 @@ use store::engine::memory_faults::InjectedFault as StoreBug;
 pub enum InjectedBug {
     /// A restarted leader keeps leading without an election.
     LeaderRestore,
-    /// Flushes report success and do nothing.
+    /// A disk flush reports success but does nothing.
     UnsyncedAcknowledgement,
-    /// A local read is returned as linearizable.
+    /// A linearizable read is answered from the local state, which may be stale.
     StaleRead,
     /// Some retried requests are not recognised as duplicates.
     SkippedDeduplication,
@@ -34,13 +34,13 @@ pub enum InjectedBug {
     ForgottenAge,
     /// Elections start only after ten seconds without a leader.
     SlowElection,
-    /// The feature level and log time are sometimes not written.
+    /// A node sometimes skips storing the feature level and the log's latest timestamp.
     ForgottenLevel,
 }
 
 impl InjectedBug {
-    /// The storage faults that cause this bug on `node`. Each fault is paired with a prefix, and affects the databases
-    /// whose names start with that prefix.
+    /// The storage faults that cause this bug on `node`, as (name prefix, fault) pairs. A fault applies to every
+    /// database whose name starts with the prefix.
     pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
         const VOTE: [u8; 2] = [0, 3];
         const LEDGER: u8 = 0x10;
@@ -77,7 +77,7 @@ impl InjectedBug {
             Self::WrongAggregate => "sums",
             Self::ForgottenVote => "agreement",
             Self::ForgottenAge => "age",
-            // A node refuses a snapshot that lacks rows, so it never catches up.
+            // The snapshot bugs omit rows. A node refuses such a snapshot, so it never catches up.
             Self::SlowElection | Self::SnapshotLacksRequests | Self::SnapshotLacksSums => "liveness",
             Self::ForgottenLevel => "level",
         }
@@ -90,8 +90,8 @@ impl InjectedBug {
         Timers::LAN
     }
 
-    /// Whether the `SYNCED` file must be faulty too. That file records how far the log has been flushed, so an intact
-    /// one would reveal this bug.
+    /// Whether this bug also needs flushes of the `SYNCED` file to be skipped. That file records how far the log has
+    /// been flushed, so the node could use a correct one to detect the bug.
     pub(super) const fn lies_about_marks(self) -> bool {
         matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
     }

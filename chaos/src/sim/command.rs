@@ -114,7 +114,7 @@ fn start_watchdog(violations: Violations, json: bool) {
         let harness = Some(format!("virtual time stands still at {before} ms"));
         report::stuck(&Summary { violations: violations.list(), harness, ..Summary::default() }, json);
     });
-    // If the watchdog cannot start, the caller has to kill a livelocked run.
+    // Ignore a failure to start the watchdog. Without it, a livelocked run continues until the caller kills it.
     drop(watched);
 }
 

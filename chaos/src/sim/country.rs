@@ -32,7 +32,7 @@ const REGIONS: [&str; 9] =
     ["11", "1101", "110101", "1101012001", "1101012002", "12", "1201", "120101", "1201012001"];
 /// Exclusive upper bound for the votes of one option.
 const VOTES: u64 = 300;
-/// Session lifetime: a year. No run is that long, and clocks jump by a day at most.
+/// Session lifetime: a year, so no session expires. Runs are shorter, and clocks jump by a day at most.
 const LIFETIME_MS: u64 = 365 * 24 * 60 * 60 * 1_000;
 /// Voters in the register of each station.
 const REGISTERED: u32 = 250;
@@ -109,15 +109,15 @@ fn form(number: u64) -> Form {
     }
 }
 
-/// Returns a form number whose form breaks no rule and is therefore not put on hold. Each `serial` below 80,000 gives a
-/// different number.
+/// Returns a number that encodes the votes of a form. That form breaks no rule, so it is not put on hold. Each `serial`
+/// below 80,000 gives a different number.
 pub(super) fn unflagged_number(serial: u64) -> u64 {
     let votes = [60 + serial % 50, 40 + serial / 50 % 40, 10 + serial / 2_000 % 40];
     votes.into_iter().rev().fold(0, |number: u64, votes| number * VOTES + votes)
 }
 
-/// Builds a form that breaks no rule. `number` must come from `unflagged_number`. The form has as many registered
-/// voters as the register, and turnout is below 100 %.
+/// Builds a form that breaks no rule. `number` must come from `unflagged_number`. The form's number of registered
+/// voters matches the station's voter list, and turnout is below 100 %.
 pub(super) fn unflagged_form(number: u64) -> Form {
     let people = |total: u32| Some(People { male: total, female: 0, total });
     let form = form(number);
@@ -127,14 +127,14 @@ pub(super) fn unflagged_form(number: u64) -> Form {
     Form { registered: people(REGISTERED), ballots: Some(ballots), ..form }
 }
 
-/// A command that reports or corrects a form, using `unflagged_form(number)`. If `reason` is set, it includes a reason.
+/// A command that reports or corrects a form with `unflagged_form(number)`. `reason` adds a fixed reason text.
 pub(super) fn unflagged_submission(at: u64, seen: u32, number: u64, reason: bool) -> Option<Command> {
     let reason = reason.then(|| "sesuai formulir".to_owned());
     let submission = Submission { form: unflagged_form(number), reason, ..Submission::default() };
     report_or_correction(at, seen, submission)
 }
 
-/// Whether replacing form number `old` by `new` is a large change (rule R27).
+/// Whether changing a form's votes from `votes(old)` to `votes(new)` is a large change (rule R27).
 pub(super) fn is_large_change(old: u64, new: u64) -> bool {
     steps::is_large_change(votes(old), votes(new))
 }

@@ -59,7 +59,7 @@ impl DiskState {
         self.content.lock().clone()
     }
 
-    /// Decides which unflushed writes survive the death of the process.
+    /// Simulates a crash of the process: keeps a random part of the unflushed writes and drops the rest.
     pub(super) fn settle(&self) {
         let mut content = self.content.lock();
         let left = content.copy_with(&mut |path, count| self.surviving(path, count));

@@ -14,7 +14,7 @@ use crate::steps::FormSnapshot;
 
 #[derive(Debug, Default)]
 pub(super) struct History {
-    /// By station.
+    /// Each station's operations, keyed by station.
     pub(super) operations: BTreeMap<u64, Vec<Operation>>,
     pub(super) sent: WriteOutcomes,
     pub(super) acknowledged: Writes,
@@ -47,7 +47,7 @@ pub(super) enum ClientOutcome {
     Stale {
         revision: u32,
     },
-    /// It is certain that nothing was written.
+    /// The write definitely had no effect.
     Nothing,
     Unknown,
 }

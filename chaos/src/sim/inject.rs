@@ -25,8 +25,7 @@ type Ways = BTreeSet<(u64, u64)>;
 /// Number of injected faults, by kind.
 pub(super) type FaultCounts = BTreeMap<&'static str, u64>;
 
-/// The tasks of a paused node resume one by one. This percentage of them is delayed by one millisecond after the
-/// previous task.
+/// After a pause, a node's tasks resume one by one. This is the chance, in percent, of a 1 ms delay before each.
 const LATE_WAKE_PERCENT: u64 = 40;
 /// Largest cluster size. More nodes would add no new case.
 const NODES_MAX: usize = 6;
@@ -47,7 +46,8 @@ pub(super) async fn inject_all(world: Arc<World>, plan: Plan) -> FaultCounts {
     }
     until_ms(plan.end_ms).await;
     for fault in faults {
-        // Ignore the result: only operator actions can still be running, and they have their own timeouts.
+        // Ignore the result. By now only the faults that act as an operator can still be running, and they have their
+        // own timeouts.
         drop(tokio::time::timeout(Duration::from_millis(OPERATOR_MS * 2), fault).await);
     }
     fault_counts
@@ -89,7 +89,7 @@ async fn inject(world: &Arc<World>, fault: Fault, rng: Rng, operator: &tokio::sy
             leave(world, who).await;
         }
         Fault::RaiseLevel => {
-            // Try once. The request must be refused while any node runs the old release.
+            // Try once to raise the feature level. The cluster must refuse while any node runs the old release.
             releases::raise_level(world, 0).await;
         }
         Fault::RollOut => {
@@ -227,7 +227,7 @@ fn ring(world: &World, mut rng: Rng) -> Ways {
         }
     }
     if ways.is_empty() {
-        // With three nodes, all are ring neighbours and nothing would be cut. Cut one link instead.
+        // A ring of three nodes uses every link, so there is nothing to cut. Cut one link anyway.
         let mut pair = ids.iter().copied();
         ways.extend(pair.next().zip(pair.next()));
     }
@@ -288,7 +288,7 @@ async fn leave(world: &World, who: FaultTarget) {
         let removing =
             asked(&node, move |cluster| async move { cluster.remove(NodeId(id), false).await.is_ok() });
         if removing.await == Some(true) {
-            // Success means that this attempt or an earlier one removed the node.
+            // `remove` succeeded, so the node is removed, either by this attempt or by an earlier one.
             sleep_ms(500).await;
             world.remove_site(id);
             return;

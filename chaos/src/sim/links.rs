@@ -90,7 +90,7 @@ impl Links {
         }
     }
 
-    /// Undoes one cut of each of these links.
+    /// Decrements the cut count of each link in `cuts`. A link is healed when its count reaches zero.
     pub(super) fn heal(&self, cuts: &BTreeSet<(u64, u64)>) {
         self.state.lock().cut.retain(|link, count| {
             *count -= u32::from(cuts.contains(link));

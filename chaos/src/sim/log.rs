@@ -28,7 +28,7 @@ fn progress(world: &World) -> Option<(bool, bool)> {
     Some((view.ledger().ok()?.level >= LOG_LEVEL, view.log().ok()?.is_some()))
 }
 
-/// Adds to the transparency log the events that happened before that log was enabled. In a real cluster, the leader's
+/// Backfills the transparency log with the events from before it was enabled. In a real cluster, the leader's
 /// checkpoint signer does this.
 pub(super) async fn backfill(world: Arc<World>) {
     let item = Item { request: None, command: Command::Log(LogCommand::Extend) };
@@ -40,7 +40,7 @@ pub(super) async fn backfill(world: Arc<World>) {
     }
 }
 
-/// Waits until the leader's transparency log is complete, or until `give_up_ms`.
+/// Waits until the leader's transparency log is enabled and has all earlier events. Gives up at `give_up_ms`.
 pub(super) async fn completed(world: &World, give_up_ms: u64) {
     while progress(world) != Some((true, true)) && now_ms() < give_up_ms {
         sleep_ms(POLL_MS).await;

@@ -124,7 +124,7 @@ pub struct Plan {
     pub end_ms: u64,
     /// Maximum network latency in milliseconds, not counting faults and retransmissions.
     pub latency_ms: u64,
-    /// Percentage of lost segments.
+    /// Percentage of TCP segments that the network loses.
     pub loss_percent: u64,
     /// Nodes that start with the old release.
     pub outdated: BTreeSet<u64>,
@@ -165,8 +165,8 @@ impl Plan {
     }
 }
 
-/// Creates a `PowerDip` fault at a random time. Every plan gets one, because other faults seldom make a leader lose
-/// entries that its followers have committed.
+/// Creates a `PowerDip` fault at a random time. It can make a leader lose entries that are already committed and stored
+/// on its followers. Other faults seldom do that, so every plan gets one `PowerDip`.
 fn power_dip(seed: u64, end_ms: u64) -> Step {
     let mut rng = Rng::of(seed, 79);
     let at_ms = rng.between(BEGIN_MS, (end_ms - LAST_MS).max(BEGIN_MS + 1));

@@ -107,7 +107,7 @@ impl Site {
         let dial = self.network.dialer(from);
         let (sender, started) = oneshot::channel();
         let starting = async move {
-            // The receiver lives as long as the process.
+            // Ignore the result of `send`: the receiver lives as long as the process.
             drop(sender.send(Cluster::start(settings, log, machine, dial).await));
         };
         drop(tokio::spawn(process.within(starting)));
@@ -155,7 +155,6 @@ impl Node {
         self.end.send_replace(true);
     }
 
-    /// The reason why the node failed, if it did.
     pub(super) fn failure(&self) -> Option<String> {
         if !self.process.is_alive() {
             return Some("its process ended".to_owned());

@@ -1,4 +1,4 @@
-//! Finds a fault's target, and sends an operator's requests.
+//! Helpers for simulated faults: one picks the node that a fault hits, one runs an operator's request on a node.
 
 use std::time::Duration;
 

@@ -24,7 +24,7 @@ use crate::checkers::readings::life::{FormAction, FormStepRequest, Level, Role, 
 use crate::checkers::readings::{Entry, NodeForm, Step, StepOutcome, check};
 use crate::rng::Rng;
 
-/// Concurrent steps.
+/// Number of workers that send review and certification requests concurrently.
 const WORKERS: u64 = 2;
 /// Shortest and longest time that a worker pauses between two staff actions.
 const PAUSE_MS: (u64, u64) = (20, 250);
@@ -36,7 +36,7 @@ const ANY_ROLE_PERCENT: u64 = 15;
 const KEYS_FIRST: u64 = 1 << 40;
 const REASON: &str = "rapat pleno";
 
-/// Starts the workers. They end with the run.
+/// Starts the worker tasks. They stop when the simulation ends.
 pub(super) fn start(world: &Arc<World>) -> Vec<tokio::task::JoinHandle<()>> {
     let worker = |number: u64| {
         let (world, rng) = (Arc::clone(world), Rng::of(world.seed, number + 5_500));

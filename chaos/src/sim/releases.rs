@@ -29,7 +29,8 @@ pub(super) async fn raise_level(world: &World, give_up_ms: u64) -> bool {
         sleep_ms(50).await;
         if let Some(node) = world.leader_node() {
             let raised = asked(&node, |cluster| async move {
-                // Levels rise one at a time. Ignore errors here: if an earlier raise fails, the final one fails too.
+                // The feature level rises one step at a time. Ignore errors in this loop: if a step fails, the last
+                // step fails too.
                 let active = cluster.view().ledger().map_or(LEVEL_OLD, |ledger| ledger.level);
                 for level in active + 1..LEVEL_NEW {
                     drop(cluster.raise_level(level).await);
@@ -54,7 +55,7 @@ async fn install(world: &World, id: u64, level_newest: u32) {
     world.release(id).await;
 }
 
-/// Installs the new release on each node in turn, then raises the level.
+/// Installs the new release on each node in turn, then raises the feature level.
 pub(super) async fn roll_out(world: &World) {
     for id in world.ids() {
         install(world, id, LEVEL_NEW).await;

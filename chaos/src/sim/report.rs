@@ -1,6 +1,6 @@
 //! Formats a run's result as text or JSON, and chooses the exit code.
 //!
-//! Invariant: a broken promise is always reported as broken. An undecided run is never reported as a success.
+//! Invariant: a violation that a checker finds is always reported. An inconclusive run is never reported as a success.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::run::Summary;
 
-/// Every promise was kept.
+/// Exit code: no guarantee was violated.
 pub(super) const KEPT: u8 = 0;
 pub(super) const BROKEN: u8 = 1;
 /// The run had too few operations to prove anything, or a checker could not decide.

@@ -55,7 +55,7 @@ impl Pipe {
 pub(super) struct Connection {
     ends: [u64; 2],
     pipes: [Pipe; 2],
-    /// Which sides are broken.
+    /// For each end of the connection, whether it is closed or reset. Reads and writes at such an end fail.
     broken: [bool; 2],
 }
 
@@ -114,7 +114,7 @@ impl Connection {
             let pipe = self.pipe(side);
             pipe.stalled_since = None;
             if gone && !pipe.parts.is_empty() {
-                // The peer's side of the connection is gone, as after a restart, so sending to it breaks this side too.
+                // The peer has lost the connection, for example in a restart. Sending data to it breaks this end too.
                 self.break_side(side);
                 continue;
             }

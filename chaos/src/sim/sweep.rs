@@ -1,6 +1,6 @@
-//! Runs many seeds, each in its own process, and shrinks the plan of a failing one.
+//! Runs many seeds, each in its own process. If a seed fails, shrinks its plan.
 //!
-//! Invariant: seeds are checked independently, so the totals do not depend on order or parallelism.
+//! Invariant: seeds are checked independently, so the combined results do not depend on order or parallelism.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command, Stdio};
@@ -103,7 +103,7 @@ impl Child {
         Outcome { seed, code, summary, repeat: self.command_line(seed, without) }
     }
 
-    /// The exit code and the summary of the child process.
+    /// Runs the seed in a child process. Returns the child's exit code and JSON summary.
     fn output(&self, seed: u64, without: &BTreeSet<usize>) -> Result<(u8, Value), String> {
         let mut command = Command::new(std::env::current_exe().map_err(|error| error.to_string())?);
         command.args(self.arguments(seed, without)).arg("--json").stdin(Stdio::null()).stderr(Stdio::piped());
@@ -228,7 +228,7 @@ impl Total {
         sum_into(&mut self.numbers, outcome.counts("numbers"));
     }
 
-    /// The most severe exit code of any run. A broken promise outranks a harness failure.
+    /// The most severe exit code of any run. A violated guarantee is more severe than a harness failure.
     pub(super) fn code(&self) -> u8 {
         let had = |code: u8| self.by_code.contains_key(&code);
         if had(BROKEN) {
@@ -279,8 +279,8 @@ impl Total {
     }
 }
 
-/// Removes faults, first in groups and then singly, while the run still breaks a promise. Returns the numbers of the
-/// removed faults.
+/// Shrinks a failing run: removes faults, first in groups and then singly, as long as the run still violates a
+/// guarantee. Returns the numbers of the removed faults.
 pub(super) fn shrink(
     child: &Child,
     plan: &Plan,

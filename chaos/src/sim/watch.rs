@@ -17,7 +17,7 @@ use crate::checkers::equality::States;
 use crate::checkers::level::Levels;
 use crate::checkers::sums::{self, Count};
 
-/// The observations so far.
+/// The checkers, and what has been observed on the nodes up to this point of the run.
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     agreement: Agreement,
@@ -96,8 +96,8 @@ impl Watch {
             let known = self.agreement.last_committed().map(|(_, seen)| seen.term);
             let has = |index: u64| {
                 let found = entries.iter().find(|entry| entry.id.index == index);
-                // Entries up to `compared` were checked in an earlier round, so they are known to match the committed
-                // entries.
+                // `entries` starts after `compared`. Earlier entries have already been checked against the committed
+                // entries, so use the committed term for them.
                 found.map(|entry| entry.id.term).or_else(|| known.filter(|_| index <= compared))
             };
             checked("agreement", self.agreement.leads(id, vote.term, has))?;

@@ -267,7 +267,7 @@ pub(super) async fn propose(
     }
 }
 
-/// Proposes an item on any node until it is answered.
+/// Proposes `item` on each node in turn until one answers. Returns `None` if no node has answered by `give_up_ms`.
 pub(super) async fn retry(
     world: &World,
     principal: Principal,

@@ -221,7 +221,7 @@ impl World {
         self.take_down(id, silently);
     }
 
-    /// Restarts the node, unless another fault keeps it down.
+    /// Undoes one `keep_down` call. Restarts the node unless another fault still keeps it down.
     pub(super) async fn release(&self, id: u64) {
         {
             let mut kept = self.kept_down.lock();

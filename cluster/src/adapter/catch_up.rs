@@ -1,8 +1,8 @@
-//! Sends log entries when openraft asks for a snapshot to be sent, provided that the log still has every entry that the
-//! peer lacks. This case arises when an earlier leader has sent the peer an older snapshot.
+//! Answers openraft's request to send a snapshot by sending log entries instead, if the log still has every entry that
+//! the peer lacks. This happens after an earlier leader has sent the peer an older snapshot.
 //!
-//! openraft repeats a snapshot call until it succeeds, and then assumes that the peer has the snapshot's last entry.
-//! openraft never falls back to log replication by itself.
+//! openraft never falls back to log replication by itself. It repeats a snapshot call until the call succeeds, and then
+//! assumes that the peer has the snapshot's last entry.
 //!
 //! Invariant: only committed entries are sent, and success is reported only after the peer has accepted the last one.
 

@@ -160,8 +160,8 @@ impl<E: Engine> Client<E> {
         };
         let sent = snapshot::send(Arc::clone(link), transfer, vote, handle, may_continue).await;
         if matches!(&sent, Err(PeerError::Refused(why)) if why == snapshot::OTHER_SENDER) {
-            // Another node is sending the peer a snapshot, which may be older than this one. So keep the whole
-            // remaining log for the peer.
+            // Another node is already sending the peer a snapshot. That snapshot may be older than this node's, so keep
+            // all remaining log entries for the peer.
             progressed(self.log.state().purged.map_or(0, |id| id.index));
         }
         sent.map_err(failed)
@@ -201,11 +201,11 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         let beat = self.heartbeats.send();
         let (session, followers) = (self.control.clone(), Arc::clone(&self.followers));
         let (sender, receiver) = oneshot::channel();
-        // openraft sends the next heartbeat only after this call returns, so the call must end when the next heartbeat
-        // is due. Otherwise one lost response would let the follower start an election. The spawned task keeps waiting,
-        // so that a late response still counts.
+        // This call must return by the time the next heartbeat is due, because openraft sends only one at a time.
+        // Otherwise one lost response could make the follower start an election. The request runs in its own task, so
+        // that a late response still counts.
         runtime::spawn(async move {
-            // Sending to the channel fails only if the response is late.
+            // Ignore a send error: it means only that the response came after the receiver stopped waiting.
             sender.send(heartbeat(&session, &followers, frame, sent).await).ok();
         });
         let answer = runtime::timeout(option.hard_ttl(), receiver).await;

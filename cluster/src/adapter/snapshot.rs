@@ -14,7 +14,7 @@ use crate::settings::SNAPSHOT_CHUNK_BYTES;
 use crate::types::{RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
 
 pub(crate) enum SnapshotData<E: Engine> {
-    /// Built here, to be sent.
+    /// A snapshot that this node built to send to a peer.
     Built(SnapshotHandle<E>),
     /// Received and verified, to be installed.
     Received(Box<VerifiedSnapshot<E>>),

@@ -74,9 +74,9 @@ impl<E: Engine> RaftStateMachine<TypeConfig> for StateMachine<E> {
         let Some(purged) = self.log.state().purged else {
             return machine.current_snapshot().map(built).transpose();
         };
-        // The snapshot must cover all purged entries. If it did not, a follower could not continue from the log, and at
-        // startup openraft would try to purge an entry that is already gone. The snapshot that covered those entries
-        // may have been removed because it was damaged, so build a new one if needed.
+        // The snapshot must cover all purged entries. Otherwise a follower could not continue from the log, and at
+        // startup openraft would try to purge an entry that is already gone. Build a new snapshot if none covers them.
+        // That can happen after a damaged snapshot is removed.
         let whole = TypeConfig::spawn_blocking(move || machine.snapshot_through(purged)).await?;
         built(whole.map_err(io::Error::other)?).map(Some)
     }

@@ -18,8 +18,8 @@ use crate::runtime::{self, Instant};
 const SLOTS: usize = 256;
 /// CoDel's target delay: a proposal may wait this long without indicating overload.
 const TARGET: Duration = Duration::from_millis(50);
-/// Shedding starts when all waits exceed `TARGET` for this long. The backlog after an election clears in less time than
-/// this.
+/// Load shedding starts once queueing delay has stayed above `TARGET` for this long. The backlog after an election
+/// clears sooner, so it does not trigger shedding.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// While shedding, proposals that waited longer than this are refused.
 const WAIT_MAX: Duration = Duration::from_millis(100);
@@ -109,7 +109,7 @@ mod tests {
         }
         assert!(delay.note(later(begin, 500), LONG));
         assert!(!delay.note(later(begin, 510), Duration::from_millis(90)), "it waited less");
-        // One short wait shows that the queue was empty, so the next interval sheds nothing.
+        // One proposal does not wait at all, so the queue has drained. Nothing is shed in the next interval.
         assert!(!delay.note(later(begin, 600), Duration::ZERO));
         assert!(!delay.note(later(begin, 1_100), LONG));
         // After an idle period, a burst is tolerated again.

@@ -84,8 +84,8 @@ impl<E: Engine> Attachments<E> {
         if let Some(pending_fetch) = pending.get(&id) {
             return Ok(pending_fetch.clone());
         }
-        // An edge stores attachments only as a cache. A voter stores them for durability, so it may use more of its
-        // disk.
+        // A voter may fill more of its disk than an edge. The voter's copies provide durability, while the edge's
+        // copies are only a cache.
         let limit = if self.node.settings().edge { DiskLevel::Plenty } else { DiskLevel::Scarce };
         if self.disk.pressure() > limit {
             return Err(unavailable("this node has too little disk space for the attachment"));
@@ -141,13 +141,13 @@ impl<E: Engine> Attachments<E> {
         Err(outcome)
     }
 
-    /// The peers to ask, in order: `first`, then all other members except edges.
+    /// The peers to ask, in order: `first`, then the other members. Edge (read-only) nodes are left out.
     pub(super) fn sources(&self, first: Option<NodeId>) -> Vec<Member> {
         let metrics = self.node.watch_server_metrics();
         let metrics = metrics.borrow_watched();
         let mut sources = named_members(metrics.membership_config.membership());
         sources.retain(|member| member.id != self.node.id() && member.role != MemberRole::Edge);
-        // `first` comes first, then connected peers, then the rest.
+        // Sort order: the peer given as `first`, then connected peers, then the rest.
         sources.sort_by_key(|member| (Some(member.id) != first, !self.node.peers().is_connected(member.id)));
         sources
     }

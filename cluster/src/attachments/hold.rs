@@ -64,8 +64,8 @@ impl Holders {
 }
 
 impl<E: Engine> Attachments<E> {
-    /// Asks the voters to store `ids` and returns the holders. Returns when a majority holds every attachment, when all
-    /// voters lack the same attachment, or on timeout. Running fetches continue afterwards.
+    /// Asks the voters to store `ids`, and returns the nodes that hold them. The wait ends when a majority holds every
+    /// attachment, when no voter has one of the attachments, or on timeout. Running fetches continue.
     pub(crate) async fn hold(self: &Arc<Self>, ids: &[AttachmentId], deadline: Instant) -> Holders {
         let retry_until = runtime::now() + RETRY_MAX.min(runtime::remaining(deadline));
         loop {
@@ -178,7 +178,7 @@ impl<E: Engine> Attachments<E> {
     }
 }
 
-/// Whether the attachment is stored. Renews its timestamp if that is old.
+/// Returns whether the attachment is stored. Renews its timestamp if it is older than `ATTACHMENT_RENEW_MS`.
 fn renew_if_stored<F: store::engine::Disk>(
     files: &store::AttachmentFiles<F>,
     id: AttachmentId,

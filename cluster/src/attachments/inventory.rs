@@ -50,7 +50,7 @@ pub struct LostAttachmentPage {
 }
 
 impl<E: Engine> Attachments<E> {
-    /// Counts the referenced attachments that `voters` lack and that some member stores.
+    /// Counts the attachments that forms reference but `voters` lack. Ignores attachments that no member stores.
     pub(crate) async fn missing_for(
         &self,
         voters: &BTreeSet<u64>,

@@ -54,7 +54,7 @@ pub enum AttachmentFailure {
     /// The attachment or the request is invalid. The text says why.
     #[error("{0}")]
     Refused(String),
-    /// The attachment is durable only on the listed nodes, which are not a majority. Their copies are kept for a retry.
+    /// Only the listed nodes store the attachment durably, and they are no majority. They keep it for a retry.
     #[error("the attachment is not on a majority yet, only on {0:?}")]
     NotHeld(Vec<NodeId>),
     /// No peer delivered the attachment in time, or this node cannot fetch now.
@@ -82,7 +82,7 @@ pub struct AttachmentStatus {
     pub exact: bool,
     /// Number of attachments that are referenced by accepted forms but not stored here yet.
     pub missing: u64,
-    /// Missing attachments that no member stores, as of the last sweep.
+    /// Number of missing attachments that no member stores, as of the last full scan.
     pub lost: u64,
     /// Number of local copies that were found damaged and are not replaced yet.
     pub damaged: u64,
@@ -104,9 +104,9 @@ pub(crate) struct Attachments<E: Engine> {
     disk: Arc<DiskMonitor<E>>,
     /// Limits concurrent fetches that a caller is waiting for.
     fetches: Semaphore,
-    /// Limits background fetches.
+    /// Limits concurrent background fetches.
     pulls: Semaphore,
-    /// Limits concurrent reads for peers.
+    /// Limits how many attachment reads this node serves to its peers at once.
     answers: Semaphore,
     pending: Mutex<BTreeMap<AttachmentId, PendingFetch>>,
     missing: Mutex<BTreeSet<AttachmentId>>,
@@ -263,7 +263,6 @@ async fn blocking<T: Send + 'static>(
     Ok(done.map_err(|error| AttachmentFailure::Storage(error.to_string()))??)
 }
 
-/// Returns how long it takes to transfer `bytes` at the given rate.
 fn transfer_time(bytes: u64, bytes_per_s: u64) -> Duration {
     Duration::from_micros(bytes * 1_000_000 / bytes_per_s.max(1))
 }

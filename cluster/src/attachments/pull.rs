@@ -1,7 +1,7 @@
 //! Background replication: every member that is not an edge eventually stores every referenced attachment.
 //!
-//! Invariant: if a referenced attachment is not stored here, it is in the set of missing attachments, or a pending
-//! sweep (a full scan) will find it. Space in the set is limited, so attachments that no peer can send are left out.
+//! Invariant: a referenced attachment that this node lacks is in the `missing` set, or a pending sweep (a full scan)
+//! will find it. The set has a size limit, so attachments that no peer can send are left to a later sweep.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX, ATTACHMENTS_MI
 
 /// Interval between checks for newly referenced attachments.
 const ROUND: Duration = Duration::from_millis(500);
-/// Delay between two pages of a sweep, to limit disk load.
+/// Delay between two pages of a full scan for missing attachments, to limit disk load.
 const SWEEP_PAUSE: Duration = Duration::from_millis(20);
 /// Maximum number of fetch attempts per round.
 const TRIED_MAX: usize = 64;
-/// Maximum number of rounds to skip as backoff when no fetch succeeds.
+/// Cap on the backoff, in skipped rounds. The backoff grows after each round in which all fetches fail.
 const IDLE_ROUNDS_MAX: u32 = 20;
 /// Maximum number of pages that a sweep scans per round.
 const SWEEP_PAGES_MAX: usize = 64;
@@ -132,7 +132,7 @@ impl<E: Engine> Attachments<E> {
         Ok(())
     }
 
-    /// Marks each of `names` as missing if a peer stores it and this node does not. Returns how many are on no node.
+    /// Marks each attachment in `names` as missing if only peers store it. Returns the number that no node stores.
     async fn note_absent(
         &self,
         names: Vec<AttachmentId>,

@@ -1,8 +1,8 @@
 //! Background scrubbing of attachments: replaces damaged ones, removes unreferenced ones and tracks their total count
 //! and size.
 //!
-//! Invariant: the scrubber is rate limited. It never removes an attachment that is referenced by a form, or that was
-//! stored or renewed within the last 48 hours of log time.
+//! Invariant: the scrubber is rate limited. It never removes an attachment that a form references. It also keeps any
+//! attachment that was stored or renewed in the last 48 hours, measured by the timestamps in the Raft log.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,7 +17,7 @@ use tally::query::StateQueries as _;
 use super::{AttachmentFailure, Attachments, increment, transfer_time};
 use crate::settings::ATTACHMENT_UNNAMED_MS;
 
-/// Ids per directory listing.
+/// Maximum number of attachment ids to list at a time.
 const PAGE: usize = 256;
 /// Bytes that the rate limit charges for each checked attachment, in addition to its size.
 const CHECK_COST_BYTES: u64 = 4_096;
@@ -55,7 +55,7 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    /// Checks one attachment and returns the bytes read.
+    /// Checks one attachment and returns the number of bytes read.
     async fn scrub(self: &Arc<Self>, id: AttachmentId) -> Result<u64, AttachmentFailure> {
         let view = self.node.machine().view();
         let named = view.attachment(id)?.is_some();

@@ -25,8 +25,8 @@ impl<E: Engine> Attachments<E> {
         let slot = runtime::timeout(SLOT_DEADLINE, self.answers.acquire()).await;
         let _slot =
             slot.map_err(|_| unavailable("too many concurrent attachment requests"))?.map_err(unavailable)?;
-        // Verify the whole file when the first part is read. Without this check, an attachment whose only copy is
-        // damaged would count as available until the scrubber finds the damage.
+        // Verify the whole file when a peer reads its first part. Otherwise an attachment whose only copy is damaged
+        // would seem to be available until the scrubber finds the damage.
         if part.offset == 0 && self.open_here(part.id).await?.is_none() {
             return Ok(None);
         }
@@ -37,7 +37,7 @@ impl<E: Engine> Attachments<E> {
                 about: record.about,
                 bytes,
             })),
-            // The scrubber repairs the damaged copy, and the peer asks another node.
+            // Report a damaged copy as missing, so that the peer asks another node. The scrubber repairs the copy.
             Err(StoreError::AttachmentDamaged(_)) => Ok(None),
             Err(error) => Err(error),
         })

@@ -22,7 +22,7 @@ const BUFFER_BYTES: usize = 256 * 1024;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StoredAttachment {
     pub record: AttachmentRecord,
-    /// Voters that have it on disk.
+    /// The Raft voters that have the attachment on disk.
     pub holders: Vec<NodeId>,
 }
 

@@ -15,7 +15,8 @@ pub(crate) struct Comparison {
     /// The nodes whose hash differed from the majority's in their latest comparison. The value is the log index of that
     /// comparison.
     pub(crate) differing: BTreeMap<u64, u64>,
-    /// Newest index at which voters differ and no hash has a majority. `None` once a majority agrees at a later index.
+    /// The newest log index at which no hash has a majority of the voters, because their hashes differ. Reset to `None`
+    /// when a majority agrees at a later index.
     pub(crate) split: Option<u64>,
 }
 

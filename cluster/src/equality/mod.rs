@@ -39,8 +39,8 @@ pub struct EqualityStatus {
     pub agreed: Option<u64>,
     /// Index at which voters differ and no state has a majority, so the correct state is unknown.
     pub split: Option<u64>,
-    /// The log index that was applied when the scrubber last completed a pass without finding damage. 0 before the
-    /// first such pass.
+    /// The applied log index at the end of the last scrubber pass that found no damage. It is 0 before the first such
+    /// pass.
     pub scrubbed_index: u64,
     /// Number of scrubber passes since startup that found no damage.
     pub scrub_passes: u64,
@@ -71,7 +71,7 @@ impl<E: Engine> Equality<E> {
         self.comparison.lock().clone()
     }
 
-    /// Whether voters differ and no state has a majority. No snapshot is installed in that case.
+    /// Whether the voters' states differ and no majority agrees on one state. In that case, no snapshot is installed.
     pub(crate) fn is_split(&self) -> bool {
         self.comparison().split.is_some()
     }

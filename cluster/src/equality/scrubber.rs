@@ -46,7 +46,7 @@ pub(crate) fn spawn<E: Engine>(equality: &Arc<Equality<E>>) -> io::Result<()> {
 }
 
 impl<E: Engine> Equality<E> {
-    /// One pass over state and log.
+    /// Verifies the state and then the log, once.
     fn scrub_once(&self) {
         let rows_per_second = self.node.settings().scrub.rows_per_second.max(1);
         let pause_us = ROWS_BETWEEN_RESTS * 1_000_000 / rows_per_second;

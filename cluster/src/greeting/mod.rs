@@ -32,14 +32,14 @@ use crate::space::DiskLevel;
 use crate::types::matched;
 
 pub(crate) const INTERVAL: Duration = Duration::from_secs(2);
-/// Minimum delay between two rounds.
+/// Minimum delay between two rounds of greetings.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The peers' reports count as current for this long after a round of greetings ends.
+/// The peers' status reports count as current for this long after a round of status requests ends.
 const RECENT: Duration = Duration::from_millis(200);
 /// Longest wait for a requested round of greetings. A round takes a second if a peer is unreachable.
 const POLL_WAIT_MAX: Duration = Duration::from_millis(1_500);
-/// While no peers are known, up to this many rounds of greetings run without the usual interval. A starting node learns
-/// of its peers only after a delay.
+/// A starting node learns of its peers only after a delay. Until then, up to this many rounds of greetings (status
+/// requests to peers) run without the usual interval between them.
 const EARLY_ROUNDS: u32 = 20;
 const CLOCK_AGE_MAX: Duration = Duration::from_secs(10);
 /// Timeout for a member to report its feature levels.
@@ -67,7 +67,7 @@ pub(crate) struct PeerReport {
 }
 
 impl PeerReport {
-    /// `began_ms` is this node's clock when it sent the request, and `took` is the round trip time.
+    /// `began_ms` is this node's clock reading when it sent the request. `took` is the round-trip time.
     fn new(hello: Hello, began_ms: u64, took: Duration) -> Self {
         let half = i64::try_from((took / 2).as_millis()).unwrap_or(i64::MAX);
         let offset = i128::from(hello.clock_ms) - i128::from(began_ms) - i128::from(half);
@@ -104,7 +104,7 @@ impl PeerReport {
     }
 }
 
-/// How many rounds of greetings have begun and ended, and when the last one ended.
+/// How many rounds of status requests to the peers have begun and ended, and when the last round ended.
 #[derive(Clone, Copy, Debug, Default)]
 struct Rounds {
     begun: u64,
@@ -112,19 +112,19 @@ struct Rounds {
     ended_at: Option<Instant>,
 }
 
-/// The latest reports of all peers, and the rounds that collect them.
+/// Runs the rounds of greetings (status requests to all peers), and keeps each peer's latest report.
 pub(crate) struct Greetings<E: Engine> {
     node: Arc<LocalNode<E>>,
     transfers: Arc<Transfers>,
     reports: Mutex<BTreeMap<NodeId, PeerReport>>,
-    /// Requests an extra round.
+    /// Notified to request an extra round of greetings.
     requested: Notify,
     rounds: watch::Sender<Rounds>,
-    /// How many of the [`EARLY_ROUNDS`] are left.
+    /// How many more rounds of greetings may run without the usual interval. Starts at [`EARLY_ROUNDS`].
     early_rounds: AtomicU32,
     presence: Presence,
     refusal_logged: AtomicBool,
-    /// When a leader last refused this node because it is not a member.
+    /// The last time that a leader refused this node for not being a member.
     removed_at: Mutex<Option<Instant>>,
 }
 
@@ -143,7 +143,7 @@ impl<E: Engine> Greetings<E> {
         }
     }
 
-    /// Greets all peers once. Returns whether there were any.
+    /// Sends one status request to each peer. Returns whether this node has any peers.
     pub(crate) async fn run_round(&self) -> bool {
         self.rounds.send_modify(|rounds| rounds.begun += 1);
         let mut peers = self.node.members();
@@ -171,7 +171,7 @@ impl<E: Engine> Greetings<E> {
         select(requested, std::pin::pin!(self.node.pause(INTERVAL.saturating_sub(PAUSE)))).await;
     }
 
-    /// Whether a round of greetings ended so recently that another round would bring no new information.
+    /// Whether the last round of greetings ended less than `RECENT` ago. If so, another round is unnecessary.
     pub(crate) fn polled_recently(&self) -> bool {
         let ended_at = self.rounds.borrow().ended_at;
         ended_at.is_some_and(|at| runtime::since(at) < RECENT)
@@ -202,7 +202,7 @@ impl<E: Engine> Greetings<E> {
                 self.reports.lock().insert(member.id, report.clone());
                 return Some(report);
             }
-            // Peers refuse a removed node every two seconds, each time it greets them, so log only the first refusal.
+            // A removed node polls its peers every two seconds and is refused each time. Log only the first refusal.
             Err(PeerError::Refused(why)) => {
                 // The protocol has no error code for "not a member", so match the text. It starts with these words in
                 // every release.

@@ -37,8 +37,8 @@ pub(super) struct Presence {
 }
 
 impl Presence {
-    /// Records that a peer did not answer a greeting. Returns whether a warning was logged. A warning needs at least
-    /// two consecutive misses.
+    /// Records that a peer did not answer a greeting (a status request). Returns whether this call logged a warning.
+    /// The first miss in a row never logs one.
     pub(super) fn missed(&self, member: &Member, name: Option<&str>, reason: &str) -> bool {
         let mut absences = self.absences.lock();
         let Some(absence) = absences.get_mut(&member.id) else {
@@ -65,7 +65,7 @@ impl Presence {
         true
     }
 
-    /// Records a peer's answer to a greeting. Returns whether this call logged that the peer is back.
+    /// Records that a peer answered a greeting. If the peer's absence was logged, logs its return and returns `true`.
     pub(super) fn answered(&self, member: &Member, name: Option<&str>) -> bool {
         let absence = self.absences.lock().remove(&member.id);
         let Some(absence) = absence.filter(|absence| absence.logged_at.is_some()) else { return false };

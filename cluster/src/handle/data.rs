@@ -67,7 +67,7 @@ impl<E: Engine> Cluster<E> {
         self.features().attachments.set_metadata(id, about).await
     }
 
-    /// Checks one page of the referenced attachments for lost ones.
+    /// Reads one page of the referenced attachments, and finds those that no responding member stores.
     pub async fn lost_attachments(
         &self,
         after: Option<AttachmentId>,
@@ -83,8 +83,8 @@ impl<E: Engine> Cluster<E> {
         self.features().proposals.propose(principal, items, &BucketChecks::new()).await
     }
 
-    /// Like [`Self::propose`], for attachments in the bucket. The caller checks them first and passes the results in
-    /// `checked`.
+    /// Like [`Self::propose`], for items whose attachments are in the bucket. The caller first checks those attachments
+    /// and passes the results in `checked`.
     pub async fn propose_checked(
         &self,
         principal: Principal,

@@ -91,7 +91,8 @@ impl<E: Engine> Cluster<E> {
         self.features().node.is_leader()
     }
 
-    /// Whether this node has applied everything that it may have acknowledged before its last stop.
+    /// Whether this node has recovered from its last stop: it has applied every entry that it may have acknowledged
+    /// before.
     pub fn is_recovered(&self) -> bool {
         self.features().node.is_recovered()
     }

@@ -1,4 +1,4 @@
-//! The facade's operator commands: bootstrap, membership, leadership, feature level and snapshots.
+//! The operator commands of `Cluster`: bootstrap, membership, leadership, feature level and snapshots.
 
 use store::Engine;
 use tally::command::Item;
@@ -12,7 +12,8 @@ use crate::member::{Change, Member};
 use crate::{bootstrap, level};
 
 impl<E: Engine> Cluster<E> {
-    /// Transfers leadership away and keeps this node from leading until [`Cluster::resume`]. Returns the leader.
+    /// Transfers leadership away and keeps this node from leading until [`Cluster::resume`]. Returns the node that
+    /// leads afterwards.
     pub async fn drain(&self) -> Result<NodeId, OperateError> {
         self.features().drain.drain().await
     }
@@ -27,9 +28,9 @@ impl<E: Engine> Cluster<E> {
         self.features().fitness.has(Obstacle::Draining)
     }
 
-    /// Makes `members` the first voters. Then writes one log entry that holds both the cluster's name and `items`.
-    /// `items` may hold only a few commands, all of feature level 1. Call this on one node only. Give the members the
-    /// lowest ids, because nodes that join later get ids above the highest member id.
+    /// Makes `members` the first voters, then writes the cluster's name and `items` in one log entry. Call this on one
+    /// node only. `items` may hold only a few commands, all of feature level 1. Give the members the lowest ids,
+    /// because nodes that join later get ids above the highest member id.
     pub async fn initialize(
         &self,
         members: Vec<Member>,
@@ -77,7 +78,7 @@ impl<E: Engine> Cluster<E> {
         self.features().membership.change(Change::Move(member)).await.map(drop)
     }
 
-    /// Transfers leadership to `to`, or to the best voter. Returns the new leader.
+    /// Transfers leadership to `to`. The default is the eligible voter with the longest log. Returns the new leader.
     pub async fn transfer(&self, to: Option<NodeId>) -> Result<NodeId, OperateError> {
         self.features().membership.change(Change::Transfer(to)).await
     }

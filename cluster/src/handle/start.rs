@@ -36,8 +36,8 @@ use crate::{latency, runtime, simulation};
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
 /// Longest wait for each step of a shutdown.
 const STOP_DEADLINE: Duration = Duration::from_secs(10);
-/// A shutdown skips the flush if at most this many bytes are unflushed, because replaying them at the next start is
-/// faster.
+/// A shutdown skips the flush if at most this many bytes are unflushed. Replaying that little data at the next start is
+/// faster than flushing it.
 pub(crate) const REPLAYED_BYTES_MAX: u64 = 256 * 1024;
 
 impl<E: Engine> Cluster<E> {
@@ -147,7 +147,7 @@ async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64
         && vote.committed
         && vote.node == node
     {
-        // Fails only when Raft has stopped, which the simulator reports.
+        // Ignore the result. The call fails only if Raft has stopped, and the simulator reports a stopped Raft.
         drop(raft.vote(VoteRequest::new(raft_vote(vote), log.state().last.map(raft_log_id))).await);
     }
 }
@@ -193,8 +193,8 @@ fn check_identity(settings: &Settings, log: &Identity, state: &Identity) -> Resu
         incarnation: settings.incarnation,
         edge: settings.edge,
     };
-    // Ignore the stored `edge` flag, because the certificate decides the node's role. An edge can thus keep its data
-    // when it gets a voter's certificate.
+    // Ignore the stored `edge` flag, because the certificate decides the node's role. This lets an edge node keep its
+    // data when it gets a voter's certificate.
     let same = |found: &Identity| Identity { edge: wanted.edge, ..*found } == wanted;
     if !same(log) || !same(state) {
         return Err(StartError::Settings(format!(

@@ -22,8 +22,8 @@ use crate::status::{MemberStatus, Role, Status};
 use crate::types::{matched, named_members, voters};
 
 impl<E: Engine> Cluster<E> {
-    /// This node's clock minus the median of the voters' clocks, in milliseconds. Each peer's offset is first moved
-    /// towards zero by its measurement error.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. For each peer, uses the smallest
+    /// clock offset that the measurement error allows.
     pub fn clock_deviation_ms(&self) -> Option<i64> {
         self.features().skew.clock_deviation_ms()
     }
@@ -49,9 +49,9 @@ impl<E: Engine> Cluster<E> {
     /// Whether this node is a member. Membership begins when this node's log has the entry that adds the node, and ends
     /// when the node is removed. A network partition does not affect the result.
     pub fn is_member(&self) -> bool {
-        // A removed node seldom receives the entry that removes it. So this node counts as removed once a leader
-        // answers "not a member". But a deposed leader may wrongly give that answer to a new member. The answer is
-        // therefore ignored if a leader has confirmed this node's state since then.
+        // A removed node seldom receives the log entry that removes it. So a leader's "not a member" answer also counts
+        // as removal. The answer is ignored if a leader has confirmed this node's state since then, because a deposed
+        // leader may wrongly give that answer to a new member.
         let is_confirmed_since = |since: Duration| {
             u64::try_from(self.leader_age_ms()).is_ok_and(|age_ms| Duration::from_millis(age_ms) < since)
         };

@@ -40,7 +40,7 @@ pub(crate) struct Housekeeping<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,
     transfers: Arc<Transfers>,
-    /// Bytes of applied entries, including an estimate for the entries from before this start.
+    /// Total bytes of applied entries. The size of entries applied before this process started is estimated.
     applied_bytes: Arc<AtomicU64>,
     /// The value of `applied_bytes` at the last snapshot.
     snapshot_bytes: AtomicU64,
@@ -74,8 +74,8 @@ impl<E: Engine> Housekeeping<E> {
         }
     }
 
-    /// Estimates the size of the log written before this process started, and adds it to `applied_bytes`. Returns the
-    /// estimate as `Marks`.
+    /// Estimates the size of the log written before this process started, and adds it to `applied_bytes`. Returns
+    /// `Marks` that hold the estimated size at several log indexes.
     async fn earlier_marks(&self) -> Marks {
         let (log, applied) = (self.node.log().clone(), self.node.applied_index());
         let earlier = TypeConfig::spawn_blocking(move || retention::estimate(&log, applied)).await;
@@ -192,8 +192,8 @@ impl<E: Engine> Housekeeping<E> {
             let metrics = self.raft.wait(Some(SNAPSHOT_DEADLINE)).metrics(ended, "snapshot built").await;
             let metrics = metrics
                 .map_err(|_| OperateError::failed("the snapshot was not built; see the node's log"))?;
-            // Repeat if the snapshot ends before `target`. Raft builds one snapshot at a time, so this one may come
-            // from a build that was already running.
+            // Raft builds one snapshot at a time, so this snapshot may come from a build that was already running. If
+            // it does not reach `target`, trigger another.
             if reached(metrics.snapshot) {
                 break metrics;
             }
@@ -202,8 +202,8 @@ impl<E: Engine> Housekeeping<E> {
         Ok(metrics.snapshot.map_or(0, |id| id.index))
     }
 
-    /// Purges log entries that the snapshot covers, except those that `retention` keeps. To meet the byte limit of
-    /// `retention`, the log must be purged up to index `surplus`.
+    /// Purges log entries that the snapshot covers, except those that `retention` keeps. `surplus` is the index up to
+    /// which entries must be purged for the log to fit the byte limit of `retention`.
     async fn purge(&self, retention: LogRetention, surplus: u64) {
         let Some(snapshot) = self.snapshot_index() else { return };
         let persisted = self.node.machine().persisted_applied().map_or(0, |id| id.index);

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use store::{Engine, Log};
 use tally::units;
 
-/// `Marks` keeps up to this many samples for every `bytes_kept` bytes of log.
+/// Sets the sampling rate: `Marks` records at most one sample per `bytes_kept / MARKS` bytes of log.
 const MARKS: u64 = 64;
 
 /// Number of entries that `estimate` reads.
@@ -39,7 +39,7 @@ fn sampled(purged: u64, applied: u64, bytes_of: impl Fn(u64) -> u64) -> Vec<(u64
 #[derive(Debug)]
 pub(super) struct Marks {
     bytes_kept: u64,
-    /// Index and bytes, oldest first.
+    /// Pairs of a log index and the total bytes applied up to that index, oldest first.
     marks: VecDeque<(u64, u64)>,
 }
 

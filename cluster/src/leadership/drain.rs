@@ -20,7 +20,7 @@ use crate::runtime::{self, Instant};
 /// How long a draining follower waits until a leader is known.
 const DRAIN_LEADER_DEADLINE: Duration = Duration::from_secs(5);
 
-/// A drained node may end its drain after this many election timeouts without a leader.
+/// If the cluster has no leader for this many election timeouts, a drained node may cancel its own drain.
 const LEADERLESS_ELECTIONS: u64 = 10;
 
 /// Number of consecutive checks that must find no leader before a drained node resumes.
@@ -81,9 +81,9 @@ impl<E: Engine> Drain<E> {
         leader
     }
 
-    /// Ends this node's drain if a majority is reachable but has no leader, because this node may be the only one with
-    /// the whole log. Several consecutive checks must find no leader, because a leader also seems silent when this node
-    /// itself has stalled.
+    /// Ends this node's drain if a majority is reachable but has no leader. This node may be the only one with the
+    /// whole log, and then no other node can be elected. The drain ends only after several consecutive checks find no
+    /// leader. One check is not enough: if this node itself has stalled, a live leader also seems silent.
     pub(crate) fn end_drain_without_leader(&self) {
         let timers = self.node.settings().timers;
         let timeout = Duration::from_millis(LEADERLESS_ELECTIONS * timers.election_max_ms);

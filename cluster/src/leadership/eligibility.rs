@@ -1,4 +1,4 @@
-//! Decides whether a peer may become the leader, from its own report and from this node's observations.
+//! Decides whether a peer may become the leader, based on the peer's report and on this node's observations.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ impl<E: Engine> Eligibility<E> {
         Self { node, greetings, skew, disk, equality }
     }
 
-    /// Why a peer must not lead, as far as this node knows.
+    /// The reason why peer `id` must not become leader. `None` if this node knows of no such reason.
     pub(crate) fn unfit(&self, id: NodeId) -> Option<texts::Message> {
         if id == self.node.id() {
             return None;

@@ -79,12 +79,12 @@ impl<E: Engine> LeaderTransfer<E> {
         &self.eligibility
     }
 
-    /// Resolves when [`Self::request`] was called.
+    /// Waits for a call to [`Self::request`].
     pub(crate) async fn requested(&self) {
         self.requests.notified().await;
     }
 
-    /// On the leader: transfers leadership to `to`, or to the best voter. Returns the new leader.
+    /// On the leader: transfers leadership to `to`, or picks an eligible voter if it is `None`. Returns the new leader.
     pub(crate) async fn transfer_here(self: &Arc<Self>, to: Option<NodeId>) -> Result<NodeId, OperateError> {
         if let Some(to) = self.successor(to).await? {
             if to == self.node.id() {
@@ -97,7 +97,7 @@ impl<E: Engine> LeaderTransfer<E> {
         new_leader.ok_or_else(|| OperateError::Unavailable(texts::successor_late()))
     }
 
-    /// Holds proposals briefly while `to` catches up, then starts the transfer.
+    /// Pauses proposals briefly while node `to` catches up, then starts the leadership transfer.
     pub(crate) async fn start_transfer(self: &Arc<Self>, to: NodeId) -> Result<(), OperateError> {
         let hold = ProposalHold::new(&self.admission);
         let caught_up = |metrics: &RaftMetrics| matched(metrics, to.0) >= metrics.last_log_index;
@@ -106,7 +106,7 @@ impl<E: Engine> LeaderTransfer<E> {
         let led = self.raft.with_raft_state(|state| store_vote(state.vote_ref())).await;
         let led = led.map_err(OperateError::failed)?;
         let begun = self.raft.trigger().transfer_leader(to.0).await;
-        // From here on openraft itself refuses proposals, which then wait for the new leader.
+        // Stop holding proposals back. From here on openraft refuses them, and they wait for the new leader.
         drop(hold);
         begun.map_err(OperateError::failed)?;
         if led.committed && led.node == self.node.id().0 {
@@ -135,7 +135,7 @@ impl<E: Engine> LeaderTransfer<E> {
                 return chosen.map(Some);
             }
             let left = timeout.saturating_sub(runtime::since(began));
-            // openraft reports no event for a late response, so poll at the heartbeat interval.
+            // openraft emits no event when a peer responds late, so check again after one heartbeat interval.
             let next_check = runtime::timeout(left.min(heartbeat), changes.changed()).await;
             if left.is_zero() || matches!(next_check, Ok(Err(_))) {
                 return chosen.map(Some);
@@ -143,7 +143,7 @@ impl<E: Engine> LeaderTransfer<E> {
         }
     }
 
-    /// Whether an eligible voter has not answered yet.
+    /// Whether a voter that is eligible to become the next leader has not answered yet.
     fn has_silent_candidate(
         &self,
         metrics: &RaftMetrics,
@@ -223,10 +223,11 @@ impl<E: Engine> LeaderTransfer<E> {
     }
 }
 
-/// Makes this node step down if the successor has not taken over within an election timeout. In openraft, the old
-/// leader can abandon a transfer only by standing for election. A node that must not lead cannot stand, so it would
-/// remain leader and refuse all proposals. This node therefore votes for the successor in the next term, which makes
-/// this node a follower.
+/// Makes this node step down if the successor has not taken over within an election timeout. It becomes a follower by
+/// voting for the successor in the next term.
+///
+/// This is needed because openraft abandons a transfer only when the old leader stands for election. A node that must
+/// not lead cannot stand, so it would remain leader and refuse all proposals.
 async fn step_down_after_transfer<E: Engine>(
     transfer: Weak<LeaderTransfer<E>>,
     led: store::Vote,
@@ -252,7 +253,7 @@ async fn step_down_after_transfer<E: Engine>(
     }
 }
 
-/// The leader, once it has committed something in its term.
+/// The current leader, if it has committed an entry in its own term.
 fn settled_leader(metrics: &RaftMetrics) -> Option<NodeId> {
     let committed = metrics.local_committed.map(|id| id.leader_id.term);
     metrics.current_leader.filter(|_| committed == Some(metrics.current_term)).map(NodeId)

@@ -20,7 +20,7 @@ const HISTORY_MAX: usize = 8;
 pub struct Leadership {
     pub term: u64,
     pub leader: NodeId,
-    /// When this node first heard of the leadership, by its own clock.
+    /// When this node first heard of this term's leader, by this node's clock.
     pub at: LogTime,
 }
 
@@ -60,7 +60,8 @@ impl Leaderships {
     }
 }
 
-/// Keeps the history of leaders. On the leader, reports to [`Freshness`] when a majority last acknowledged this node.
+/// Keeps the history of leaders. On the leader, also passes [`Freshness`] the time of the last acknowledgement by a
+/// majority.
 pub(crate) struct LeaderTracker<E: Engine> {
     node: Arc<LocalNode<E>>,
     followers: Arc<Followers>,

@@ -95,7 +95,7 @@ impl<E: Engine> LocalNode<E> {
 
     /// Waits until Raft stops or this node fails, then wakes all callers of `stopped`.
     pub(crate) async fn watch_for_stop(&self) {
-        // The server metrics change rarely, and their channel closes when Raft stops.
+        // To detect that Raft has stopped, wait for this channel to close. Its metrics change rarely.
         let mut metrics = self.raft.server_metrics();
         let why = loop {
             if let Some(failure) = self.failure() {

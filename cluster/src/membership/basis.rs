@@ -1,7 +1,7 @@
-//! Writes a membership change only if the membership has not changed in the meantime.
+//! Writes a planned membership change, unless another change came first.
 //!
-//! Invariant: a change applies only to the membership that it was planned on, and every change of voters passes through
-//! a joint configuration. openraft accepts a change only from a leader that has committed an entry of its own term.
+//! Invariant: a change applies only to the membership that it was planned on. Every change of voters passes through a
+//! joint configuration. The leader first waits until an entry of its own term is committed, as openraft requires.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -37,7 +37,7 @@ impl Basis {
 enum ChangeReadiness {
     Now(Basis),
     Later,
-    /// This node does not lead.
+    /// This node is not the leader, so waiting does not help.
     Never,
 }
 
@@ -58,8 +58,8 @@ impl ChangeReadiness {
 }
 
 impl<E: Engine> Membership<E> {
-    /// On the leader: reads the membership from Raft itself, because the metrics may lag. Waits until it is committed
-    /// and this leader has committed an entry of its own term, because openraft refuses a change before that.
+    /// Reads the membership from Raft itself, because the metrics may lag. Call this on the leader. It waits until the
+    /// membership and an entry of this leader's term are both committed. Until then, openraft refuses any change.
     pub(crate) async fn basis(&self) -> Result<Basis, OperateError> {
         let node = self.node.id().0;
         loop {

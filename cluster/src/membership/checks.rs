@@ -94,8 +94,8 @@ impl<E: Engine> Membership<E> {
         Ok(())
     }
 
-    /// Refuses to remove a voter unless every attachment is on a majority of `target`, the remaining voters. With
-    /// `forced`, one copy in `target` is enough. Attachments that no member stores are ignored.
+    /// Refuses to remove a voter unless a majority of the remaining voters (`target`) stores each attachment. With
+    /// `forced`, one copy among them is enough. Attachments that no member stores are ignored.
     pub(super) async fn refuse_losing_copies(
         &self,
         target: &BTreeSet<u64>,

@@ -77,7 +77,7 @@ impl<E: Engine> Membership<E> {
         })
     }
 
-    /// On the leader: executes a change.
+    /// Executes a membership change on this node. Fails unless this node is the leader.
     pub(crate) async fn change_here(&self, change: Change) -> Result<NodeId, OperateError> {
         if !self.node.is_leader() {
             return Err(OperateError::Unavailable(texts::not_the_leader()));
@@ -142,8 +142,8 @@ impl<E: Engine> Membership<E> {
             return Err(OperateError::Precondition(texts::replacement_votes(new.0, old.0)));
         }
         if !removes_old && !adds_new && membership.get_joint_config().len() == 1 {
-            // The replacement is already complete, so this request is a retry. Remove the old node in case another
-            // change since then has left it as a learner.
+            // This request is a retry of a completed replacement. A later membership change may have left the old node
+            // as a learner. If so, remove it.
             return self.remove_learner(&basis, old).await;
         }
         // Check all configurations: a voter whose removal was interrupted still votes, and may be replaced.
@@ -184,8 +184,8 @@ impl<E: Engine> Membership<E> {
         if !voters(membership).contains(&id.0) {
             return self.remove_learner(&basis, id).await;
         }
-        // After an interrupted removal, the voter is already absent from `next_voters`, but it still votes until a
-        // retry succeeds.
+        // If this request retries an interrupted removal, `next_voters` already lacks the node. The node still votes
+        // until the removal completes, so continue in that case too.
         let mut target = next_voters(membership);
         target.remove(&id.0);
         if target.is_empty() {
@@ -211,14 +211,14 @@ impl<E: Engine> Membership<E> {
         self.change_members(basis, ChangeMembers::RemoveNodes(BTreeSet::from([id.0])), false).await
     }
 
-    /// Prepares an edge for promotion: if the edge runs with a voter's certificate, changes its role to `Voter`.
-    /// Returns the committed membership after that change.
+    /// Prepares an edge node for promotion by setting its member role to `Voter`. Fails unless the node runs with a
+    /// voter's certificate. Returns the committed membership after the change.
     async fn make_eligible(&self, basis: Basis, id: NodeId) -> Result<Basis, OperateError> {
         let member = basis.membership().get_node(&id.0).cloned().ok_or_else(|| not_a_member(id))?;
         if member.role == MemberRole::Voter {
             return Ok(basis);
         }
-        // The member's last report may predate a certificate change.
+        // Ask the member for a fresh report, because its certificate may have changed since the last one.
         self.greetings.greet(&member).await;
         if self.greetings.reports().get(&id).is_none_or(|report| report.edge) {
             return Err(OperateError::Precondition(texts::member_is_edge(id.0)));

@@ -13,8 +13,8 @@ use crate::quorum::is_majority;
 use crate::runtime::Instant;
 
 impl<E: Engine> Proposals<E> {
-    /// Proposes items that reference attachments. Records in each item which nodes store its attachments, or refuses
-    /// the item if that fails.
+    /// Proposes items that reference attachments. Each item is first given the list of nodes that store its
+    /// attachments. An item is refused unless each of its attachments is on a majority of the voters or in the bucket.
     pub(super) async fn propose_with_attachments(
         &self,
         principal: Principal,
@@ -31,8 +31,8 @@ impl<E: Engine> Proposals<E> {
         };
         let configurations = self.node.configurations();
         let mut refusals = Vec::with_capacity(items.len());
-        // The forms for which an item in this batch was refused. Later items for such a form depend on the refused
-        // item, so the state machine would refuse them permanently. Refuse them here instead, with a retryable error.
+        // The forms that have a refused item in this batch. A later item for the same form depends on the refused one,
+        // so the state machine would refuse it permanently. This loop refuses it first, with a retryable error.
         let mut waiting = BTreeSet::new();
         for item in &mut items {
             let form = rule::form(item);

@@ -5,11 +5,11 @@ use tally::outcome::Answer;
 use crate::error::ProposeError;
 
 pub(super) enum Attempt {
-    /// Written, with these answers.
+    /// The proposal was written. Holds the answers to its items.
     Answered(Vec<Answer>),
     /// Certainly not written. A retry is safe.
     NotWritten,
-    /// Possibly written, now or later.
+    /// The proposal may have been written, or may still be written later.
     Unknown,
     /// Refused. The error goes to the caller without a retry.
     Refused(ProposeError),

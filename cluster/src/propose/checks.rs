@@ -61,13 +61,14 @@ impl<E: Engine> WriteChecks<E> {
         self.refuse_above_level(proposal, deadline).await
     }
 
-    /// Ends the attempt if the proposal needs a higher feature level than the active one. Returns `None` otherwise.
+    /// Checks the proposal against the active feature level. Returns `None` if that level is high enough, and otherwise
+    /// the outcome of the failed attempt.
     async fn refuse_above_level(&self, proposal: &Proposal, deadline: Instant) -> Option<Attempt> {
-        // Fast path: every release can read commands of the oldest level.
+        // Fast path: accept the proposal if it needs only the oldest feature level, which every release can read.
         refused_for_level(self.node.machine().levels().oldest, proposal)?;
-        // The level never goes down. If the locally applied level suffices, no linearizable read is needed.
+        // The feature level never decreases. So if the local state's level is high enough, skip the linearizable read.
         refused_for_level(self.node.view().ledger().map_or(0, |ledger| ledger.level), proposal)?;
-        // Read the level linearizably: a higher level may be committed but not applied here yet.
+        // Read the feature level linearizably. A higher level may be committed but not yet applied on this node.
         let view = self.reads.read(ReadMode::Linearizable, None);
         let view = runtime::timeout(runtime::remaining(deadline), view).await;
         let Some(ledger) = view.ok().and_then(Result::ok).and_then(|view| view.ledger().ok()) else {

@@ -102,7 +102,7 @@ fn attempt_outcome(results: wire::forward::Results) -> Attempt {
     let Some(first) = errors.next().copied() else {
         return Attempt::Answered(results.into_iter().flatten().collect());
     };
-    // With mixed results, some items may have been written.
+    // If the results differ, some items may have been written, so the overall outcome is unknown.
     if results.iter().any(|result| *result != Err(first)) {
         return Attempt::Unknown;
     }

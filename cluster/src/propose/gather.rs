@@ -37,7 +37,7 @@ impl Gatherer {
         Self(sender)
     }
 
-    /// Writes one entry. Returns its index and answers. On failure, returns the outcome of the attempt.
+    /// Writes one log entry, and returns its index and answers. An error says whether it may have been written.
     pub(super) async fn write(&self, proposal: ProposalBytes) -> Result<(u64, Vec<Answer>), Attempt> {
         let (responder, committed, answered) = ProgressResponder::new();
         self.0.try_send(QueuedWrite { proposal, responder, committed }).map_err(|error| match error {
@@ -65,7 +65,8 @@ async fn run<E: Engine>(
     let mut group = Vec::new();
     while queue.recv_many(&mut group, ITEMS_IN_FLIGHT_MAX).await > 0 {
         if let Some(committed) = before.take() {
-            // Wait until the previous group is applied. Waiting only for its commit would double the number of groups.
+            // Wait until the previous batch of writes is applied. Waiting only for its commit would double the number
+            // of batches.
             let done = async {
                 if let Ok(id) = committed.await {
                     drop(applied.wait_for(|applied| *applied >= id.index).await);
@@ -74,7 +75,7 @@ async fn run<E: Engine>(
             runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), done).await.ok();
         }
         group.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
-        // openraft joins the writes that it finds in its channel into one append.
+        // Submit the writes back to back: openraft combines all writes waiting in its channel into one append.
         for QueuedWrite { proposal, responder, committed } in group.drain(..) {
             if raft.client_write_ff(proposal, Some(responder)).await.is_err() {
                 return;

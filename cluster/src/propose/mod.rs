@@ -48,7 +48,7 @@ type Results = Vec<Result<Answer, ProposeError>>;
 pub(crate) struct Proposals<E: Engine> {
     gatherer: Gatherer,
     forwarding: Forwarding,
-    /// Set once the feature level allows forwarding writes over one stream.
+    /// Whether writes may be forwarded to the leader over a stream. Set once the feature level allows it.
     streams: AtomicBool,
     node: Arc<LocalNode<E>>,
     admission: Arc<Admission>,
@@ -193,7 +193,7 @@ impl<E: Engine> Proposals<E> {
             if runtime::now() >= deadline || self.node.should_stop() {
                 return Err(if maybe_written { ProposeError::Unknown } else { ProposeError::NoLeader });
             }
-            // Wait briefly for a leader change. The next attempt reads the leader again either way.
+            // Wait briefly for a leader change. A timeout is harmless: the next attempt looks up the leader anyway.
             let timeout = RETRY.min(runtime::remaining(deadline));
             runtime::timeout(timeout, changes.changed()).await.ok();
         }
@@ -201,8 +201,8 @@ impl<E: Engine> Proposals<E> {
 
     /// On the leader: stamps the proposal with this node's id and time, and writes it to Raft.
     async fn write_here(&self, proposal: &mut Proposal, deadline: Instant) -> Attempt {
-        // Wait in the queue first, so that the checks below are still valid when the entry enters Raft. System and
-        // operator entries skip the queue: they are few, and queued writes may depend on them.
+        // Wait in the queue before the checks below, because their results could become stale during the wait. System
+        // and operator entries skip the queue: they are few, and queued writes may depend on them.
         let _slot = match proposal.header.principal {
             Principal::System | Principal::Operator => None,
             Principal::Session { .. } | Principal::Sms { .. } | Principal::Public => {

@@ -1,9 +1,10 @@
 //! Confirms for a linearizable read that a majority still follows this leader.
 //!
-//! Invariant: a response counts only if its request was sent after the read arrived. openraft's own confirmation also
-//! counts responses to appends. It matches them by index and assumes one response per request, but `rpc::pacing` drops
-//! requests and `rpc::batch` splits them. So openraft could mistake an old response for a new one: a leader that was
-//! deposed during a pause could resume, read the responses from before the pause, and consider itself confirmed.
+//! Invariant: a response counts only if its request was sent after the read arrived.
+//!
+//! openraft's own check cannot ensure this, because it also counts responses to appends. It matches them by index and
+//! assumes one response per request. But `rpc::pacing` drops requests and `rpc::batch` splits them. So a leader that
+//! was deposed during a pause could resume, mistake old responses for new ones, and consider itself confirmed.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +55,8 @@ impl<E: Engine> Reads<E> {
     /// Sends an extra heartbeat to a voter. openraft's own heartbeats never complete on a slow link, because openraft
     /// drops a response that arrives after the next heartbeat is due.
     async fn ask_voter(&self, voter: NodeId, term: u64) -> Answer {
-        // A fenced voter may have lost its vote along with its entries, so it cannot confirm a leader.
+        // A voter that lost acknowledged entries is fenced. It may have lost its vote too, so it cannot confirm a
+        // leader.
         let member = self.node.member(voter).filter(|member| self.fence.lost(member).is_none());
         let Some(member) = member else { return Answer::Silent };
         let vote = raft_vote(store::Vote { term, node: self.node.id().0, committed: true });

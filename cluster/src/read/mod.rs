@@ -31,15 +31,15 @@ use crate::types::store_log_id;
 /// How fresh a view must be.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ReadMode {
-    /// The local state, however old.
+    /// The local state, with no limit on its age.
     Local,
-    /// The local state, if it was confirmed within `max_age_ms` by a leader that a majority followed.
+    /// The local state, if a leader confirmed it in the last `max_age_ms`. That leader must have had a majority.
     Bounded { max_age_ms: u64 },
     /// A state that includes every write acknowledged before the call.
     Linearizable,
 }
 
-/// Maximum number of concurrent rounds. With two, one stuck round does not block all reads.
+/// Maximum number of concurrent read index requests. With two, one stuck request does not block all reads.
 const ROUNDS_MAX: usize = 2;
 const ROUND_DEADLINE: Duration = Duration::from_secs(1);
 /// Wait between two attempts when there is no leader.
@@ -47,15 +47,15 @@ const RETRY: Duration = Duration::from_millis(10);
 
 type Round = Shared<BoxFuture<'static, Option<u64>>>;
 
-/// Serves reads, and batches linearizable ones into rounds.
+/// Serves reads. Linearizable reads are batched into rounds, and each round requests the read index once.
 pub(crate) struct Reads<E: Engine> {
     raft: RaftHandle<E>,
     node: Arc<LocalNode<E>>,
     freshness: Arc<Freshness>,
     fence: Arc<Fence>,
-    /// The round that reads may still join.
+    /// The next round, which has not started yet. New linearizable reads join it.
     pending: Mutex<Option<Round>>,
-    /// Limits concurrent rounds.
+    /// Limits how many read index requests (rounds) run at the same time.
     slots: Arc<Semaphore>,
 }
 
@@ -165,15 +165,15 @@ impl<E: Engine> Reads<E> {
         wire::query::decode_read_index_response(answer).ok().flatten()
     }
 
-    /// On the leader: returns the read index once a majority has confirmed its leadership.
+    /// On the leader: returns the read index once a majority has confirmed that this node still leads.
     async fn own_read_index(&self) -> Option<u64> {
         let linearizer = self.raft.get_read_linearizer(ReadPolicy::ReadIndex).await.ok()?;
         let read = store_log_id(*linearizer.read_log_id().log_id());
         self.is_followed(read.term).await.then_some(read.index)
     }
 
-    /// Returns a read index for a follower. The request joins one of the leader's own rounds, so that many reads share
-    /// one confirmation.
+    /// Returns a read index for a follower. The request is batched with the leader's own reads, so that they all share
+    /// one round of leadership confirmation.
     pub(crate) async fn read_index_for_peer(self: &Arc<Self>) -> Option<u64> {
         if self.node.is_leader() { self.join_round().await } else { None }
     }

@@ -51,7 +51,7 @@ impl Session {
         self.echo.pulse(&self.freshness)
     }
 
-    /// Fails if the peer is fenced because it lost acknowledged entries.
+    /// Fails if the peer is fenced. A peer is fenced when it loses entries that it has acknowledged.
     pub(crate) fn fenced(&self) -> Result<(), PeerError> {
         match self.fence.lost(self.link.peer()) {
             None => Ok(()),
@@ -61,7 +61,8 @@ impl Session {
         }
     }
 
-    /// Checks a response before openraft sees it. Fences a peer that reports a conflict at an entry it acknowledged.
+    /// Checks a response before openraft sees it. Fences the peer if the peer reports a conflict at an entry that it
+    /// has already acknowledged.
     pub(crate) fn check_response(
         &self,
         sent: AppendInfo,
@@ -198,7 +199,7 @@ impl Pipeline {
         }
     }
 
-    /// Handles one event: a new request (returns `None`) or a response.
+    /// Waits for a new request or a response, and handles it. Returns the response, or `None` if the event was not one.
     async fn advance(&mut self) -> Result<Option<AppendResult<TypeConfig>>, PeerError> {
         let has_capacity = self.in_flight.len() < APPENDS_IN_FLIGHT_MAX && self.waiting.is_empty();
         let answer = match self.input.as_mut().filter(|_| has_capacity) {
@@ -235,7 +236,7 @@ impl Pipeline {
         Ok(Some(answer))
     }
 
-    /// Splits openraft's append into parts, and sends parts until the limit on appends in flight is reached.
+    /// Splits openraft's request into smaller appends. Sends as many as the in-flight limit allows; the rest wait.
     fn take(&mut self, request: AppendEntriesRequest<TypeConfig>) {
         self.waiting = self.session.batch.split(request);
         self.send_waiting();

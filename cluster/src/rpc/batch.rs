@@ -14,20 +14,20 @@ use tally::units;
 use crate::settings::APPEND_BYTES_MAX;
 use crate::types::{RaftEntry, TypeConfig};
 
-/// Lower bound of the append size limit. For smaller appends, the round trips take longer than the transfer.
+/// The append size limit never drops below this. For a smaller append, the round trip takes longer than the transfer.
 const BYTES_MIN: usize = 32 * 1024;
 /// Overhead of an entry in addition to its payload.
 const ENTRY_BYTES: usize = 64;
 
 /// A response that takes longer than this means that the appends in flight saturate the link.
 const ANSWER_TIME_MAX: Duration = Duration::from_millis(600);
-/// Assumed link speed (40 Mbit/s) for computing timeouts. It applies while the append size limit is at its maximum.
+/// The link speed (40 Mbit/s) that timeouts assume as long as the append size limit is at its maximum.
 const FAST_BYTES_PER_MS: usize = 5_000;
 /// Assumed link speed (400 kbit/s) for computing timeouts. It applies after a failure or a slow response has lowered
 /// the append size limit.
 const SLOW_BYTES_PER_MS: usize = 50;
-/// Upper bound for a transfer time computed from `SLOW_BYTES_PER_MS`. After this time, the keep-alive closes a silent
-/// connection anyway.
+/// Cap on a transfer timeout computed from `SLOW_BYTES_PER_MS`. A longer timeout is not needed, because the keep-alive
+/// check closes a silent connection after this time.
 const SLOW_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// The append size limit of one peer, in bytes. It drops to the minimum after a failure, and fast responses double it.
@@ -164,7 +164,7 @@ mod tests {
         limit.failed(300);
         assert_eq!(limit.bytes(), APPEND_BYTES_MAX);
         limit.failed(APPEND_BYTES_MAX);
-        // The allowed time must suffice for a 2 Mbit/s link, where four appends in flight take half a second.
+        // Four appends take half a second on a 2 Mbit/s link. `transfer_time` must allow more than that.
         assert!(limit.transfer_time(4 * BYTES_MIN) > Duration::from_millis(524));
         limit.answered(10, Duration::ZERO);
         limit.answered(BYTES_MIN, Duration::from_millis(524));

@@ -1,10 +1,10 @@
 //! Detects a clone: a second process that runs with the data and certificate of a member.
 //!
-//! Each process draws a random run id, and sends it in every greeting and every response to one. The process at the
-//! member's address is the original.
+//! Each process draws a random run id. It sends the id in its greetings (status requests to peers), and in its
+//! responses to greetings. The process at the member's address is the original.
 //!
-//! Invariant: a restart is never mistaken for a clone. A process counts as a clone only if the original answers between
-//! two of that process's greetings, which proves that both are running.
+//! Invariant: a restart is never mistaken for a clone. A process counts as a clone only if it sends two greetings and
+//! the original answers between them. That proves that both processes are running.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -18,23 +18,24 @@ use crate::runtime::{self, Instant};
 
 const RUN_HEADER: &str = "rakit-run";
 const NAME_HEADER: &str = "rakit-name";
-/// The response header that marks a refusal as caused by a clone.
+/// A response carries this header if the request was refused because of a clone.
 pub(crate) const CLONE_HEADER: &str = "rakit-clone";
 const NAME_BYTES_MAX: usize = 64;
-/// Two processes must both run for at least this time before one counts as a clone. The margin is needed because a dead
-/// process's last greeting may arrive late.
+/// A process counts as a clone only after it has run at the same time as the original for this long. The margin is
+/// needed because a dead process's last greeting may arrive late.
 const OVERLAP_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
 struct PeerRuns {
     name: Option<String>,
-    /// The run id of the process that answered a greeting at the member's address, and when that greeting was sent.
+    /// The run id of the process that answered a greeting sent to the member's address. The second value is the time
+    /// when the greeting was sent.
     original: Option<(u64, Instant)>,
-    /// The run id of another process that sends greetings as this member, and the time of its first greeting.
+    /// A second process that claims to be this member: its run id, and the time of its first greeting request.
     other: Option<(u64, Instant)>,
 }
 
-/// The run ids of this node and of its peers.
+/// The run ids of this node and of its peers. A run id is a random number that identifies one process.
 #[derive(Debug, Default)]
 pub(crate) struct Runs {
     own: HeaderMap,
@@ -80,14 +81,14 @@ impl Runs {
         asked_at >= first_at + OVERLAP_MIN
     }
 
-    /// Records a voter's refusal if its headers say that this process is a clone.
+    /// Handles a refusal from the voter `peer`. Records that voter if its response marks this process as a clone.
     pub(crate) fn refused(&self, peer: NodeId, headers: &HeaderMap) {
         if headers.contains_key(CLONE_HEADER) {
             self.refused_by.get_or_init(|| peer);
         }
     }
 
-    /// The voter that found this process to be a clone.
+    /// The voter that refused this process as a clone, that is, as a second process running as the same member.
     pub(crate) fn refused_by(&self) -> Option<NodeId> {
         self.refused_by.get().copied()
     }

@@ -32,7 +32,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(1);
 const UNANSWERED_MAX: u32 = 8;
 /// HTTP/2 window. Fits several appends, so that flow control does not stall the pipeline.
 pub(crate) const WINDOW_BYTES: u32 = 8 * 1024 * 1024;
-/// A refusal's text is truncated to this length.
+/// When a peer refuses a call, its error text is truncated to this many bytes.
 const REFUSAL_BYTES_MAX: usize = 1_000;
 
 #[derive(Clone, Debug, thiserror::Error)]
@@ -56,7 +56,7 @@ impl PeerError {
         Self::Broken(error.to_string())
     }
 
-    /// Whether the peer certainly did nothing.
+    /// Whether it is certain that the peer did not execute the request.
     pub(crate) const fn not_sent(&self) -> bool {
         matches!(self, Self::Unreachable(_) | Self::Refused(_))
     }
@@ -72,7 +72,7 @@ struct State {
     connecting: Option<Connecting>,
     /// Number of consecutive failed connect attempts. Capped once the backoff has reached its maximum.
     failures: u32,
-    /// The end of the backoff, and the error of the last attempt. Calls fail with that error until the backoff ends.
+    /// When the backoff ends, and why the last connect attempt failed. Until then, calls fail with that error.
     retry_at: Option<(Instant, PeerError)>,
     unanswered: u32,
 }
@@ -133,7 +133,8 @@ impl Link {
         unanswered.record(result.unwrap_or(Err(PeerError::Timeout)))
     }
 
-    /// Like [`Self::call`], but a call that is cancelled before the deadline does not count as unanswered.
+    /// Like [`Self::call`], except on cancellation: `call` records a cancelled request as unanswered, and this does
+    /// not.
     pub(crate) async fn ask(
         &self,
         route: Route,
@@ -199,7 +200,7 @@ impl Link {
     fn broken(&self, error: &hyper::Error) -> PeerError {
         self.state.lock().sender.take_if(|sender| sender.is_closed());
         if error.is_canceled() {
-            // hyper reports a request that was never sent as canceled.
+            // In hyper, "canceled" means that the request was never sent. So the peer counts as unreachable.
             return PeerError::Unreachable("the peer closed the connection".into());
         }
         tracing::debug!(%error, peer = self.peer.id.0, "a request to a peer failed");

@@ -1,8 +1,9 @@
 //! Fences peers that lost acknowledged entries.
 //!
-//! Invariant: a follower must keep every entry that it acknowledged to this leader in this term, and every committed
-//! entry that it acknowledged in any term. If the same incarnation later lacks such an entry, the follower is fenced
-//! and receives nothing more. The conflict is hidden from openraft, which would otherwise overwrite the log or panic.
+//! Invariant: a follower must keep every entry that it acknowledged in this leader's current term. It must also keep
+//! every committed entry that it acknowledged in any term. If the follower loses such an entry without changing its
+//! incarnation, the leader fences it and sends it nothing more. The leader hides the log conflict from openraft, which
+//! would otherwise overwrite the log or panic.
 
 use std::collections::BTreeMap;
 
@@ -13,18 +14,18 @@ use crate::member::Member;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Acknowledgements {
-    /// The term in which the peer acknowledged the index in `acknowledged`.
+    /// The term to which `acknowledged` belongs.
     term: u64,
     /// Highest index that the peer acknowledged in `term`.
     acknowledged: u64,
-    /// Highest index acknowledged and known to be committed, in any term.
+    /// Highest index that the peer acknowledged in any term and that is known to be committed.
     committed: u64,
     /// The index of an entry that the peer acknowledged and then lost, if any.
     lost: Option<u64>,
 }
 
 impl Acknowledgements {
-    /// The index up to which the peer must have all entries.
+    /// The peer has acknowledged all entries up to this index, and is fenced if it loses one of them.
     const fn floor(&self, term: u64) -> u64 {
         if self.term == term && self.acknowledged > self.committed {
             self.acknowledged
@@ -54,8 +55,8 @@ impl Fence {
         mark.committed = mark.committed.max(index.min(committed));
     }
 
-    /// Records that a peer reported in `term` that it lacks the entry at `index`. Returns the lost index if this call
-    /// fences the peer.
+    /// Records a peer's report, in `term`, that it lacks the entry at `index`. If this call fences the peer, returns
+    /// the index up to which the peer should have had all entries.
     pub(crate) fn denied(&self, peer: &Member, term: u64, index: u64) -> Option<u64> {
         let mut marks = self.0.lock();
         let mark = marks.get_mut(&(peer.id, peer.incarnation))?;
@@ -66,7 +67,7 @@ impl Fence {
         None
     }
 
-    /// The index that a fenced peer lost, or `None` if the peer is not fenced.
+    /// The index of the entry that a fenced peer acknowledged and then lost. `None` if the peer is not fenced.
     pub(crate) fn lost(&self, peer: &Member) -> Option<u64> {
         self.0.lock().get(&(peer.id, peer.incarnation))?.lost
     }

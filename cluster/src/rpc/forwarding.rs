@@ -37,7 +37,7 @@ struct Call {
 pub(crate) struct Forwarding(Mutex<Option<(Arc<Link>, mpsc::Sender<Call>)>>);
 
 impl Forwarding {
-    /// Like [`Link::call`] for [`Route::Forward`].
+    /// Sends a forwarded write over the stream to the leader, and waits up to `deadline` for the response.
     pub(crate) async fn call(
         &self,
         link: &Arc<Link>,
@@ -88,7 +88,7 @@ async fn run(link: Arc<Link>, mut queue: mpsc::Receiver<Call>) {
 struct Stream {
     sender: mpsc::Sender<Bytes>,
     responses: Frames,
-    /// The groups in flight, oldest first, and when each was sent.
+    /// One item per unanswered frame, oldest first: the reply channels of its writes, and the time it was sent.
     in_flight: VecDeque<(Vec<Reply>, Instant)>,
 }
 
@@ -149,8 +149,8 @@ impl Stream {
         Ok(())
     }
 
-    /// Receives the responses for the oldest group in flight, and passes them to the callers. If no group is in flight,
-    /// this call only detects the end of the stream. Cancel safe.
+    /// Receives the responses to the oldest group of forwarded writes, and passes them to the callers. If no writes are
+    /// in flight, this call only detects the end of the stream. Cancel safe.
     async fn receive(&mut self) -> Result<(), PeerError> {
         let frame = match self.in_flight.front() {
             None => self.responses.next().await,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counts all sent heartbeats, and separately those still unanswered when the next was due.
+/// Counts sent heartbeats and unanswered ones. Unanswered means that no answer came before the next was due.
 #[derive(Debug, Default)]
 pub(crate) struct Heartbeats {
     sent: AtomicU64,
@@ -16,14 +16,14 @@ impl Heartbeats {
         (self.sent.load(Ordering::Relaxed), self.unanswered.load(Ordering::Relaxed))
     }
 
-    /// Counts a heartbeat. It counts as unanswered unless [`HeartbeatGuard::answered`] is called.
+    /// Records a sent heartbeat. It counts as unanswered unless [`HeartbeatGuard::answered`] is called.
     pub(crate) fn send(self: &Arc<Self>) -> HeartbeatGuard {
         self.sent.fetch_add(1, Ordering::Relaxed);
         HeartbeatGuard { heartbeats: Arc::clone(self), answered: false }
     }
 }
 
-/// A heartbeat in flight. The guard is dropped, at the latest, when the next heartbeat is due.
+/// Tracks a heartbeat in flight. This guard is dropped no later than the time when the next heartbeat is due.
 #[derive(Debug)]
 pub(crate) struct HeartbeatGuard {
     heartbeats: Arc<Heartbeats>,

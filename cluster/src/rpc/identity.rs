@@ -125,14 +125,14 @@ impl NewestEpoch {
         self.0.fetch_max(epoch, Ordering::Relaxed);
     }
 
-    /// Records the epoch that a peer reported in the headers of its refusal.
+    /// Records the peer's epoch from the headers of a response in which the peer refused a request.
     pub(crate) fn record_header(&self, headers: &HeaderMap) {
         if let Some(epoch) = headers.get(EPOCH_HEADER).and_then(|value| value.to_str().ok()?.parse().ok()) {
             self.record(epoch);
         }
     }
 
-    /// The newest reported epoch, if it is above `own`.
+    /// The newest epoch that has been reported, if it is higher than this node's epoch, `own`.
     pub(crate) fn after(&self, own: u64) -> Option<u64> {
         Some(self.0.load(Ordering::Relaxed)).filter(|newest| *newest > own)
     }

@@ -22,17 +22,17 @@ pub(super) type Requests = Pin<Box<dyn Stream<Item = Request> + Send>>;
 const INTERVAL: Duration = Duration::from_millis(4);
 /// Number of consecutive appends after which writes count as a steady stream.
 const STREAK_MIN: u32 = 16;
-/// Longest gap between two appends of a steady stream.
+/// Writes count as a steady stream only while appends are at most this far apart.
 const GAP_MAX: Duration = Duration::from_millis(20);
 
 #[derive(Default)]
 struct Pacer {
     streak: u32,
     entries_at: Option<Instant>,
-    /// The commit index that the follower has, and when it was sent.
+    /// The highest commit index sent to the follower, and the time when it was first sent.
     sent: Option<(Option<RaftLogId>, Instant)>,
-    /// A delayed empty append that carries a newer commit index, and the time at which to send it. This append is
-    /// dropped if an append with entries delivers that commit index first.
+    /// An empty append that is held back, and the time at which to send it. Its only purpose is to deliver a newer
+    /// commit index. It is dropped if an append with entries delivers that index first.
     owed: Option<(Request, Instant)>,
 }
 
@@ -76,7 +76,7 @@ impl Pacer {
                     Err(_) => return self.owed.take().map(|(owed, _)| self.note_sent(owed, runtime::now())),
                 },
             };
-            // If the input ends while a commit index is held back, the next stream or heartbeat carries that index.
+            // The input may end before a delayed commit index is sent. The next stream or heartbeat then carries it.
             if let Some(request) = self.pace(request?, runtime::now()) {
                 return Some(request);
             }
@@ -84,7 +84,7 @@ impl Pacer {
     }
 }
 
-/// The appends of one stream, with their commit indexes paced.
+/// Wraps a stream of appends. Under steady writes, the new stream updates the commit index less often.
 pub(super) fn paced(input: Requests) -> Requests {
     Box::pin(futures_util::stream::unfold((Pacer::default(), input), |(mut pacer, mut input)| async move {
         Some((pacer.next(&mut input).await?, (pacer, input)))

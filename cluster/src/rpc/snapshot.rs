@@ -31,13 +31,13 @@ const FINISH_DEADLINE: Duration = Duration::from_mins(10);
 
 /// Initial and minimum chunk size.
 const CHUNK_BYTES_MIN: usize = 16 * 1024;
-/// If sending a chunk takes longer than this, the chunk size is halved. Pings queue behind a chunk, and time out after
-/// a second.
+/// If sending a chunk takes longer than this, the chunk size is halved. Chunks must be quick to send, because pings
+/// queue behind them and time out after a second.
 const CHUNK_TIME_MAX: Duration = Duration::from_millis(300);
 /// A broken transfer is retried at most this many times in a row without progress.
 const RETRIES_MAX: u32 = 10;
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
-/// Interval at which a former leader checks that its transfer is still needed.
+/// How often a former leader checks whether the receiver still needs the snapshot that is being sent.
 const NEED_INTERVAL: Duration = Duration::from_secs(5);
 
 type Response = SnapshotResponse<TypeConfig>;
@@ -79,15 +79,15 @@ pub(crate) async fn send<E: Engine>(
     receiver.await.unwrap_or_else(|_| Err(PeerError::Unreachable("this node is stopping".into())))
 }
 
-/// Whether the receiver has already applied up to this snapshot's index, for example because a later leader sent it the
-/// log entries.
+/// Whether the receiver's applied index has already reached the snapshot's index. This can happen if a later leader has
+/// sent the receiver the log entries.
 async fn has_state_of<E: Engine>(link: &Link, handle: &SnapshotHandle<E>) -> bool {
     let index = handle.manifest().meta.applied.map_or(0, |id| id.index);
     hello::request(link).await.is_ok_and(|hello| hello.applied >= index)
 }
 
-/// Retries a broken transfer. openraft retries only while this node leads, but the outage that breaks the connection
-/// often ends the leadership too.
+/// Sends a snapshot, and retries if the transfer breaks. openraft's own retries are not enough: they stop when this
+/// node loses leadership, and an outage that breaks the connection often costs it the leadership too.
 async fn send_with_retries<E: Engine>(
     link: &Link,
     mut transfer: Transfer,

@@ -20,7 +20,7 @@ use crate::runtime::{self, Instant};
 const TRANSFERS_MAX: usize = 1;
 /// Rate limit of a transfer: about half of a gigabit link.
 const BYTES_PER_SECOND_MAX: u64 = 64 * 1024 * 1024;
-/// Longest time that the log is held for a receiver that makes no progress.
+/// Longest time that log entries are kept from purging for a snapshot receiver that makes no progress.
 const HOLD_MAX: Duration = Duration::from_mins(30);
 /// Maximum number of log entries kept for one receiver.
 const HOLD_ENTRIES_MAX: u64 = 4_000_000;
@@ -31,13 +31,13 @@ const SLOW_AFTER: Duration = Duration::from_secs(20);
 struct LogHold {
     index: u64,
     progress_at: Instant,
-    /// Whether the receiver has made progress since the hold began.
+    /// Whether the receiver has made progress since this node began to keep log entries for it.
     active: bool,
     installed: bool,
     warned: bool,
 }
 
-/// State shared by all snapshot transfers: holds on the log, the concurrency limit and byte counters.
+/// State that all snapshot transfers share: each peer's `LogHold`, the concurrency limit and the byte counters.
 pub(crate) struct Transfers {
     holds: Mutex<BTreeMap<NodeId, LogHold>>,
     slots: Arc<Semaphore>,
@@ -84,14 +84,14 @@ pub(crate) struct Transfer {
 }
 
 impl Transfers {
-    /// Holds the log for the receiver of a snapshot at `index`, and waits for a transfer slot. Returns `None` if the
-    /// node stops.
+    /// Keeps the log entries after `index` from being purged, because `peer` needs them after the snapshot. Then waits
+    /// for a transfer slot. Returns `None` if the node stops.
     pub(crate) async fn begin(self: &Arc<Self>, peer: NodeId, index: u64) -> Option<Transfer> {
         let fresh =
             LogHold { index, progress_at: runtime::now(), active: false, installed: false, warned: false };
-        // If the log is already held for this peer, keep that `LogHold` and its progress timer. Restart it at the new
-        // snapshot's index only if the peer has made no progress, has installed the earlier snapshot, or has exceeded
-        // `HOLD_MAX` or `HOLD_ENTRIES_MAX`.
+        // If the log is already held for this peer, keep that `LogHold` and its progress timer. Replace it with `fresh`
+        // only if its index differs and the peer has made no progress, has installed the earlier snapshot, or has
+        // exceeded `HOLD_MAX` or `HOLD_ENTRIES_MAX`.
         let renew = |hold: &mut LogHold| {
             if hold.index != index && (!hold.active || hold.installed || hold.warned) {
                 *hold = fresh;
@@ -109,7 +109,7 @@ impl Transfers {
         })
     }
 
-    /// Records that the receiver makes progress, and that it will need the entries after `index`.
+    /// Records that the snapshot transfer to `peer` made progress. The log must keep the entries after `index` for it.
     pub(crate) fn progressed(&self, peer: NodeId, index: u64) {
         if let Some(hold) = self.holds.lock().get_mut(&peer) {
             (hold.index, hold.progress_at, hold.active) = (hold.index.min(index), runtime::now(), true);
@@ -144,7 +144,7 @@ impl Transfers {
         self.received.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    /// Counts the bytes of an offered snapshot that this node already had.
+    /// Counts snapshot bytes that need no transfer, because this node already has them.
     pub(crate) fn resumed(&self, bytes: u64) {
         self.resumed.fetch_add(bytes, Ordering::Relaxed);
     }
@@ -161,9 +161,9 @@ impl Transfers {
         self.holds.lock().get(&peer).is_some_and(|hold| !hold.installed)
     }
 
-    /// Releases log entries as snapshot receivers catch up. `matched` gives each receiver's last index, and its
-    /// `LogHold` advances to that index. The hold is removed if the receiver is not in `matched`. It is also removed
-    /// once the receiver is past `snapshot`, the current snapshot's index, because later entries are not purged anyway.
+    /// Releases log entries as snapshot receivers catch up. Each receiver's `LogHold` advances to its last index in
+    /// `matched`. A receiver that is not in `matched` loses its hold. So does a receiver that is past the current
+    /// snapshot's index (`snapshot`), because entries after that index are not purged anyway.
     pub(crate) fn follow(&self, matched: &BTreeMap<u64, u64>, snapshot: u64) {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };
@@ -229,12 +229,12 @@ mod tests {
         transfer.sent(BYTES_PER_SECOND_MAX * 3).await;
         assert!(runtime::since(began) >= Duration::from_secs(3));
         assert_eq!(transfers.held(1_000), Some(700));
-        // The transfer breaks. The log stays held for the next attempt.
+        // The transfer is interrupted. The log entries must still be kept for the next attempt.
         drop(transfer);
         assert_eq!(transfers.held(1_000), Some(700));
         let transfer = transfers.begin(NodeId(4), 700).await.unwrap();
         transfer.finish();
-        // After a newer snapshot, the log must still keep the entries that the receiver has yet to fetch.
+        // A newer snapshot exists at index 900. The log must still keep the entries that the receiver lacks.
         transfers.follow(&BTreeMap::from([(4, 750)]), 900);
         assert_eq!(transfers.held(1_000), Some(750));
         transfers.follow(&BTreeMap::from([(4, 901)]), 900);

@@ -1,6 +1,7 @@
 //! Serves a follower's stream of forwarded writes.
 //!
-//! Invariant: each group gets one frame with a response for each of its proposals, in order.
+//! Invariant: each request frame holds a group of proposals and gets one response frame. That frame answers the
+//! proposals in order.
 
 use std::sync::Arc;
 

@@ -137,8 +137,8 @@ impl<E: Engine> PeerServer<E> {
         let envelope = Envelope::from_header(header)?;
         let known = self.node.member(envelope.from).map(|member| member.incarnation);
         let checked = self.node.peers().myself().check(&envelope, &certificate, known);
-        // This node stops when it learns of a newer epoch. So trust the sender's epoch only if the sender has a voter's
-        // certificate, and the node id in its header matches that certificate.
+        // A newer epoch makes this node stop, so accept one only from a trusted sender. The sender must have a voter's
+        // certificate, and the node id in its header must match that certificate.
         let is_trusted = !certificate.edge && certificate.node == envelope.from;
         if let Err(IdentityError::Epoch { theirs, .. }) = checked
             && is_trusted

@@ -50,7 +50,8 @@ impl<E: Engine> RaftHandlers<E> {
     pub(super) fn stream(self: &Arc<Self>, body: Incoming) -> PeerBody {
         let (answers, receiver) = mpsc::channel(APPENDS_IN_FLIGHT_MAX);
         let responder = Arc::clone(self);
-        // The leader's freshness data (`Pulse`) is used only after Raft has accepted the append that carried it.
+        // Each append carries a `Pulse`, which says how current the leader's data is. Use it only after Raft accepts
+        // the append.
         let pulse = Arc::new(Mutex::new(Pulse::default()));
         let (latest, reader) = (Arc::clone(&pulse), Arc::clone(self));
         let requests = futures_util::stream::unfold(Frames::new(body), move |mut frames| {
@@ -162,9 +163,9 @@ impl<E: Engine> RaftHandlers<E> {
     }
 }
 
-/// Drops the request's commit index if it is from a later term than the sender's. A deposed leader that runs Rakit
-/// 0.2.0 or older can send its old entries with its successor's commit index. A follower that does not know the
-/// successor yet would then commit entries that the successor has replaced.
+/// Drops the request's commit index if the entry it names has a later term than the sender. A deposed leader on Rakit
+/// 0.2.0 or older can send its old entries together with the new leader's commit index. A follower that has not heard
+/// from the new leader would then commit entries that the new leader has replaced.
 fn without_later_commit(mut request: AppendEntriesRequest<TypeConfig>) -> AppendEntriesRequest<TypeConfig> {
     let term = store_vote(&request.vote).term;
     request.leader_commit = request.leader_commit.filter(|id| id.leader_id.term <= term);

@@ -1,6 +1,6 @@
-//! Receives a snapshot from the leader, or from a former leader that began the transfer while it led.
+//! Receives a snapshot from the leader. The sender may also be a former leader, if it began the transfer as leader.
 //!
-//! Invariant: a snapshot is installed only after it is complete and verified on the blocking pool. A failed flush
+//! Invariant: only a complete, verified snapshot is installed. Verification runs on the blocking pool. A failed flush
 //! stops the node.
 
 use std::sync::Arc;
@@ -28,10 +28,10 @@ use crate::types::{RaftMetrics, RaftVote, TypeConfig, store_vote};
 
 type Response = SnapshotResponse<TypeConfig>;
 
-/// Minimum time that a sender must be silent before another node may start a new transfer.
+/// Another node may start a new transfer only after the current sender has been silent for at least this long.
 const SILENCE_MIN: Duration = Duration::from_secs(3);
-/// Another node may start a new transfer only after the current sender has been silent for this many election timeouts.
-/// `SILENCE_MIN` applies as well.
+/// Another node may start a new transfer only after the current sender has been silent for this many election timeouts,
+/// and for at least `SILENCE_MIN`.
 const SILENT_ELECTIONS: u64 = 10;
 
 /// The snapshot transfer that this node is receiving. It accepts only one at a time.
@@ -41,7 +41,7 @@ struct IncomingTransfer<E: Engine> {
     /// Each running request of the sender holds a clone of this `Arc`, so the reference count shows whether a request
     /// is running.
     requests: Arc<()>,
-    /// `None` while a request works on the snapshot.
+    /// The snapshot being received. `None` while a request is using it.
     snapshot: Option<IncomingSnapshot<E>>,
 }
 
@@ -104,7 +104,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         Ok(offsets)
     }
 
-    /// Refuses snapshots while the voters' states differ and no state is shared by a majority of the voters.
+    /// Refuses snapshots while the voters' states differ and no majority of the voters has the same state.
     fn refuse_while_split(&self) -> Result<(), String> {
         if self.equality.is_split() {
             return Err("states differ and none has a majority; nothing is installed".into());
@@ -146,8 +146,8 @@ impl<E: Engine> SnapshotReceiver<E> {
         let meta = meta(&received.manifest().meta).map_err(|error| error.to_string())?;
         let snapshot = Snapshot { meta, snapshot: SnapshotData::Received(Box::new(received)) };
         let installed = self.raft.install_full_snapshot(self.vote_for_install(vote).await, snapshot).await;
-        // Keep refusing other senders a little longer, so that they can learn from a greeting that this node has
-        // installed a snapshot.
+        // Mark this sender as active, so that other senders are refused a little longer. That gives them time to
+        // request this node's status and learn that it has installed a snapshot.
         self.put(sender, None);
         installed.map_err(|error| error.to_string())
     }
@@ -187,7 +187,7 @@ impl<E: Engine> SnapshotReceiver<E> {
         Ok(requests)
     }
 
-    /// Records progress, unless another sender has taken over.
+    /// Stores the partly received snapshot. Does nothing unless the current transfer is still from `sender`.
     fn put(&self, sender: NodeId, snapshot: Option<IncomingSnapshot<E>>) {
         if let Some(incoming) = self.incoming.lock().as_mut().filter(|incoming| incoming.sender == sender) {
             (incoming.active_at, incoming.snapshot) = (runtime::now(), snapshot);

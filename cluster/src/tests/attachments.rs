@@ -150,7 +150,7 @@ async fn attachment_is_replicated_before_its_form_is_accepted() {
     let missing =
         leader.features().attachments.missing_for(&[leader.settings().node.0, 7].into()).await.unwrap();
     assert_eq!((missing.lacking[&NodeId(7)], missing.without_majority), (1, 1));
-    // An edge fetches an attachment on demand.
+    // An edge node fetches an attachment on demand.
     let edge_id = leader.allocate_node().await.unwrap().0;
     let edge = world.start_empty(Settings { edge: true, ..settings(edge_id) }).await;
     leader.add_member(Member { role: MemberRole::Edge, ..member(edge_id) }).await.unwrap();
@@ -200,7 +200,7 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     until("it has pulled what it missed", || ids.iter().all(|id| holds(&back, *id))).await;
     until("nothing is missing", || back.attachment_status().missing == 0).await;
     assert_eq!(back.attachment_status().fetched_total, 2);
-    // Flip one bit on disk. The damage is never served, whether a reader or the scrubber finds it first.
+    // Flip one bit on disk. Either a read or the scrubber detects it. The damaged bytes are never served.
     let disk = world.disk(away);
     let flip = |place: u64| {
         let byte = disk.read_at(&path(ids[0]), place, 1).unwrap()[0];
@@ -288,7 +288,7 @@ async fn unreferenced_attachment_is_removed_after_48_hours() {
     assert_eq!(ATTACHMENT_UNNAMED_MS, 48 * 3_600_000);
     let (named, fresh) = (put(1, 1), put(2, 40));
     report_with(&node, 1, named).await;
-    // Simulate an attachment that was stored long before it was referenced.
+    // Make the referenced attachment look old: remove it, then store it again with an earlier time.
     files.remove(named).unwrap();
     let (old_named, old) = (put(1, 60), put(3, 49));
     assert_eq!(old_named, named);

@@ -19,7 +19,7 @@ type Node = Cluster<StepEngine<MemoryDisk>>;
 
 /// Each test round cuts the power at a later durable step of the membership change. At least this many steps are tried.
 const STEPS_MIN: u64 = 5;
-/// Maximum number of steps that are tried. Later steps are unrelated to the change.
+/// Maximum number of durable steps at which the power is cut. Later steps are not part of the membership change.
 const STEPS_MAX: u64 = 16;
 /// Delay before a refused operation is retried.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -31,7 +31,7 @@ enum Victim {
     Newcomer,
 }
 
-/// When the power failed: before the response, after it, or never.
+/// Whether the power failed, and if so, whether before or after the response.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 enum PowerLossTime {
     Before,
@@ -86,7 +86,7 @@ async fn retry_until_done(world: &World<Disk>, operation: Operation, id: u64, wh
         match execute(&find_leader(world, what).await, operation, id).await {
             Ok(()) => return,
             Err(OperateError::Unavailable(_)) if runtime::now() < deadline => runtime::sleep(PAUSE).await,
-            // Retry these refusals: they occur until the other nodes notice that the node that lost power is back.
+            // These refusals are temporary, so retry. They stop once the peers notice that the restarted node is back.
             Err(OperateError::Precondition(text))
                 if ["majority", "no answer", "has not caught up"]
                     .iter()
@@ -147,9 +147,9 @@ async fn interrupt(
     let coordinator = coordinator.unwrap();
     disk.steps.arm(step);
     let loss = run_until_power_loss(world, &disk, &coordinator, operation, id).await;
-    // The victim may still have unflushed writes that the last response did not depend on. Losing them is harmless.
+    // The node may still have unflushed writes. Losing them is harmless: the last response did not depend on them.
     world.kill(dies).await;
-    // No task of the killed node may write once the power is back.
+    // Wait for the killed node's tasks to end, so that none of them writes after the power is back.
     until("the killed node unlocks its data", || disk.inner.lock().unwrap().is_some()).await;
     disk.inner.crash();
     disk.steps.arm(u64::MAX);
@@ -179,7 +179,7 @@ async fn interrupt(
     loss
 }
 
-/// Retries `ask` on the leader while it fails as unavailable, because restarted nodes may still trigger an election.
+/// Runs `ask` on the leader and retries on `Unavailable`, because restarted nodes may still trigger an election.
 async fn unless_unavailable<T>(world: &World<Disk>, ask: impl AsyncFn(Node) -> Result<T, OperateError>) -> T {
     let deadline = runtime::now() + TIMEOUT;
     loop {
@@ -217,8 +217,8 @@ async fn at_every_step(victim: Victim) {
             break;
         }
     }
-    // Count the power losses that hit the change. A leader flushes before it responds, so only losses before the
-    // response count. A new node may flush before or after the response, so both count.
+    // Count the power losses that interrupted the change. The leader flushes before it responds, so only losses before
+    // the response count. A new node may flush later, so its losses after the response count too.
     let enough = match victim {
         Victim::Leader => losses,
         Victim::Newcomer => losses + losses_after,

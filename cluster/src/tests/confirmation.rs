@@ -1,4 +1,4 @@
-//! A deposed leader cannot confirm a read, whatever old responses it holds (see `confirmation`).
+//! Tests that a deposed leader cannot use old responses from its followers to confirm a read (see `confirmation`).
 
 use store::MemoryEngine;
 use tally::ids::NodeId;
@@ -12,8 +12,8 @@ fn term(node: &Node) -> u64 {
     node.log().vote().unwrap().unwrap().term
 }
 
-/// A leader that is deposed during a pause must not accept earlier responses as a confirmation. Chaos scenario:
-/// `rakit-chaos live pauses --seed 12`.
+/// A leader that is deposed while paused must not use responses from before the pause to confirm its leadership. Chaos
+/// scenario: `rakit-chaos live pauses --seed 12`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn deposed_leader_cannot_confirm_leadership() {
     let world = World::of(3).await;

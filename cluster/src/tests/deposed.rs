@@ -1,4 +1,4 @@
-//! A deposed leader's messages to a follower that does not know the successor yet.
+//! Tests how a follower handles a deposed leader's messages before it learns of the new leader.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A tampered state is detected, and no correct state is blamed.
+//! Tests that a tampered state is detected, and that a correct state is never reported as wrong.
 
 use std::time::Duration;
 

@@ -44,7 +44,7 @@ async fn leader_with_wrong_clock_stops_leading_until_corrected() {
     clock.0.store(60_000, Ordering::Relaxed);
     let other = world.leader_of_others(id).await;
     until("its clock is known to be wrong", || node.clock_deviation_ms().is_some_and(|ms| ms > 50_000)).await;
-    // Writes through this node still succeed, because the new leader timestamps them.
+    // A write through this node still succeeds, because its timestamp comes from the new leader's clock.
     write(&node, world.item()).await;
     until("all see it as wrong", || world.node(other).features().skew.clock_is_wrong(NodeId(id))).await;
     assert_refused(world.node(other).transfer(Some(NodeId(id))).await, "clock");
@@ -65,7 +65,7 @@ async fn log_time_ignores_leader_clock_jump() {
     let world = World::of(3).await;
     let (_, node, clock) = leader_with_skewed_clock(&world).await;
     until("clocks are known", || node.features().skew.knows_majority_time()).await;
-    // Kill a follower: with only two clocks left, the leader cannot detect that its own is the wrong one.
+    // Kill a follower. With only two clocks left, the leader cannot tell which of them is wrong.
     world.kill(world.follower().await).await;
     clock.0.store(HOURS_7_MS, Ordering::Relaxed);
     for _ in 0..20 {
@@ -144,14 +144,14 @@ async fn learner_with_outdated_release_is_never_promoted() {
     world.add_disk(id.0, MemoryDisk::new());
     let joined = world.start_release(settings(id.0), before).await;
     leader.add_member(member(id.0)).await.unwrap();
-    // The new node's release is too old, so its promotion is refused, whether or not it reports its feature levels
-    // before it stops.
+    // The new node's release is too old, so its promotion must be refused. The node stops by itself, and may not have
+    // reported its feature levels by then. The promotion is refused in either case.
     let follower = NodeId(world.follower().await);
     for refused in [leader.promote(id).await, leader.replace(follower, id).await] {
         let refused = refused.unwrap_err();
         assert!(refused.to_string().contains("level"), "{refused}");
     }
-    // The new node stops without applying entries that it does not support.
+    // The new node stops instead of applying entries above its feature level.
     until("it ends", || joined.failure().is_some_and(|why| why.contains("feature level"))).await;
     assert!(joined.view().ledger().unwrap().level <= before);
 }

@@ -148,7 +148,7 @@ pub(super) fn settings(id: u64) -> Settings {
 /// raise the level.
 pub(super) const LEVEL_NEWEST: u32 = 100;
 
-/// A failed flush stops the node instead of aborting the test process.
+/// Store options for tests. With these options, a failed flush stops the node but does not abort the test process.
 fn options(newest: u32, memory: StateMemory) -> store::Options {
     let levels = tally::Levels { newest, ..tally::Levels::KNOWN };
     store::Options { fatal: Arc::new(|_| ()), levels, memory, ..store::Options::default() }
@@ -178,7 +178,7 @@ pub(super) fn identity(settings: &Settings) -> Identity {
     }
 }
 
-/// Some nodes and their disks.
+/// A test cluster: its nodes and their disks.
 pub(super) struct World<D: Disk> {
     pub(super) hub: Arc<Hub<D::Engine>>,
     disks: BTreeMap<u64, D>,
@@ -213,7 +213,7 @@ impl<D: Disk> World<D> {
         let members = world.disks.keys().map(|id| member(*id)).collect();
         let first = *world.disks.keys().next().unwrap();
         world.node(first).initialize(members, "Uji".into(), Vec::new()).await.unwrap();
-        // A follower can learn the leader from a heartbeat before it has the membership, so wait for all nodes.
+        // Wait for all nodes: a follower may know the leader from a heartbeat but still lack the membership.
         world.all_applied().await;
         world
     }
@@ -308,8 +308,8 @@ impl<D: Disk> World<D> {
         self.all().iter().map(|node| node.settings().node.0).find(|id| *id != leader).unwrap()
     }
 
-    /// Returns an item with a unique key. The item's command allocates the next node id, so the allocated id shows how
-    /// many items preceded it.
+    /// Returns an item with a unique key. Applying the item allocates the next node id. That id therefore shows how
+    /// many items were applied before it.
     pub(super) fn item(&self) -> Item {
         let number = self.keys.fetch_add(1, Ordering::Relaxed);
         item_with_key(number)

@@ -21,14 +21,14 @@ async fn feature_level_cannot_be_raised_while_a_member_is_offline() {
     let away = world.follower().await;
     world.kill(away).await;
     world.wait_disk_released(away).await;
-    // The stopped node's earlier report does not count: it may be outdated when the node returns.
+    // The leader ignores the levels that the stopped node reported: they may be outdated when the node returns.
     assert_refused(leader.raise_level(before + 1).await, &format!("node {away}"));
     assert_eq!(leader.view().ledger().unwrap().level, before);
     world.start(settings(away)).await;
     assert_eq!(leader.raise_level(before + 1).await, Ok(before + 1));
 }
 
-/// Whether a node's log has a `NoteStart` entry, which level 1 does not support.
+/// Whether a node's log has a `NoteStart` entry, which feature level 1 does not support.
 fn has_noted(node: &Cluster<MemoryEngine>) -> bool {
     let entries = node.log().read(0, u64::MAX, LOG_BYTES).unwrap();
     let commands = entries.into_iter().flat_map(|entry| match entry.payload {

@@ -193,7 +193,7 @@ async fn leadership_transfer_picks_responsive_voter() {
     })
     .await;
     assert_eq!(node.transfer(None).await.unwrap(), NodeId(others[1]));
-    // The transfer waits for a node that has just restarted.
+    // A leadership transfer waits for its target if the target has just restarted.
     let back = world.start(settings(others[0])).await;
     until("it follows", || back.leader().is_some()).await;
     assert_eq!(world.node(others[1]).transfer(Some(NodeId(others[0]))).await.unwrap(), NodeId(others[0]));
@@ -213,8 +213,8 @@ async fn change_planned_on_outdated_membership_is_refused() {
     let refused = leader.features().membership.change_members(&outdated, change(), true).await.unwrap_err();
     assert!(matches!(refused, OperateError::Unavailable(_)), "{refused}");
 
-    // Replacing a voter takes two steps. Simulate another change interrupting it after the first step, which leaves the
-    // old voter as a learner.
+    // Replacing a voter takes two steps. Run only the first step, as if another membership change had interrupted the
+    // replacement. The old voter remains as a learner.
     let basis = leader.features().membership.basis().await.unwrap();
     leader.features().membership.change_members(&basis, change(), true).await.unwrap();
     let is_member = || leader.status().members.iter().any(|member| member.member.id.0 == old);
@@ -236,11 +236,11 @@ async fn membership_change_waits_for_commit_in_current_term() {
     until("the next one leads", || next.is_leader()).await;
     let mut basis = Box::pin(next.features().membership.basis());
     assert!(poll!(&mut basis).is_pending());
-    // Raft answers queries in order. Once this call returns, Raft has also answered the query that the pending `basis`
-    // future sent.
+    // `basis` has already sent its query to Raft, and Raft answers queries in order. So once this call returns, Raft
+    // has answered that query too.
     next.features().raft.with_raft_state(|_| ()).await.unwrap();
     assert!(poll!(&mut basis).is_pending(), "members could change before the leader committed an entry");
-    // A change that was planned in the previous term is refused too, although the leader holds its lease.
+    // Even while the new leader holds its lease, it refuses a change that was planned in the previous term.
     until("it holds a lease", || next.features().node.metrics().last_quorum_acked.is_some()).await;
     let change = ChangeMembers::ReplaceAllVoters([leader.settings().node.0, next.settings().node.0].into());
     let refused = next.features().membership.change_members(&earlier, change, true);
@@ -307,8 +307,8 @@ async fn restarted_follower_refuses_votes_during_leader_lease() {
     world.agree().await;
     let (leader, follower) = (world.leader().await, world.follower().await);
     let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
-    // Stop all nodes, the follower first, so that its stored vote is still for the leader. With the leader stopped too,
-    // no heartbeat can renew the leader's lease.
+    // Stop the follower first, so that its stored vote stays with the leader. Stop the other nodes too, so that no
+    // heartbeat can renew the leader's lease.
     for id in [follower, candidate, leader] {
         world.kill(id).await;
     }

@@ -8,7 +8,7 @@ use tally::ids::{AccountId, SessionId};
 use super::harness::{World, until, write};
 use crate::{DiskLevel, ProposeError};
 
-/// A client whose session was never opened. Its items enter the log as client entries, and are refused when applied.
+/// A client whose session was never opened. Its writes reach the log like any client's, but are refused when applied.
 const CLIENT: Principal = Principal::Session { account: AccountId(7), session: SessionId([7; 16]) };
 
 fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
@@ -35,7 +35,7 @@ async fn only_client_writes_are_refused_when_most_disks_are_full() {
         world.node(3).status().members.iter().filter(|m| m.disk_pressure == DiskLevel::Scarce).count() == 2
     })
     .await;
-    // The leader learns the disk levels the next time it polls its peers (one round of greetings).
+    // Retry, because the leader learns that its peers are low on disk space only when it next polls them.
     let deadline = crate::runtime::now() + super::harness::TIMEOUT;
     while submit(3).await != Err(ProposeError::DiskFull) {
         assert!(crate::runtime::now() < deadline, "clients may still write");

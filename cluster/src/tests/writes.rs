@@ -51,7 +51,7 @@ async fn writes_forwarded_over_stream_survive_leader_failure() {
     survive_the_leader(at_newest_level().await).await;
 }
 
-/// Three nodes that forward writes in streams and keep their logs in segments.
+/// Three nodes at the newest feature level. They forward writes over a stream and store their logs in segment files.
 async fn at_newest_level() -> World<MemoryDisk> {
     let world = World::of(3).await;
     let leader = world.node(world.leader().await);

@@ -119,8 +119,8 @@ impl Client {
         Self::with_attempts(endpoints, ca, credentials, patience, ATTEMPT_MAX)
     }
 
-    /// Like [`Self::new`], but with a longer timeout per attempt. A node needs time to hash master data or to split it
-    /// into many commands before it responds.
+    /// Like [`Self::new`], but with a longer timeout per attempt. A node responds slowly to master data, because it
+    /// first hashes the data or splits it into many commands.
     pub fn for_master_data(
         endpoints: Vec<String>,
         ca: Option<&Path>,

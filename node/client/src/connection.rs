@@ -61,7 +61,7 @@ impl Connection {
         Client::new(endpoints, ca.as_deref(), credentials, patience)
     }
 
-    /// Like [`Self::officer`], for master data.
+    /// Like [`Self::officer`], but with a longer timeout per attempt, because a node needs time to process master data.
     pub fn officer_for_master_data(&self, patience: Duration) -> Result<Client, Failure> {
         let (endpoints, ca, credentials) = self.officers()?;
         Client::for_master_data(endpoints, ca.as_deref(), credentials, patience)
@@ -81,14 +81,14 @@ impl Connection {
     fn officers(&self) -> Result<Officers, Failure> {
         let Context { nodes, ca, admin, .. } = self.target.context(Listener::Officer)?;
         let endpoints = nodes.into_iter().map(|node| node.officer).collect();
-        // A CA certificate is required: officer listeners always use TLS, unlike ops listeners on loopback.
+        // Officer listeners always use TLS, so a CA certificate is required. Ops listeners on loopback need none.
         if ca.is_none() {
             return Err(Failure::usage(text!(
                 "sebutkan --cluster FILE, atau --officer URL --ca FILE --username NAME",
                 "name --cluster FILE, or --officer URL --ca FILE --username NAME"
             )));
         }
-        // Use the password stored in the `Context` only if the user signs in with the account stored there.
+        // The password stored in the `Context` belongs to one account. Ignore it if the user names another account.
         let account = Some(admin)
             .filter(|admin| self.target.username.is_none() || self.target.username == admin.username);
         let account = account.unwrap_or_default();

@@ -49,7 +49,7 @@ pub struct DownloadRequest<'w> {
 pub struct Download {
     pub headers: HeaderMap,
     pub file: NamedTempFile,
-    /// The gzip variant, if it was requested and the node sent it.
+    /// A gzip-compressed copy of `file`. Present only if the caller set `keep_gzip` and the node sent gzip.
     pub packed: Option<NamedTempFile>,
 }
 
@@ -64,7 +64,7 @@ pub enum DownloadError {
 }
 
 enum AttemptError {
-    /// Another attempt may succeed.
+    /// The node could not be reached or did not answer in time. A retry may succeed.
     Unreachable(String),
     RetryAfter(String, Duration),
     /// This node failed; another may succeed.
@@ -117,7 +117,7 @@ impl Downloads {
     ) -> Result<Download, DownloadError> {
         let (began, mut responded_at) = (Instant::now(), Instant::now());
         let first = self.preferred.load(Ordering::Relaxed);
-        // For each pass over the nodes: the number of failed nodes, and the longest retry delay that a node requested.
+        // `failed_nodes` and `longest` (the longest retry delay) are reset after each pass over all nodes.
         let (mut why, mut failed_nodes, mut longest) = (String::new(), 0_usize, Duration::ZERO);
         let nodes = self.endpoints.iter().enumerate().cycle().skip(first);
         for (tried, (position, base)) in (1_usize..).zip(nodes) {
@@ -152,7 +152,7 @@ impl Downloads {
             };
             longest = longest.max(pause);
             if !tried.is_multiple_of(self.endpoints.len()) {
-                // A hung or overloaded node must not prevent trying the others.
+                // Try the next node at once, so that a hung or overloaded node does not block the download.
                 continue;
             }
             let over = |since: Instant, most| since.elapsed() + longest >= most;

@@ -37,8 +37,8 @@ impl Operator {
     pub fn transport(&self) -> Result<Arc<HttpTransport>, Failure> {
         let context = self.target.context(Listener::Ops)?;
         let identity = context.certificate.as_deref().zip(context.key.as_deref());
-        // Without a client certificate, take the CA only from `--ca` and ignore `context.ca`. Plain HTTP needs no CA
-        // certificate, and this user may be unable to read the file in `context.ca`.
+        // Without a client certificate, use only `--ca` and ignore `context.ca`. This user may be unable to read the
+        // file in `context.ca`, and plain HTTP does not need it.
         let ca = if identity.is_some() { context.ca.as_deref() } else { self.target.named_authority() };
         if identity.is_some() && ca.is_none() {
             return Err(Failure::usage(text!(

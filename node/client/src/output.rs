@@ -51,7 +51,7 @@ impl Output {
         drop(writeln!(std::io::stdout(), "{shown}"));
     }
 
-    /// Asks for confirmation on a terminal. Without a terminal `--yes` is required.
+    /// Asks for confirmation, unless `--yes` was `given`. Without a terminal or in JSON mode, `--yes` is required.
     pub fn confirm(&self, given: bool, question: &str) -> Result<(), Failure> {
         if given {
             return Ok(());
@@ -145,7 +145,7 @@ pub fn progress_with_figures(total: Option<u64>, figures: &str) -> ProgressBar {
         (true, false) => format!("{{bar:40}} {figures}"),
         (false, _) => "{spinner} {human_pos} {per_sec:0} {msg}".to_owned(),
     };
-    // The templates are constants, so any test that draws the bar would catch an invalid one.
+    // The fallback style should never be needed, because the templates are constants.
     bar.set_style(ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
 }

@@ -17,7 +17,7 @@ pub enum Listener {
     Ops,
 }
 
-/// A cluster, as the command line names it.
+/// The command-line options that select a cluster.
 #[derive(Clone, Debug, Args)]
 #[command(group = ArgGroup::new("urls").multiple(true).conflicts_with("cluster"))]
 pub struct Target {

@@ -114,7 +114,7 @@ const fn english_advice(code: Code) -> &'static str {
     }
 }
 
-/// What to do when writes are refused for lack of disk space.
+/// The advice for the operator when writes are refused for lack of disk space.
 pub fn disks_full() -> String {
     text!(
         "diska mayoritas simpul hampir penuh; lihat mana dengan `rakit status`, kosongkan tempat (docs/operating/full-disk.md), lalu jalankan lagi",

@@ -35,7 +35,7 @@ pub fn client(transport: HttpTransport, urls: &[String], patience: Duration) -> 
     Client::new(Arc::new(transport), settings(urls, patience))
 }
 
-/// A transport for one URL. It trusts the authority in `ca`, or else the system's public authorities.
+/// Creates a transport for one URL. It trusts the CA certificate in `ca` if given, otherwise the system's CAs.
 pub fn transport(url: &str, ca: Option<&Path>) -> Result<HttpTransport, Failure> {
     if !is_url(url) || url.parse::<http::Uri>().is_err() {
         return Err(Failure::usage(text!(

@@ -15,7 +15,7 @@ use super::register::{Province, RegisterStation};
 pub(super) const SEED: u64 = 20_240_214;
 /// Maximum number of registered voters at a station, and therefore of ballots cast there (rule R17).
 const REGISTERED_MAX: u64 = 300;
-/// Target for the maximum number of valid votes at a station. It leaves a margin for invalid votes.
+/// The generator aims for at most this many valid votes per station, which leaves a margin for invalid votes.
 const VALID_MAX: u64 = 285;
 /// How far a station's size may lie from its province's mean, per mille.
 const SIZE_SPREAD_MAX: u64 = 350;
@@ -67,7 +67,7 @@ pub(super) struct ProvinceCount<'register> {
     /// option.
     size_whole: u64,
     lean_whole: Votes,
-    /// Position in the iteration order. The fields below are the running sums up to this position.
+    /// Position of the next station to yield. The fields below sum the weights of the stations before it.
     position: u64,
     size_before: u64,
     lean_before: Votes,
@@ -157,8 +157,8 @@ impl<'register> ProvinceCount<'register> {
         Some((place, valid))
     }
 
-    /// Divides a station's valid votes. The two smaller options get their proportional shares, and the largest gets the
-    /// rest. The largest option's provincial sum is exact because the other two sums and the total are exact.
+    /// Splits a station's valid votes. The two smaller options get proportional shares, and the largest gets the rest.
+    /// Across the province, the total and the two smaller options add up exactly, so the largest option does too.
     fn divide(&mut self, place: RegisterStation, valid: u64) -> Votes {
         let mut after = self.lean_before;
         self.add_leans(&mut after, place, valid);

@@ -1,7 +1,7 @@
 //! The arrival curve of election night: how many stations had reported at any given time.
 //!
-//! Invariant: the curve never falls. It shows the real arrival of form photos from noon of 14 to noon of 15 February
-//! 2024, Jakarta time, in steps of ten minutes. A demo of any size follows its shape.
+//! Invariant: the curve never falls. It shows when the real form photos arrived, in steps of ten minutes. It covers the
+//! 24 hours from noon on 14 February 2024, Jakarta time. A demo of any size follows its shape.
 
 use super::apportion::share;
 use super::register::BrokenAsset;
@@ -34,7 +34,7 @@ impl Curve {
         units::to_u64(self.arrived.len()) * STEP_S * 1000
     }
 
-    /// How many of `stations` have reported by `night_ms`, which is in milliseconds since noon.
+    /// How many of `stations` have reported by the time `night_ms` (milliseconds since noon).
     pub(super) fn arrived(&self, stations: u64, night_ms: u64) -> u64 {
         let step_ms = STEP_S * 1000;
         let step = usize::try_from(night_ms / step_ms).unwrap_or(usize::MAX);
@@ -47,8 +47,8 @@ impl Curve {
         share(stations, now, self.arrived.last().copied().unwrap_or(0))
     }
 
-    /// Returns when the form at position `place` arrives, in milliseconds since noon. That is the earliest time at
-    /// which more than `place` forms have arrived.
+    /// Returns the arrival time of the form at position `place`, in milliseconds since noon. This is the earliest time
+    /// at which more than `place` forms have arrived.
     pub(super) fn time_ms(&self, stations: u64, place: u64) -> u64 {
         let (mut early, mut late) = (0, self.length_ms());
         while early < late {

@@ -63,7 +63,7 @@ pub(super) struct Directory {
     pub(super) mark: Marker,
     /// The address of a virus scanner, if any. It overrides the address in the nodes' settings.
     pub(super) scanner: Option<String>,
-    /// Whether a release before 0.3.0 created the directory. Its node names then start at `node-0`.
+    /// Whether node names start at `node-0`. They do in a directory created by a release before 0.3.0.
     names_from_zero: bool,
     /// Held as long as the demo runs.
     _lock: File,
@@ -225,7 +225,7 @@ fn write_mark(path: &Path, nodes: u16, base_port: u16) -> Result<Marker, Failure
     Ok(mark)
 }
 
-/// Writes a file of the demo, readable by its owner only: some hold the password.
+/// Writes a JSON file that only its owner can read, because some of the demo's files contain the password.
 pub(super) fn write_json(path: &Path, value: &impl Serialize) -> Result<(), Failure> {
     let mut bytes = serde_json::to_vec_pretty(value).map_err(|error| Failure::failed(error.to_string()))?;
     bytes.push(b'\n');

@@ -23,7 +23,7 @@ const HASHES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct NodeResult {
-    /// The node's position.
+    /// The node's position in the list of nodes, from 0.
     pub(super) node: usize,
     /// The national votes; `None` if the node did not respond.
     pub(super) votes: Option<Votes>,
@@ -51,9 +51,10 @@ impl FinalComparison {
     }
 }
 
-/// Polls until all nodes agree at one log index. After `ALL_MAX`, it is enough that a majority agrees. After
-/// `AGREE_MAX`, returns the last responses even without agreement. If the nodes agree on a sum other than `expected`,
-/// calls `revise` to recompute `expected`.
+/// Polls until all nodes agree at one log index. After `ALL_MAX`, a majority is enough. After `AGREE_MAX`, gives up and
+/// returns the last responses.
+///
+/// If the nodes agree with each other but not with `expected`, calls `revise` to recompute `expected`.
 pub(super) async fn compare_nodes(
     remote: &Remote,
     expected: &mut Option<Votes>,

@@ -25,7 +25,7 @@ const MISREAD_VOTES: u32 = 50;
 pub(super) struct Incident {
     /// The form as written on paper.
     pub(super) paper: Form,
-    /// The misread form that is sent first, if any.
+    /// A misread version of `paper`, if any. The demo sends it before the correct form.
     pub(super) misread: Option<Form>,
     /// The SHA-256 of the uploaded picture of the paper form.
     pub(super) picture: Option<String>,
@@ -33,7 +33,7 @@ pub(super) struct Incident {
 
 pub(super) type Incidents = BTreeMap<StationCode, Incident>;
 
-/// Picks the stations that have an incident, in order. Misreadings and wrong sums alternate.
+/// Gives every `SPACING`-th station an incident, alternating between a misreading and a wrong sum. Keeps the order.
 pub(super) fn plan(stations: impl Iterator<Item = StationForm>) -> Vec<(StationCode, Incident)> {
     let chosen = stations.step_by(SPACING).zip([true, false].into_iter().cycle());
     let incident = |(StationForm { place, form: mut paper }, is_misread): (StationForm, bool)| {
@@ -53,8 +53,8 @@ impl Incident {
         self.misread.as_ref().unwrap_or(&self.paper)
     }
 
-    /// Completes `item` for the form's first submission. Adds the id of the broken rule to `confirm`, and adds a reason
-    /// and the form's picture.
+    /// Returns `item` with the extra fields for the form's first submission: the id of the broken rule in `confirm`, a
+    /// reason, and the form's picture.
     pub(super) fn reported(&self, item: BatchItem) -> BatchItem {
         BatchItem {
             confirm: vec![if self.misread.is_some() { "R07" } else { "R12" }.to_owned()],
@@ -64,7 +64,7 @@ impl Incident {
         }
     }
 
-    /// Completes `item` as the correction of a misread form. Adds the expected revision, a reason and the form's
+    /// Turns `item` into the correction of a misread form, by adding the expected revision, a reason and the form's
     /// picture.
     pub(super) fn corrected(&self, item: BatchItem) -> BatchItem {
         BatchItem {

@@ -1,5 +1,5 @@
-//! The four legislative ballots of the demo: real constituencies and parties, synthetic candidates and votes.
-//! The parties end near their national shares of 2024.
+//! The four legislative ballots of the demo: real constituencies and parties, synthetic candidates and votes. Each
+//! party's final share is close to its national share in 2024.
 //!
 //! Invariant: a station's forms differ from its presidential form only in how the valid votes are divided.
 
@@ -18,11 +18,11 @@ use tally::region::RegionCode;
 use super::apportion::{draw, draw_between};
 use super::count::{SEED, StationForm};
 
-/// A party list has `LIST_LENGTH` candidates if the number of seats is unknown. Each province has `DPD_CANDIDATES`
-/// candidates for the DPD.
+/// `LIST_LENGTH` is the number of candidates on a party list when the number of seats is unknown. `DPD_CANDIDATES` is
+/// the number of DPD candidates in each province.
 const LIST_LENGTH: u32 = 8;
 const DPD_CANDIDATES: u32 = 18;
-/// Each party's ballot number and its votes for the DPR in 2024, in thousands (decree KPU 360/2024).
+/// Each party's ballot number and its votes, in thousands, in the 2024 DPR election (KPU decree 360/2024).
 const PARTY_VOTES: [(u64, u64); 18] = [
     (1, 16_116),
     (2, 20_072),
@@ -45,8 +45,8 @@ const PARTY_VOTES: [(u64, u64); 18] = [
 ];
 /// Assumed votes, in thousands, of a local party in Aceh. Such a party has no national result.
 const LOCAL_PARTY_VOTES: u64 = 5_000;
-/// Only parties with at least this many national votes (in thousands) get random local variation. The variation could
-/// lift a smaller party over the electoral threshold.
+/// Only parties with at least this many national votes (in thousands) get random local variation. Smaller parties get
+/// none, because it could lift them over the electoral threshold.
 const VARYING_VOTES_MIN: u64 = 10_000;
 const GIVEN_NAMES: &str = "Adi Ani Arif Ayu Bayu Budi Citra Dedi Dewi Dian Eka Fajar Fitri Gita Hadi Indah Joko Kartika \
     Lina Made Maya Nur Putri Rahmat Ratna Rudi Sari Siti Tono Umar Wati Yusuf";
@@ -88,7 +88,7 @@ fn synthetic_list(code: u64, entry: &ConstituencyEntry, parties: &[Party]) -> Ca
 }
 
 /// The running sums of the options' weights. A party's weight is its national vote times a local factor. Candidates
-/// near the top of its list get the largest shares.
+/// near the top of their party's list get the largest weights.
 fn weights(code: u64, contest: &Contest) -> Vec<u64> {
     let (mut party, mut sum) = (1_000_u64, 0_u64);
     let mut sums = Vec::new();

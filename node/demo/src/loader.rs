@@ -20,10 +20,10 @@ use super::screen::{Screen, figure};
 
 /// Maximum number of definitions in one request.
 const CHUNK: usize = 2_000;
-/// Maximum number of contests in one request. They take about a megabyte.
+/// Maximum number of contests in one request. A full request is about a megabyte.
 const CONTESTS_CHUNK: usize = 50;
 const CALLS_MAX: usize = 6;
-/// Sends definitions concurrently and reports progress.
+/// Loads regions and stations into the cluster with concurrent requests, and reports progress.
 pub(super) struct Loader {
     remote: Arc<Remote>,
     screen: Screen,
@@ -154,7 +154,7 @@ pub(super) fn entry(station: &StationForm) -> StationEntry {
     }
 }
 
-/// Loads the stations at positions `from..until` in the order of `play`.
+/// Loads the stations at positions `from..until` of the sequence that `play` yields.
 pub(super) async fn stations(
     remote: &Arc<Remote>,
     screen: &Screen,

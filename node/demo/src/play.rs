@@ -13,14 +13,14 @@ use super::count::{ProvinceCount, StationForm};
 use super::official;
 use super::register::{BrokenAsset, Register};
 
-/// Fixed-point scale for due times: 2^32 units are one percent of a `Play`'s duration.
+/// Due times are fixed-point numbers. This value stands for one percent of a `Play`'s duration.
 const UNIT: u64 = 1 << 32;
 /// Aceh, West Sumatra and Jakarta report first. The candidate pair that wins their combined vote is not the national
 /// winner, so the lead changes during the demo.
 const FIRST_PROVINCES: [u64; 3] = [11, 13, 31];
 const FIRST_PERIOD: (u64, u64) = (0, 30);
-/// Each province outside `FIRST_PROVINCES` reports between a random start time and a random end time. These are the
-/// ranges for the two times, in percent of the `Play`'s duration.
+/// Each province outside `FIRST_PROVINCES` sends its forms during a random period. These two constants are the ranges
+/// for the start and the end of that period, in percent of the `Play`'s duration.
 const BEGIN_PERCENT: (u64, u64) = (15, 45);
 const END_PERCENT: (u64, u64) = (70, 100);
 
@@ -36,15 +36,15 @@ pub(super) struct Play<'register> {
 struct Lane<'register> {
     count: ProvinceCount<'register>,
     code: u64,
-    /// Number of stations that this province contributes to the `Play`.
+    /// Number of this province's stations that report during the demo.
     stations: u64,
-    /// When the province's forms start and stop arriving, in percent of the `Play`'s duration.
+    /// Start and end of the period in which the province's forms arrive, in percent of the `Play`'s duration.
     period: (u64, u64),
     played: u64,
 }
 
 impl Lane<'_> {
-    /// When the next form is due, in percent of the `Play`'s duration, scaled by `UNIT`.
+    /// When the next form is due, counted from the start of the `Play`. One `UNIT` is 1% of the `Play`'s duration.
     fn due(&self) -> Option<u64> {
         let half_steps = self.played * 2 + 1;
         let within = (half_steps * UNIT).checked_div(self.stations * 2)?;

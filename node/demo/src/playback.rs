@@ -1,4 +1,4 @@
-//! Sends the count to the running cluster: synthetic forms that add up to the real result, or real forms from a file.
+//! Submits forms to the running cluster: synthetic forms that add up to the real result, or real forms from a file.
 //!
 //! Invariant: at the end, every node's result is compared with the sum of the forms that the demo and visitors sent.
 
@@ -32,7 +32,7 @@ use super::screen::{Screen, figure};
 use super::tour::Tour;
 use super::{faults, loader, real_rows};
 
-/// Maximum number of incidents that get a picture.
+/// The demo uploads a picture for at most this many of its deliberately faulty forms.
 const PICTURES_MAX: usize = 20;
 /// Interval between rounds of corrections. Misread forms stay held until the next round.
 const CORRECTION_INTERVAL: Duration = Duration::from_secs(20);
@@ -61,8 +61,8 @@ impl Playback<'_> {
         };
         let wanted = progress.begin(arguments.stations, STATIONS_DEFAULT, data.as_deref())?;
         if arguments.faults {
-            // Resend the forms even if an earlier run sent them all: `--faults` needs writes to disrupt, and checks
-            // their receipts afterwards.
+            // Resend the forms even if an earlier run sent them all. `--faults` injects its faults during writes, and
+            // checks the receipts of those writes afterwards.
             *remote.receipts.lock() = Some(Vec::new());
             progress.played = 0;
         }
@@ -239,14 +239,14 @@ fn pace_line(status: &PlayProgress, leader: &str) -> String {
     )
 }
 
-/// Formats the simulated time of election night.
+/// Formats a simulated time on election night, such as `14 Feb 18.30 WIB`.
 fn night_clock(night_ms: u64) -> String {
     let minutes = night_ms / 60_000 + 12 * 60;
     let (day, hour, minute) = (14 + minutes / 1440, minutes / 60 % 24, minutes % 60);
     format!("{day} Feb {hour:02}.{minute:02} WIB")
 }
 
-/// Prints every node's result. Fails if they differ or the sum is wrong.
+/// Prints every node's result. Fails unless a majority answered, and all answers match each other and `expected`.
 fn conclude(
     directory: &Directory,
     screen: &Screen,

@@ -31,7 +31,7 @@ const RETRY_MAX: Duration = Duration::from_secs(1);
 pub(super) enum Ending {
     /// Stored, by this attempt or an earlier one.
     Played,
-    /// Unknown outcome or temporary refusal: resend under the same key.
+    /// The outcome is unknown, or the refusal is temporary. Resend the form with the same idempotency key.
     Later,
     /// Refused permanently.
     Refused(String),
@@ -57,14 +57,14 @@ pub(super) struct PlayProgress {
     pub(super) per_second: u64,
     /// Simulated time on election day, in milliseconds since noon.
     pub(super) night_ms: u64,
-    /// Sum of the votes of all forms taken from the iterator so far.
+    /// Sum of the votes of all forms so far, including forms that are not stored yet.
     pub(super) votes: Votes,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct ArrivalSchedule {
     pub(super) curve: Curve,
-    /// Multiple of real time.
+    /// Playback speed, as a multiple of real time.
     pub(super) speed: u64,
 }
 
@@ -85,7 +85,8 @@ pub(super) struct Player<C, F> {
     batches: usize,
     /// Forms that are due but not yet sent, in reverse order of sending.
     queue: Vec<StationForm>,
-    /// For each queued group, the number of its forms without an outcome. The key is the position where the group ends.
+    /// Forms that are queued together make up a group. This maps each group's end position (the value of `next`) to the
+    /// number of its forms that have no outcome yet.
     unfinished: BTreeMap<u64, u64>,
     in_flight: JoinSet<BatchDelivery>,
     status: PlayProgress,
@@ -159,7 +160,7 @@ impl<C: FormSink, F: Iterator<Item = StationForm>> Player<C, F> {
         let due = self.pace.curve.arrived(self.status.whole, self.status.night_ms);
         while self.next < due && self.queue.len() < QUEUED_MAX {
             let Some(form) = self.take() else {
-                // The iterator has fewer forms than `whole`, so lower the total.
+                // The forms ran out before the expected total was reached, so lower the total.
                 self.status.whole = self.next;
                 break;
             };

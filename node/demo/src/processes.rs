@@ -1,7 +1,7 @@
 //! Starts, watches and stops the node processes, and keeps their pid files.
 //!
-//! Invariant: only a process that runs `serve` with this node's settings file receives a signal. Only
-//! `--faults` restarts a node. If the user starts a node with its command, the demo notices and updates the pid file.
+//! Invariant: the demo signals a process only if it runs `serve` with the node's settings file. The demo restarts nodes
+//! only with `--faults`. If the user runs a node's start command by hand, the demo updates the pid file.
 
 use std::ffi::OsString;
 use std::fs::{self, OpenOptions};
@@ -82,14 +82,14 @@ pub(super) fn start(directory: &Directory, node: u16) -> Result<u32, Failure> {
     Ok(pid)
 }
 
-/// A node's process: the one in its pid file or, if that has exited, any process started with the node's command.
+/// The pid of a running node. Tries the pid file first, then scans for a process with the node's command line.
 pub(super) fn running(directory: &Directory, node: u16) -> Option<u32> {
     let settings = directory.settings(node);
     pid_in_file(directory, node).filter(|pid| serves(*pid, &settings, POLLS_MAX)).or_else(|| {
         let processes = fs::read_dir("/proc").ok()?.filter_map(Result::ok);
         let mut pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        // Do not retry empty command lines, because they are normal for kernel threads. This can miss a process that
-        // has just started, but the next call finds it.
+        // Read each command line only once, even if it is empty: kernel threads always have an empty one. This can miss
+        // a process that has just started, but the next call finds it.
         pids.find(|pid| serves(*pid, &settings, 1))
     })
 }
@@ -98,7 +98,7 @@ fn pid_in_file(directory: &Directory, node: u16) -> Option<u32> {
     fs::read_to_string(directory.pid_file(node)).ok()?.trim().parse().ok()
 }
 
-/// Whether a process is alive and runs `serve` with these settings. Reads its command line up to `polls` times.
+/// Whether a process is alive and runs `serve` with these settings. `polls` is passed to `command_line`.
 fn serves(pid: u32, settings: &Path, polls: usize) -> bool {
     let Some(arguments) = command_line(pid, polls) else {
         return false;
@@ -141,7 +141,7 @@ pub(super) async fn stop(directory: &Directory) -> usize {
         if alive.is_empty() {
             return 0;
         }
-        // The user may restart a node meanwhile, so signal any new process too.
+        // The user may restart a node while this loop waits, so signal any new process too.
         for (_, pid) in alive.iter().filter(|one| !signalled.contains(one)) {
             send(*pid, Signal::TERM);
             // A suspended process handles no signal until it continues.
@@ -179,7 +179,7 @@ impl Watch {
         Ok(Self { seen })
     }
 
-    /// One line for each node that changed since the last call. Updates the pid files.
+    /// Returns a message for each node whose process changed since the last call. Updates the pid files.
     pub(super) fn poll(&mut self, directory: &Directory) -> Vec<String> {
         let mut lines = Vec::new();
         let before = self.alive();
@@ -266,7 +266,7 @@ mod tests {
             .unwrap();
         let pid = child.id();
         durable::write(&directory.pid_file(node), pid.to_string().as_bytes(), Access::Everyone).unwrap();
-        // The script writes a byte once it runs.
+        // Wait until the shell script runs: it prints a byte when it starts.
         let mut ready = [0; 1];
         std::io::Read::read_exact(child.stdout.as_mut().unwrap(), &mut ready).unwrap();
         child
@@ -297,7 +297,7 @@ mod tests {
         let parent = tempfile::tempdir().unwrap();
         let elsewhere = tempfile::tempdir().unwrap();
         let (directory, another) = (directory(parent.path()), directory(elsewhere.path()));
-        // One pid file holds the id of the test's own process, and another holds the id of another demo's node.
+        // Both pid files name unrelated processes: first this test's own process, then a node of a different demo.
         let own = std::process::id().to_string();
         durable::write(&directory.pid_file(0), own.as_bytes(), Access::Everyone).unwrap();
         let mut other = stand_in(&another, 1);

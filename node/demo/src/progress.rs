@@ -17,8 +17,8 @@ use super::directory::{unusable, write_json};
 pub(super) struct Progress {
     /// Whether the regions and the contest are stored.
     pub(super) loaded: bool,
-    /// Number of stations defined in the cluster. They are the first ones in the demo's station order, and the demo
-    /// sends forms only for them.
+    /// Number of stations defined in the cluster. The demo defines stations in a fixed order, and sends forms only for
+    /// the stations that it has defined.
     pub(super) stations: u64,
     /// All forms before this position are stored.
     pub(super) played: u64,
@@ -27,8 +27,8 @@ pub(super) struct Progress {
     /// Whether each station reports all five contests, instead of only the presidential one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) five_ballots: bool,
-    /// Whether `played` is a position in the staggered order, where provinces report at different times. Releases up to
-    /// 0.3.0 used another order, in which all provinces advance evenly.
+    /// Whether the demo sends forms in the staggered order, in which provinces report at different times. `played` is a
+    /// position in the order used. In releases up to 0.3.0, all provinces advance evenly.
     #[serde(default)]
     pub(super) staggered: bool,
 }
@@ -68,9 +68,9 @@ impl Progress {
         Ok(Self { five_ballots, ..self })
     }
 
-    /// Prepares to submit either the real results in `data` or synthetic forms. Returns the number of stations: that is
-    /// `stations` if given, else the earlier run's number, else `default`. Refuses to lower that number, or to mix real
-    /// and synthetic forms in one cluster.
+    /// Prepares to submit the real results in `data`, or synthetic forms if `data` is `None`. Returns the number of
+    /// stations: `stations` if given, else the previous run's number, else `default`. Fails if that number is lower
+    /// than in the previous run, or if real and synthetic forms would be mixed in one cluster.
     pub(super) fn begin(
         &mut self,
         stations: Option<u64>,
@@ -97,7 +97,8 @@ impl Progress {
                 "the cluster in this directory has {had} stations; use --stations {had} or more, or another --dir"
             )));
         }
-        // Start over, because the order depends on the number of stations. Resending a form changes nothing.
+        // The order of the forms depends on the number of stations and on `staggered`. If the order changes, start
+        // again from the first form. Resending a form is harmless.
         if wanted > had || (!self.staggered && self.played < had) {
             self.played = 0;
         }

@@ -29,7 +29,7 @@ pub(super) async fn play(
     progress: &mut Progress,
 ) -> Result<(), Failure> {
     if !progress.loaded {
-        // Write this first: even a partial import means that the cluster holds real rows.
+        // Save `progress` before importing, because even a partial import leaves real results in the cluster.
         progress.write(&directory.path)?;
         let ballot = directory.path.join("contest-ppwp.json");
         write_json(&ballot, &contest(true)?.0)?;
@@ -50,7 +50,7 @@ pub(super) async fn play(
         more.extend([PathBuf::from("--register"), abroad]);
     }
     let (verb, file) = (["tallies", "--contest", "ppwp"], data.join(TALLIES_FILE));
-    // The real data has some rows that nodes refuse.
+    // Nodes refuse some rows of the real data, so accept a failed import if it wrote a rejects file.
     import(directory, screen, &verb, &file, &more, || rejects.is_file()).await
 }
 
@@ -84,7 +84,6 @@ pub(super) async fn import(
     Err(Failure::failed(text!("{shown}: tidak termuat ({status})", "{shown}: was not loaded ({status})")))
 }
 
-/// Fails with a clear message if a file is missing.
 fn require_file(path: &Path) -> Result<(), Failure> {
     if path.is_file() {
         return Ok(());

@@ -1,6 +1,7 @@
-//! Recounts the votes from the change feed, which lists every stored form, from the demo or from a visitor.
+//! Recounts the votes from the change feed. The feed lists every stored form, whether the demo or a visitor sent it.
 //!
-//! The recount gives the expected sum after a visitor has changed forms, and detects lost acknowledged forms.
+//! The recount gives the expected sum after a visitor has changed forms. It also detects the loss of acknowledged
+//! forms.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,12 +17,12 @@ type FormId = (String, String, String);
 /// The forms that the change feed has listed up to a log index.
 #[derive(Debug, Default)]
 pub(super) struct Recount {
-    /// The last index that was read.
+    /// The log index up to which the change feed has been read.
     pub(super) after: u64,
     /// For each station: the digest of its presidential form, and its votes unless the form is held or withdrawn.
     forms: BTreeMap<String, (String, Option<Votes>)>,
-    /// For each acknowledged form: the log indexes in its receipts, and the log indexes at which it appears in the
-    /// feed.
+    /// Two lists of log indexes for each acknowledged form: the indexes in its receipts, and the indexes at which it
+    /// appears in the change feed.
     acknowledged: BTreeMap<FormId, (BTreeSet<u64>, Vec<u64>)>,
 }
 
@@ -53,17 +54,17 @@ impl Recount {
         }
         let form = (change.contest, change.station, change.digest);
         if let Some((promised, stored)) = self.acknowledged.get_mut(&form) {
-            // Count a correction only if one of the demo's receipts has its log index. Otherwise, if a visitor
-            // corrected a form back to its original numbers, the form would appear to be stored twice.
+            // Count only the demo's own corrections, identified by the log indexes in its receipts. A visitor may
+            // correct a form back to its original numbers. Counting that would make the form appear to be stored twice.
             if change.kind == "report" || (change.kind == "correction" && promised.contains(&change.index)) {
                 stored.push(change.index);
             }
         }
     }
 
-    /// Returns the sum of the presidential votes, and the number of forms that visitors have added, changed or held.
-    /// `sent` yields the station, digest and votes of each form that the demo sent. Where the feed shows a different
-    /// form or a held form for a station, the feed takes precedence over `sent`.
+    /// Returns the sum of the presidential votes, and the number of forms that the demo's visitors have added, changed
+    /// or held. `sent` yields the station, digest and votes of each form that the demo sent. The change feed overrides
+    /// `sent` for a station whose form is different or held.
     pub(super) fn sum(&self, sent: impl Iterator<Item = (String, String, Vec<u32>)>) -> (Votes, usize) {
         let (mut sum, mut others) = (Votes::default(), self.forms.clone());
         for (station, digest, votes) in sent {

@@ -82,7 +82,7 @@ impl Province {
 pub(super) struct Register {
     /// Every region below the nation, parents before children.
     pub(super) regions: Vec<NamedRegion>,
-    /// Provinces in the order of their codes, `99` last.
+    /// Provinces, sorted by code. The last one is `99`, for the stations abroad.
     pub(super) provinces: Vec<Province>,
 }
 
@@ -128,7 +128,7 @@ fn unpack(packed: &[u8]) -> Result<String, BrokenAsset> {
 }
 
 /// Parses the region tree. A line starts with `@` (province), `=` (regency) or `-` (district) and two digits. A
-/// village's line starts with four digits, which are omitted if its number is the previous village's plus one.
+/// village's line starts with its four-digit number. If the number is omitted, it is the previous village's plus one.
 fn read_tree(text: &str, regions: &mut Vec<NamedRegion>) -> Result<(), BrokenAsset> {
     let mut above = [0_u64; 3];
     let mut village = 0_u64;

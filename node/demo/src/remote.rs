@@ -52,7 +52,7 @@ const UPLOAD_MS_MAX: u64 = 10_000;
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 
 struct Node {
-    /// Sends batches to the officer listeners. It tries this node first, then the others.
+    /// The client that sends batches to the officer listeners. It tries this node first, then the other nodes.
     batches: Client,
     definitions: Client,
     public: Client,
@@ -109,9 +109,9 @@ impl Remote {
         self.nodes.get(turn.checked_rem(self.nodes.len())?)
     }
 
-    /// Defines master data, starting at the node selected by `turn`.
+    /// Sends master data to the cluster. The first node tried is number `turn`, modulo the number of nodes.
     pub(super) async fn define(&self, turn: usize, what: &str, body: &impl Serialize) -> Result<(), Failure> {
-        // Definitions are idempotent, so a new key per call is enough.
+        // Defining the same master data twice is harmless, so each call can use a new idempotency key.
         let key = Some(Uuid::new_v4());
         let node = self.node(turn).ok_or_else(|| Failure::failed("0"))?;
         let path = format!("/api/v1/master/{what}");
@@ -157,7 +157,8 @@ impl Remote {
         Ok(self.officer()?.call::<Uploaded>(&call).await?.value.sha256)
     }
 
-    /// Corrects a misread form if it is still held at revision 1. Returns whether to try again later.
+    /// Corrects a misread form if it is on hold at revision 1. Returns `true` if the form has not arrived yet, so the
+    /// caller should try again later.
     pub(super) async fn correct(&self, station: StationCode, incident: &Incident) -> Result<bool, Failure> {
         let path = format!("/api/v1/stations/{station}/{}", self.contest.id);
         let page = self.officer()?.get::<TallyPage>(&path).await?.value;
@@ -223,7 +224,7 @@ impl Remote {
         self.nodes.len()
     }
 
-    /// The station, digest and votes of a presidential form after all corrections.
+    /// Returns the station code, digest and votes that a presidential form will have after all corrections.
     pub(super) fn final_form(&self, StationForm { place, form }: StationForm) -> (String, String, Vec<u32>) {
         let incident = self.incidents.get().and_then(|incidents| incidents.get(&place.code));
         let digest = form_digest(incident.map_or(&form, |incident| &incident.paper), &self.contest);
@@ -247,7 +248,7 @@ impl Remote {
         }
     }
 
-    /// Sends all forms of these stations in one request. A station counts as played once all its forms are stored.
+    /// Sends all forms of these stations in one request. A station gets `Ending::Played` only if all are stored.
     async fn batch(&self, turn: usize, stations: &[StationForm]) -> Option<Vec<Ending>> {
         let (mut items, mut sent) = (Vec::new(), Vec::new());
         for (position, station) in stations.iter().enumerate() {
@@ -282,7 +283,7 @@ impl Remote {
         is_complete.then_some(endings)
     }
 
-    /// Interprets one result of a batch, and keeps its receipt.
+    /// Converts one result of a batch to an `Ending`. Saves the result's receipt if this run collects receipts.
     fn ending(&self, result: BatchResult, is_misread: bool) -> Ending {
         if let Some(receipts) = self.receipts.lock().as_mut() {
             receipts.extend(result.receipt);

@@ -14,7 +14,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-/// Time and size limits of one scan session. Sessions are served one at a time.
+/// The next two constants limit a scan session's duration and size. Sessions are served one at a time.
 const SESSION_MAX: Duration = Duration::from_secs(10);
 const SESSION_BYTES_MAX: u64 = 2 * api_contract::limits::UPLOAD_BYTES_MAX;
 
@@ -37,7 +37,7 @@ impl AllowList {
         let (address, list) = (format!("tcp:{}", listener.local_addr()?), self.clone());
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                // Ignore a broken session: the node reports it.
+                // Ignore a failed scan session here, because the node reports the failure.
                 drop(timeout(SESSION_MAX, list.serve(stream)).await);
             }
         });

@@ -1,7 +1,7 @@
 //! The demo's terminal output.
 //!
-//! Invariant: lines go to standard output, complete and in order. The progress bar goes to standard error, and only on
-//! a terminal, so that a log holds only lines.
+//! Invariant: text lines go to standard output, complete and in order. The progress bar goes to standard error. It is
+//! drawn only on a terminal, so it never appears in a log file.
 
 use std::io::Write as _;
 
@@ -28,7 +28,7 @@ impl Screen {
     pub(super) fn line(&self, text: &str) {
         self.bar.suspend(|| {
             let mut output = std::io::stdout().lock();
-            // A closed pipe must not stop the cluster.
+            // Ignore write errors, so that a closed pipe does not stop the demo cluster.
             drop(writeln!(output, "{text}"));
             drop(output.flush());
         });

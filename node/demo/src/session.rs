@@ -29,7 +29,7 @@ use super::scanner::AllowList;
 use super::screen::Screen;
 use super::{leadership, real_rows};
 
-/// How long the nodes may take until a leader answers and the first account exists.
+/// Startup timeout. Within this time, a leader must answer and the first account must exist.
 const READY_MAX: Duration = Duration::from_mins(1);
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Interval for checking whether nodes exited or came back.
@@ -102,7 +102,7 @@ fn signals() -> Result<watch::Receiver<bool>, Failure> {
             _ = hangup.recv() => {}
         }
         sender.send_replace(true);
-        // Keep the channel open for the remaining receivers.
+        // Dropping `sender` would close the channel, so keep it until all receivers are dropped.
         sender.closed().await;
     });
     Ok(receiver)
@@ -131,8 +131,8 @@ async fn start_and_wait(
         leader = ready(directory, &remote) => leader?,
         _ = stopping.wait_for(|stop| *stop) => return Ok(()),
     };
-    // The tour invites the visitor to kill the leader, but the tour's links point to the first node. So transfer
-    // leadership to another node.
+    // The demo's instructions invite the visitor to kill the leader, but their links point to node 1. Transfer
+    // leadership to another node, so that the links keep working.
     if leader == 1 && !arguments.no_play {
         leader = remote.spare_first_node().await.unwrap_or(leader);
     }

@@ -26,7 +26,7 @@ const OPEN_NUMBERS: [u16; 5] = [801, 802, 803, 804, 805];
 const OFFICER: &str = "kpps";
 const REVIEWER: &str = "pemeriksa";
 
-/// The codes of the stations that are left for the visitor.
+/// The codes of the stations whose forms the demo leaves for its user to enter.
 fn open_stations() -> [String; 5] {
     OPEN_NUMBERS.map(|number| format!("{VILLAGE}{number}"))
 }

@@ -1,8 +1,8 @@
 //! Defines the stations abroad and their regions (province `99`), which the register of 2024 lacks.
 //!
-//! Invariant: only codes that appear in the imported file are defined. If a register of stations abroad is given, it
-//! supplies the names and kinds. Otherwise a new region is named after its code, and a new station gets the kind
-//! `tpsln`.
+//! Invariant: only codes that appear in the imported file are defined. Names and kinds come from a separate register of
+//! stations abroad, if the operator supplies one. Without that register, a new region is named after its code, and a
+//! new station gets the kind `tpsln`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use tally::command::NAME_BYTES_MAX;
 use tally::region::{Level, RegionCode, StationCode};
 use tally::station::StationKind;
 
-/// Names and kinds from a register with the columns of `tps_luar_negeri_2024.csv`.
+/// Region names and station kinds, read from a register in the format of `tps_luar_negeri_2024.csv`.
 #[derive(Debug, Default)]
 pub struct Names {
     regions: BTreeMap<RegionCode, String>,

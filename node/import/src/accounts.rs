@@ -86,7 +86,7 @@ pub fn bodies(
             continue;
         }
         if reset {
-            // Generate a new code, because resending the stored one would not reset the account.
+            // Generate a new one-time code, because resending the stored code would not reset the account.
             issued.forget(&row.username);
         }
         let code_digest = Some(issued.digest_for(&row.username)?);

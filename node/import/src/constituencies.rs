@@ -22,7 +22,7 @@ const CODE_DIGITS_MAX: usize = 10;
 
 #[derive(Debug)]
 pub struct ConstituencyEntry {
-    /// Identifier of its contest.
+    /// Identifier of the constituency's contest.
     pub id: String,
     pub kind: &'static Kind,
     /// The name, such as `ACEH I`.
@@ -154,8 +154,8 @@ pub fn read(file: &TableFile) -> Result<BTreeMap<String, ConstituencyEntry>, Fai
                 ),
             ));
         }
-        // If a region is split among constituencies, skip the row for the whole region. KPU's list also has a row for
-        // each part.
+        // `is_pecah` marks a region that is split among constituencies. Skip this row, because KPU's list has a
+        // separate row for each part of the region.
         if ["true", "benar", "ya", "1"].contains(&normalised(row.cell("is_pecah")).as_str()) {
             return Ok(());
         }

@@ -20,7 +20,7 @@ pub fn as_stored(contest: &contests::Contest) -> Result<Contest, Failure> {
     contests::parse_one(&json!(contest), "").map_err(|problem| malformed(&problem))
 }
 
-/// Runs the same checks on one contest that a node would run.
+/// Validates one contest with the same checks that a node runs.
 pub(super) fn validate(value: &Value, position: usize) -> Result<Contest, Failure> {
     let pointer = format!("/contests/{position}");
     let contest = contests::parse_definition(value, &pointer).map_err(|problem| malformed(&problem))?;

@@ -206,7 +206,7 @@ impl Spool {
 async fn send_part(client: &Client, part: &[Value]) -> Result<Defined, Failure> {
     let answer = client.post("/api/v1/master/contests", &json!({ "contests": part }), None).await;
     answer.map(|answer| answer.value).map_err(|error| {
-        // Replace positions within this request with contest identifiers, which the operator can recognise.
+        // The error names a contest by its position in the request. Show the operator the contest's ID instead.
         let mut failure = Failure::from(error);
         for (position, contest) in part.iter().enumerate().rev() {
             let id = contest.get("id").and_then(Value::as_str).unwrap_or_default();

@@ -53,8 +53,8 @@ fn too_many(region: RegionCode) -> table::Cause {
     )
 }
 
-/// Reads the whole file. Returns the totals and the first line number of each region. A repeated row counts once. Rows
-/// that hold a sum or the invalid votes are skipped.
+/// Reads the whole file. Returns the totals, and for each region the line where it first appears. A repeated row counts
+/// once. Rows for sums and rows for invalid votes are skipped.
 ///
 /// `numbers` lists the ballot numbers of the current election. If that list is not empty, the file may use only those
 /// ballot numbers.

@@ -47,12 +47,13 @@ pub struct Mapping {
     pub only: BTreeMap<String, String>,
     /// Set if the feed has one row per box instead of one row per station.
     pub rows: Option<KeyedRows>,
-    /// Maps each of Rakit's columns to its sources in the feed. A source is a column name, or a row key if `rows` is
-    /// set. The values of several sources are summed.
+    /// Maps each of Rakit's columns to the names of its source columns in the feed. If `rows` is set, the sources are
+    /// the keys of rows instead. The values of several sources are summed.
     pub columns: BTreeMap<String, Names>,
 }
 
-/// The column mapping of a feed with one row per box. The rows of a station are consecutive.
+/// The column mapping of a feed that has one row for each box (number field) of a form. The rows of a station are
+/// consecutive.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyedRows {

@@ -11,7 +11,7 @@ pub struct Plan {
     /// Whether the forms are marked as rehearsal forms, which the cluster accepts only during a rehearsal.
     pub rehearsal: bool,
     pub dry_run: bool,
-    /// Concurrent batches.
+    /// Maximum number of batches in flight.
     pub in_flight: usize,
     /// How long a form may stay without an outcome before the import gives up.
     pub patience: Duration,

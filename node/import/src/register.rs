@@ -37,7 +37,7 @@ pub fn read(
     Ok(register)
 }
 
-/// Compares `register` with the newest state of the cluster. `progress` counts the regions that are read.
+/// Compares `register` with the newest state of the cluster. Advances `progress` by one for each region fetched.
 pub async fn compare(
     client: &Client,
     register: Register,

@@ -30,7 +30,7 @@ pub struct Reject {
     /// The differences between the row and the stored form.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<Change>,
-    /// The whole fault as one sentence.
+    /// One sentence that describes why the row was refused.
     #[serde(skip)]
     pub message: String,
 }
@@ -106,7 +106,7 @@ impl Rejects {
         self.add_rows(std::slice::from_ref(row), Reject::of(row, fault))
     }
 
-    /// Refuses the rows of one form.
+    /// Records one form as rejected, and writes its rows to the rejects file, if there is one.
     pub fn add_rows(&mut self, rows: &[Row], reject: Reject) -> Result<(), Failure> {
         if let (None, Some(row)) = (&self.file, rows.first()) {
             self.file = self.begin(row).map_err(unwritable)?;

@@ -13,9 +13,9 @@ pub enum RowStatus {
     Skipped,
     /// Stored and counted.
     Accepted,
-    /// Stored and counted after a confirmation.
+    /// Stored and counted after the import confirmed the form (`--confirm`).
     Confirmed,
-    /// Stored and counted in place of an earlier form.
+    /// The form replaced an earlier form, and is stored and counted.
     Corrected,
     /// Stored, not counted until released.
     Held,
@@ -29,7 +29,7 @@ pub enum RowStatus {
 pub struct RuleCounts {
     /// Stored and counted, with a note.
     pub accepted: u64,
-    /// Stored and counted after a confirmation.
+    /// Rows that were stored and included in the tally after the broken rule was confirmed.
     pub confirmed: u64,
     pub held: u64,
     pub refused: u64,
@@ -38,16 +38,16 @@ pub struct RuleCounts {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Summary {
     pub read: u64,
-    /// Rows without votes.
+    /// Rows skipped because they contain no votes.
     pub skipped: u64,
     /// Rows stored and counted.
     pub accepted: u64,
-    /// Rows stored and counted after a confirmation.
+    /// Rows stored and counted because `--confirm` confirmed their broken rules or released their held form.
     pub confirmed: u64,
-    /// Rows stored and counted in place of an earlier form.
+    /// Rows that replaced an earlier form and were counted.
     pub corrected: u64,
     pub held: u64,
-    /// Rows whose form was there already.
+    /// Rows whose form was already stored in the cluster.
     pub unchanged: u64,
     pub refused: u64,
     /// Rows not stored, by error code (`docs/using/api.md`). Adds up to `refused`.

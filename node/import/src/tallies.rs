@@ -1,6 +1,6 @@
 //! Imports the forms of a table: checks the whole file first, then sends concurrent batches.
 //!
-//! Invariant: every form read is counted exactly once in the summary, and every refused one is added to the rejects.
+//! Invariant: the summary counts each form that was read exactly once. Each refused form goes to the rejects file.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,8 @@ use super::submission::{Outcome, Sender, Submission};
 use super::summary::{RowStatus, Summary};
 
 const BATCH_FORMS_MAX: usize = 500;
-/// Maximum number of boxes in one batch. Without it, 500 forms with many options would exceed the request size limit.
+/// Maximum number of boxes (a form's numeric fields) in one batch. Without this limit, a batch of 500 forms with many
+/// options would exceed the request size limit.
 const BATCH_BOXES_MAX: usize = 50_000;
 
 /// The result of a first pass over the file.
@@ -77,8 +78,8 @@ pub struct Import<'i> {
     progress: &'i ProgressBar,
     /// Stations whose stored form matches the file.
     stored: BTreeSet<StationCode>,
-    /// The station of each row that repeats an earlier row. A repeat counts as unchanged only if the earlier row's form
-    /// is stored.
+    /// The station of each row that duplicates an earlier row. A duplicate is counted as unchanged only if its station
+    /// is in `stored`.
     repeated: Vec<StationCode>,
 }
 
@@ -115,7 +116,7 @@ impl<'i> Import<'i> {
                 }
                 batches.push(sender.settle(batch));
             }
-            // After a failure the batches in flight still finish, so that the summary includes them.
+            // Even after a failure, wait for the batches in flight, so that the summary includes them.
             let Some(outcomes) = batches.next().await else {
                 self.count_repeated();
                 return failure.map_or(Ok(()), Err);

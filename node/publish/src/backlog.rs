@@ -19,9 +19,9 @@ use super::files::{Attachment, Outcome, fetch_region, outdated};
 use super::source::Source;
 use super::walk::Plan;
 
-/// Failed fetches are retried at this interval. While forms keep arriving, downloads are refreshed at this interval
-/// too. It is long, because a node reads the whole country's data to generate some downloads. If a round changes no
-/// page, outdated downloads are refreshed at once.
+/// Interval for retrying failed fetches and for refreshing outdated downloads. The interval is long, because a node
+/// reads the whole country's data to generate some downloads. A round that changes no page refreshes outdated downloads
+/// at once.
 const PAUSE: Duration = Duration::from_mins(10);
 
 /// The attachments and downloads that remain to be fetched.
@@ -45,8 +45,8 @@ impl Backlog {
         (self.failed.len() + self.postponed.len() + attachments.count(), &self.last_error)
     }
 
-    /// Fetches missing files within the time budget. If `is_full_check` is set, the draft began empty, so all files are
-    /// requested.
+    /// Fetches the files that `draft` lacks, within the time budget. `is_full_check` means that `draft` started empty,
+    /// so every file must be requested.
     pub(super) async fn fetch(
         &mut self,
         source: &Source,
@@ -130,7 +130,7 @@ impl Backlog {
         Ok(())
     }
 
-    /// Applies a fetch outcome to the draft. Returns the path if the fetch succeeded.
+    /// Records a fetch outcome in `draft`, the site version being built. Returns the path if the fetch succeeded.
     fn settle(&mut self, draft: &mut Draft<'_>, outcome: Outcome) -> Result<Option<SitePath>, Failure> {
         match outcome {
             Outcome::File { path, metadata, staged } => {
@@ -224,7 +224,7 @@ mod tests {
         let mut backlog = Backlog::default();
         backlog.attachments.insert(SHA256.to_owned(), 7);
         let mut rounds = Vec::new();
-        // Three rounds: the first attempt, an ordinary round, and a full check.
+        // The first round fails to fetch the attachment. The second skips it. The third, a full check, retries it.
         for is_full_check in [false, false, true] {
             backlog.fetch(&source, &mut draft, &plan, is_full_check).await.expect("a round");
             rounds.push((

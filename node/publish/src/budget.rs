@@ -1,4 +1,4 @@
-//! How long a round may fetch attachments and downloads.
+//! Limits the time that a publishing round spends on fetching attachments and downloadable files.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -16,12 +16,12 @@ pub(super) struct FetchBudget {
 }
 
 impl FetchBudget {
-    /// New fetches may start until `limit` has elapsed. Pass `None`, for no deadline, if there is no later round to
-    /// fetch the remaining files.
+    /// New fetches may start until `limit` has elapsed. `None` means no deadline. Use it in the last round, because no
+    /// later round can fetch the remaining files.
     pub(super) fn new(limit: Option<Duration>) -> Self {
         let ends = limit.map(|limit| Instant::now() + limit);
-        // Leave time for two attempts. If the first attempt times out, the node keeps generating the file, so the
-        // second attempt can get it.
+        // Make the failure budget large enough for two attempts. If the first attempt times out, the node keeps
+        // generating the file, so the second attempt can get it.
         Self { ends, failure_budget: Cell::new(limit.map_or(FAILURE_BUDGET, |limit| limit * 2)) }
     }
 

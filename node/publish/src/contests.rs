@@ -65,8 +65,8 @@ impl ContestList {
         Ok(Self { metadata: answer.metadata, content: Arc::new(Content::pack(body)), held })
     }
 
-    /// Some contests are in the draft's transparency log but not in this list. Adds their descriptions to the draft, so
-    /// that a verifier can see that they are retired rather than hidden.
+    /// Adds a description to the draft for each contest that is in the transparency log but missing from this contest
+    /// list. A verifier can then see that the contest is retired, not hidden.
     pub(super) async fn describe_unlisted(
         &self,
         source: &Source,
@@ -124,8 +124,8 @@ fn in_order(
             kind: Kind::of(&kind).filter(|_| members.contains(&id)),
         });
         for ballot in ballots.extract_if(.., |ballot| ballot.election.as_ref() == Some(&kind)) {
-            // If an election has several contests, the pages show the election rather than the individual contests. So
-            // list the election before its contests.
+            // If an election has several contests, the pages show the election as a whole instead of its contests. Such
+            // an election is listed before its contests.
             let position = if ballot.id == kind { position } else { held.len() };
             held.insert(
                 position,

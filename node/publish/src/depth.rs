@@ -11,9 +11,9 @@ use tally::region::Level;
 pub enum Depth {
     Nation,
     Province,
-    /// Kabupaten and kota.
+    /// Regencies (kabupaten) and cities (kota).
     Regency,
-    /// Kecamatan.
+    /// Districts (kecamatan).
     District,
     /// Kelurahan and desa, whose pages list their stations.
     Village,
@@ -40,7 +40,7 @@ impl Depth {
         Self::ALL.into_iter().find(|depth| depth.name() == text).ok_or_else(known)
     }
 
-    /// The lowest regions whose pages are published.
+    /// The lowest region level whose pages are published.
     pub const fn level(self) -> Level {
         match self {
             Self::Nation => Level::Nation,

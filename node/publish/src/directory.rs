@@ -113,7 +113,7 @@ impl Directory {
         self.root.join(VERSIONS).join(name(number))
     }
 
-    /// The path of the version under construction.
+    /// The directory of the site version that is being built.
     pub fn partial(&self) -> PathBuf {
         self.root.join(PARTIAL)
     }

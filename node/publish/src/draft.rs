@@ -18,7 +18,7 @@ use super::directory::{Directory, disk_failure, remove_file};
 use super::manifest::{Entries, Entry, FileDigest, Manifest, ResultsVersion, State};
 use super::variants::{Content, Packing, sha256};
 
-/// The current version, on which the next one is based.
+/// The currently published version of the site. The next version is built from it.
 #[derive(Clone, Debug)]
 pub struct Base {
     pub folder: PathBuf,
@@ -36,7 +36,7 @@ impl Base {
     }
 }
 
-/// Metadata of a node's response for a file.
+/// Metadata of the response in which a node returned a file.
 #[derive(Clone, Debug)]
 pub struct ResponseMetadata {
     pub index: u64,
@@ -53,7 +53,7 @@ pub(super) struct StagedFile {
     pub(super) packed: Option<(NamedTempFile, FileDigest)>,
 }
 
-/// The version under construction.
+/// The site version that is being built.
 pub struct Draft<'d> {
     directory: &'d Directory,
     base: Option<&'d Base>,
@@ -180,7 +180,7 @@ impl<'d> Draft<'d> {
         Ok(())
     }
 
-    /// Keeps a file's local copy if it is complete. Used when the file was not requested or its fetch failed.
+    /// Keeps a file's existing local copy, if complete. Call it when the file was not requested or its fetch failed.
     pub(super) fn hold(&mut self, path: &SitePath) {
         let known = self.known(path).filter(|_| self.is_complete(path)).cloned();
         if let Some(entry) = known {
@@ -192,8 +192,8 @@ impl<'d> Draft<'d> {
         self.entries.remove(path);
     }
 
-    /// Removes the transparency log's files from the draft. Returns the paths of the log's files in the previous
-    /// version.
+    /// Removes the transparency log's files from the draft. Returns the paths of all transparency log files that the
+    /// previously published version has.
     pub(super) fn release_log(&mut self) -> Vec<SitePath> {
         self.entries.retain(|path, _| !path.is_of_log());
         let paths = self.base.into_iter().flat_map(|base| base.manifest.entries.keys());
@@ -221,7 +221,7 @@ impl<'d> Draft<'d> {
         Ok(())
     }
 
-    /// Whether the draft has the same files and metadata as the base.
+    /// Whether the draft has the same files and metadata as the published version that it is based on.
     pub fn unchanged(&self) -> bool {
         let Some(base) = self.base else { return false };
         let shown = self.entries.iter().map(|(path, entry)| (path, entry.results));
@@ -229,7 +229,8 @@ impl<'d> Draft<'d> {
             && shown.eq(base.manifest.entries.iter().map(|(path, entry)| (path, entry.results)))
     }
 
-    /// Links unchanged files, writes the manifest and makes the version current. Returns its number and the new base.
+    /// Hard-links the unchanged files, writes the manifest and makes this version current. Returns the version's
+    /// number, and the version itself as the `Base` for the next draft.
     pub fn finish(self, state: State) -> Result<(u64, Base), Failure> {
         let partial = self.folder()?;
         if let Some(base) = self.base {

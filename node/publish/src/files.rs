@@ -32,13 +32,13 @@ const ATTACHMENT_TIMEOUT: Duration = Duration::from_secs(30);
 /// Size of the chunks in which a file is hashed.
 const PIECE_BYTES: usize = 256 * 1024;
 
-/// The outcome of fetching a file. `previous` is the path of its previous version.
+/// The outcome of fetching a file. Each `Option<SitePath>` is the path of the file's previous version.
 pub(super) enum Outcome {
     /// A node returned the file, or confirmed that the local copy is current.
     File {
         path: SitePath,
         metadata: ResponseMetadata,
-        /// `None` if the local file is unchanged.
+        /// The downloaded file; `None` if the local copy is still current.
         staged: Option<StagedFile>,
     },
     Missing(Option<SitePath>),
@@ -148,8 +148,8 @@ pub(super) async fn fetch_region(
             budget.spend(began.elapsed());
             Outcome::Failed { address: path.to_string(), previous: Some(path), why }
         };
-        // The node must have applied `seen`, the log index of the region's pages, because names and stations can change
-        // without a new form.
+        // `seen` is the log index of the region's pages. Require the node to have applied it. An older state could have
+        // the same forms but outdated names or stations.
         outcomes.push(match source.fetch(path.as_str(), tag.as_deref(), seen, folder, limit).await? {
             FileResponse::File { media_type, download: Some(_), .. }
                 if !path.media().matches(&media_type) =>
@@ -167,7 +167,7 @@ pub(super) async fn fetch_region(
     if !has_fetched {
         return Ok((outcomes, None));
     }
-    // Read the results again. If their version is unchanged, the downloads show that version.
+    // Fetch the results page again. If its version is unchanged, the downloads contain that same version.
     let Page { path, tag } = results;
     let later = source.fetch_changed(path.as_str(), Media::Json, tag.as_deref(), newest).await?;
     let same = later.is_some_and(|later| match later.body {
@@ -181,7 +181,7 @@ pub(super) async fn fetch_region(
 
 pub(super) struct Attachment {
     sha256: String,
-    /// Log index at which a form referenced the attachment.
+    /// Log index at which a form referenced the attachment. The node that serves the download must have reached it.
     floor: u64,
     /// Media type and `ETag` of the local copy.
     known: Option<(Media, String)>,
@@ -206,8 +206,8 @@ impl Attachment {
         Self { sha256, floor, known }
     }
 
-    /// Fetches the attachment from a node that has applied the form that references it. Returns the attachment's hash,
-    /// the log index of that reference, and the outcome.
+    /// Fetches the attachment. The serving node must have applied the form that references the attachment. Returns the
+    /// attachment's hash, the log index of that reference, and the outcome.
     pub(super) async fn fetch(
         self,
         source: &Source,

@@ -45,7 +45,8 @@ use bytes::Bytes;
 /// A link on a page: its path and its text.
 pub type PageLink = (String, String);
 
-/// Files of the static site that the nodes either do not list or do not serve. They come from the site's templates.
+/// Files of the static site that come from the site's templates. A node cannot supply them alone: it serves some
+/// without listing them, and does not serve the others.
 #[derive(Clone, Copy, Debug)]
 pub struct SiteFiles {
     /// Paths of the style sheets, scripts and icons.

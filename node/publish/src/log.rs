@@ -21,16 +21,16 @@ use super::address::SitePath;
 use super::draft::{Draft, ResponseMetadata};
 use super::variants::Content;
 
-/// How long a round waits for a checkpoint that covers its pages. The leader starts a checkpoint each second.
+/// How long a publishing round waits for a checkpoint that covers its pages. The leader starts one each second.
 const CHECKPOINT_WAIT: Duration = Duration::from_secs(3);
-/// How long a run without `--interval` waits for signed totals that cover its pages. With `--interval`, a later round
-/// fetches them instead.
+/// How long a run without `--interval` waits until the signed vote totals are at least as new as its pages. With
+/// `--interval`, a later round fetches these totals instead.
 const TOTALS_WAIT: Duration = Duration::from_secs(15);
 pub(super) const OPTION_LISTS: &str = "/log/contests/";
 
 pub(super) struct LogCopy<'r> {
     pub(super) site: &'r Site,
-    /// Whether no further round follows.
+    /// Whether this is the last publishing round.
     pub(super) is_last: bool,
     /// Whether the previously published version comes from the cluster's current epoch.
     pub(super) is_same_epoch: bool,
@@ -84,7 +84,7 @@ impl LogCopy<'_> {
         };
         let former = if before.is_some() { former } else { Vec::new() };
         let Some(view) = view.filter(|view| !is_behind(view)) else {
-            // This node lags or has no log: the previous version's files stay.
+            // Keep the log files already published: the node has no transparency log, or an older checkpoint.
             for path in &former {
                 draft.hold(path);
             }
@@ -109,8 +109,8 @@ impl LogCopy<'_> {
         put(draft, CHECKPOINT, view.checkpoint.note.to_string().into(), index)
     }
 
-    /// Reads the signed checkpoint and totals, waiting briefly until they cover Raft log index `index`. `None` if the
-    /// cluster has no transparency log.
+    /// Reads the transparency log's signed checkpoint and its signed vote totals. Waits briefly for them to cover Raft
+    /// log index `index`. Returns `None` if the cluster has no transparency log.
     async fn covering(&self, index: u64) -> Result<Option<LogView>, Failure> {
         let began = Instant::now();
         let wait = if self.is_last { TOTALS_WAIT } else { CHECKPOINT_WAIT };
@@ -128,8 +128,8 @@ impl LogCopy<'_> {
         }
     }
 
-    /// Downloads the tiles that the previous version lacks. Returns one path for each contest that appears in those
-    /// tiles: the path of the contest's option list.
+    /// Downloads the tiles that the previous version lacks. Returns the paths of the option lists of all contests that
+    /// appear in the downloaded tiles.
     async fn tiles(
         &self,
         draft: &mut Draft<'_>,

@@ -21,7 +21,7 @@ pub struct State {
     pub epoch: u64,
     /// The log index up to which the version is complete: the lowest `index` in `contests`.
     pub index: u64,
-    /// Log time of the newest form, RFC 3339; null before the first form.
+    /// When the newest form was stored, by the leader's clock (RFC 3339); null before the first form.
     pub at: Option<String>,
     /// Whether, within each contest, all pages are valid at the same log index and so agree with each other. Even if
     /// this is false, the sums within each page are correct.
@@ -31,17 +31,17 @@ pub struct State {
     pub contests: Vec<ContestState>,
 }
 
-/// The state of one contest that a published version shows.
+/// The state of one contest in a published site version.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContestState {
     pub contest: String,
-    /// The log index at which the contest's pages are valid.
+    /// The contest's pages show the state at this log index.
     pub index: u64,
-    /// Log time of the contest's newest form, RFC 3339; null if it has no form yet.
+    /// When the contest's newest form was stored, by the leader's clock, RFC 3339. Null if the contest has no form yet.
     pub at: Option<String>,
     /// Number of changes made to the contest's forms.
     pub version: u64,
-    /// Whether all the contest's pages are valid at `index`.
+    /// Whether the contest's pages are consistent: they all show the state at log index `index`.
     pub whole: bool,
 }
 
@@ -53,12 +53,12 @@ pub struct FileDigest {
     pub sha256: String,
 }
 
-/// The version of a region's results that a file shows.
+/// Identifies which version of a region's results a file contains.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ResultsVersion {
     /// Number of times the region's results have changed.
     pub version: u64,
-    /// Log index of the last change.
+    /// Log index at which the region's results last changed.
     pub changed: u64,
 }
 

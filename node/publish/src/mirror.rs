@@ -18,7 +18,7 @@ use super::draft::Base;
 use super::manifest::{Entries, Manifest, State};
 use super::media::Media;
 
-/// A manifest of the files that a round is changing. No path of the site begins with a dot.
+/// Lists the files that a round is changing. The name cannot clash, because no site path begins with a dot.
 const PENDING: &str = ".pending";
 const TRANSFERS_MAX: usize = 16;
 const MANIFEST_BYTES_MAX: u64 = 4 << 30;
@@ -125,7 +125,7 @@ impl Mirror {
         Ok(())
     }
 
-    /// Reads the manifest and `.pending`. Fails if both are missing and the prefix is not empty.
+    /// Reads the manifest and `.pending`. Fails if both are missing but the bucket has other files under the prefix.
     async fn read_lists(&self) -> Result<(Option<Manifest>, Option<Manifest>), Failure> {
         let lists = (self.read_list(MANIFEST_FILE).await?, self.read_list(PENDING).await?);
         if lists.0.is_none() && lists.1.is_none() {

@@ -59,7 +59,8 @@ impl Walk<'_, '_> {
         serde_json::from_slice(&self.draft.body(&SitePath::results(contest, region))?).ok()
     }
 
-    /// The pages to request for a region, and its previously published results.
+    /// Returns the pages to request for a region. Also returns its previously published results, except in a full
+    /// check.
     fn region_requests(&self, held: SiteContest, region: RegionCode) -> (Requests, Option<ResultsPage>) {
         let contest = held.contest;
         let former = self.former(contest, region);
@@ -80,7 +81,8 @@ impl Walk<'_, '_> {
             register.extend(held.sirekap_candidates(region).and_then(|path| self.register_page(path)));
             shown.extend(held.sirekap_council(region).map(|path| self.page(path)));
         }
-        // A full check does not need the old results. Drop them, because all regions of a level are in memory at once.
+        // Drop the previous results during a full check, which does not use them. This saves memory, because all
+        // regions of a level are in memory at once.
         let former = former.filter(|_| !self.is_full_check);
         (Requests { register, shown, numbers: self.page(SitePath::results(contest, region)) }, former)
     }

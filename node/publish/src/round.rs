@@ -27,10 +27,10 @@ use super::source::Source;
 use super::variants::Content;
 use super::walk::{InconsistentRegions, Page, Plan, SiteContest, Walk, fetch_pages};
 
-/// Maximum number of walks per round. Each further walk fetches only the pages that changed during the previous walk.
-/// If pages are still inconsistent after the last walk, the version is published anyway, with `whole: false`.
+/// Maximum number of walks (passes over the site's pages) per round. A later walk fetches only pages that changed
+/// during the previous one. If pages are still inconsistent at the end, the version is published with `whole: false`.
 const WALKS_MAX: usize = 6;
-/// Pause between walks. Nodes refresh their pages at this interval.
+/// Pause between two walks over the regions. Nodes refresh their pages at this interval.
 const WALK_PAUSE: Duration = Duration::from_millis(250);
 /// Pages that every site has.
 const FIXED: [&str; 4] = ["/tentang", "/periksa", "/docs", "/openapi.json"];
@@ -46,11 +46,11 @@ pub struct Report {
     pub version: u64,
     /// Whether this round created the version. False if nothing changed.
     pub published: bool,
-    /// The log index up to which the version is complete.
+    /// The current version includes all changes up to this log index.
     pub index: u64,
-    /// Log time of the newest form in it.
+    /// The leader's timestamp on the newest form in this version.
     pub at: Option<String>,
-    /// Whether its pages are consistent with each other.
+    /// Whether the version's pages are consistent with each other.
     pub whole: bool,
     /// Number of pages and files, without compressed variants.
     pub files: usize,
@@ -58,13 +58,13 @@ pub struct Report {
     pub bytes: u64,
     /// Files written in this round. The others are linked from the previous version.
     pub written: usize,
-    /// Attachments and downloads still missing or outdated. Their previous versions stay.
+    /// Number of attachments and downloads still missing or outdated. An outdated file keeps its previous copy.
     pub missing: usize,
     /// The last error from fetching a missing file.
     #[serde(skip)]
     pub why_missing: String,
     pub removed: Vec<String>,
-    /// Files that this round uploaded, if it changed a bucket.
+    /// Number of files that this round uploaded to the bucket. `None` if the round changed no bucket.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub uploaded: Option<usize>,
 }
@@ -72,7 +72,7 @@ pub struct Report {
 /// State carried from one round to the next.
 #[derive(Default)]
 struct Memory {
-    /// When all pages were last requested.
+    /// Time of the last full check, which is a round that requests every page.
     full_check_at: Option<Instant>,
     releases: BTreeSet<String>,
     master_data_index: Option<u64>,
@@ -124,7 +124,7 @@ impl Publication {
         let done = self.attempt(true).await;
         if done.is_err() {
             self.memory.full_check_at = None;
-            // Best effort: the next round also removes the unfinished version before it starts.
+            // Remove the unfinished version. A failure is harmless: the next round tries again before it starts.
             drop(self.directory.discard());
         }
         done
@@ -205,8 +205,8 @@ impl Publication {
                 "{root}: holds cluster {ours}, not {theirs}; choose another directory"
             )));
         }
-        // Ignore the published state if it is from another epoch. Its log indexes are not comparable with the current
-        // ones, and may be higher.
+        // Ignore the last published state if it is from another epoch. Log indexes from different epochs are not
+        // comparable, and the old ones may be higher.
         let shown = shown.filter(|shown| shown.epoch == status.epoch);
         let floor = shown.into_iter().flat_map(|shown| &shown.contests).map(|contest| contest.index).max();
         let floor = floor.max(status.master_data_index).unwrap_or(0);
@@ -221,8 +221,8 @@ impl Publication {
     }
 
     /// Whether this round must request every page. True in the first round, and periodically after that. Also true
-    /// after a change to names, templates or the staleness notice, because the regions' change counts do not reflect
-    /// such changes.
+    /// after names, templates or the staleness notice change, because they alter pages without raising any region's
+    /// change count.
     fn checks_everything(&self, begin: &RoundInputs) -> bool {
         let Some((base, full_check_at)) = self.base.as_ref().zip(self.memory.full_check_at) else {
             return true;
@@ -307,7 +307,7 @@ fn finish(
     let unchanged = base.filter(|base| draft.unchanged() && base.manifest.state.whole == state.whole);
     let (number, base) = match unchanged {
         Some(base) => {
-            // The draft's folder may hold downloads that turned out to be unchanged.
+            // Nothing changed, so discard the draft's folder. It may hold downloaded copies of unchanged files.
             directory.discard()?;
             let mut base = base.clone();
             base.manifest.entries = draft.into_entries();

@@ -1,7 +1,7 @@
 //! Fetches pages from the nodes.
 //!
-//! Invariant: whichever node responds, the response's log index is at least the requested one. The response also stays
-//! within the size limit and has the expected media type.
+//! Invariant: the caller passes a minimum log index and never gets an older response, whichever node answers. A
+//! response also stays within the size limit and has the expected media type.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -26,11 +26,10 @@ use super::media::Media;
 
 /// Maximum size of a page. It must be large enough for the contest list of a general election, which is 50 MB.
 const PAGE_BYTES_MAX: usize = 128 * 1024 * 1024;
-/// Timeout of one attempt. A node renders an uncached page on request.
+/// Timeout of one attempt. It includes the time that a node needs to render an uncached page.
 const ATTEMPT_MS: u64 = 7_000;
-/// If a response is older than the published version, the request is sent again after a pause, up to this many
-/// attempts. A node's pages lag behind its log by at most two refresh intervals of 250 ms. If a node stays behind,
-/// another node is tried.
+/// Maximum number of attempts to get a response that is at least as new as the published version. Each retry follows a
+/// pause and goes to the next node. A node's pages lag behind its log by at most two refresh intervals of 250 ms.
 const BEHIND_RETRIES_MAX: u32 = 40;
 const BEHIND_PAUSE: Duration = Duration::from_millis(250);
 
@@ -83,7 +82,8 @@ impl Source {
         Ok(Self { client, downloads, log, nodes, turn: AtomicUsize::new(0) })
     }
 
-    /// Downloads a file into a folder unless its `ETag` is unchanged. The response has at least log index `floor`.
+    /// Downloads a file into `folder`, unless its `ETag` still equals `tag`. The node that responds must have reached
+    /// log index `floor`.
     pub(super) async fn fetch(
         &self,
         address: &str,
@@ -97,8 +97,8 @@ impl Source {
         let (headers, download) = match self.downloads.fetch(wanted, |_| ()).await {
             Ok(download) => (download.headers.clone(), Some(download)),
             Err(DownloadError::Status { status: StatusCode::NOT_MODIFIED, headers, .. }) => (headers, None),
-            // No form references the file any more, the virus scanner flagged it, or the file would exceed its format's
-            // size limit.
+            // These statuses mean, in order: no form references the file; the virus scanner flagged the file; the file
+            // would exceed the size limit of its format.
             Err(DownloadError::Status {
                 status: StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::PAYLOAD_TOO_LARGE,
                 ..
@@ -110,7 +110,7 @@ impl Source {
         };
         let (index, _) = read_position(address, &headers)?;
         let tag = if download.is_some() { header(&headers, "etag") } else { tag };
-        // Only pages show the staleness notice; files never do.
+        // `late` is false, because only pages show a notice about stale data. Files never do.
         let metadata = ResponseMetadata { index, late: false, etag: tag.map(str::to_owned) };
         let media_type = header(&headers, "content-type").unwrap_or_default().to_owned();
         Ok(FileResponse::File { metadata, media_type, download })
@@ -120,8 +120,8 @@ impl Source {
         Ok(self.client.status().await.map_err(failure)?.value)
     }
 
-    /// Fetches a page, without the body if its `ETag` is unchanged; `None` if it does not exist. The response has at
-    /// least log index `floor`.
+    /// Fetches a page from a node that has reached log index `floor`. Returns `None` if the page does not exist. The
+    /// response has no body if the page's `ETag` still equals `tag`.
     pub async fn fetch_changed(
         &self,
         address: &str,
@@ -139,7 +139,7 @@ impl Source {
             if index >= floor {
                 return Ok(page);
             }
-            // Another node may be further ahead.
+            // This node is behind `floor`. Try the next node, which may have applied more entries.
             let turn = self.turn.fetch_add(1, Ordering::Relaxed);
             self.client.begin_at(turn.checked_rem(self.nodes).unwrap_or(0));
             tokio::time::sleep(BEHIND_PAUSE).await;

@@ -1,4 +1,4 @@
-//! Fetches the station pages and form pages for a village that the walk visits.
+//! Fetches a village's station pages and form pages while the publisher crawls the site.
 //!
 //! Invariant: each fetched form must match its row in the village's results. If it does not, the village is fetched
 //! again.
@@ -13,7 +13,7 @@ use super::address::SitePath;
 use super::files::Attachment;
 use super::walk::{Page, Requests, Responses, SiteContest, Walk, contract_violation};
 
-/// A form to fetch, with the values from its row in the village's results.
+/// A form to fetch. The fields come from the station's row in the village's results.
 pub(super) struct FormVisit {
     pub(super) station: StationCode,
     pub(super) state: String,
@@ -64,8 +64,8 @@ impl Walk<'_, '_> {
         Requests { register, shown, numbers: self.page(SitePath::form(station, contest)) }
     }
 
-    /// Whether `contest` is the station's first contest, which is the one shown on the station's page. Contests are
-    /// walked in order, so any form that the station has for an earlier contest is already in the draft.
+    /// Whether the station has no form for any contest before `contest`. A station's page shows the first contest that
+    /// has a form. Checking the draft is enough, because contests are added to the draft in order.
     fn is_first_at(&self, station: StationCode, contest: ContestId) -> bool {
         let before = self.contests.iter().map(|held| held.contest).take_while(|other| *other != contest);
         let has = |other: ContestId| self.draft.entries().contains_key(&SitePath::form(station, other));

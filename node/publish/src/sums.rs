@@ -64,7 +64,7 @@ pub(super) fn check(page: &ResultsPage) -> Result<(), &'static str> {
         }
     }
     let own = counts(&page.progress);
-    // A station's row gives only the first two progress counts, `reported` and `held`.
+    // For stations, compare only `reported` and `held`. A station's row has no other progress counters.
     let own_count = if stations { 2 } else { own.len() };
     let progress = sums.progress.iter().zip(&own).take(own_count).all(|(sum, own)| sum == own);
     let votes = page.totals.votes.0.iter().map(|(_, votes)| votes).eq(&sums.votes);

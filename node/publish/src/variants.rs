@@ -39,7 +39,7 @@ pub struct Content {
     pub plain: Bytes,
     /// The gzip variant, if it is smaller.
     pub gzip: Option<Vec<u8>>,
-    /// The brotli variant, if it is smaller.
+    /// The page compressed with Brotli. `None` unless that is smaller than `plain`.
     pub brotli: Option<Vec<u8>>,
 }
 

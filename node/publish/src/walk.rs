@@ -20,17 +20,17 @@ use super::variants::Content;
 pub struct Plan {
     pub depth: Depth,
     pub sirekap: bool,
-    /// Whether the attachments of published forms are wanted.
+    /// Whether to publish the attachments of the published forms.
     pub attachments: bool,
-    /// The deepest level whose downloads are published.
+    /// The deepest region level for which download files are published.
     pub downloads: Option<Level>,
     pub keep: usize,
     /// Concurrent page requests.
     pub in_flight: usize,
     /// Every page is requested again at this interval, even if its region reports no change.
     pub recheck: Duration,
-    /// How long a round may delay publishing its pages in order to fetch attachments and downloads; `None` if no other
-    /// round follows.
+    /// How long a round may spend fetching attachments and downloads before it publishes its pages. `None` (no limit)
+    /// if this is the last round.
     pub files_max: Option<Duration>,
 }
 
@@ -62,8 +62,8 @@ impl SiteContest {
             .map(|code| SitePath::sirekap_candidates(list, code))
     }
 
-    /// The path of the Sirekap file that lists vote totals by constituency. The file changes whenever the totals of
-    /// `region` change. Returns `None` unless this kind of election elects a council at the level of `region`.
+    /// The path of the Sirekap file that lists a council's vote totals by constituency. The file changes whenever the
+    /// totals of `region` change. Returns `None` if this election is not for a council at the level of `region`.
     pub(super) fn sirekap_council(&self, region: RegionCode) -> Option<SitePath> {
         let kind = self.kind.filter(|kind| kind.council == Some(region.level()))?;
         let code = if self.election { None } else { Some(self.code()?) };
@@ -81,9 +81,9 @@ pub(super) struct Walk<'w, 'd> {
     /// All contests, the default one first.
     pub(super) contests: &'w [SiteContest],
     pub(super) unsettled: &'w mut InconsistentRegions,
-    /// Attachments that forms reference and the draft lacks, each with the log index of the reference.
+    /// Referenced attachments that are missing from the draft. Each maps to the log index of the reference.
     pub(super) attachments: &'w mut BTreeMap<String, u64>,
-    /// Minimum log index of any response.
+    /// A node must have reached this log index before it responds to a request.
     pub(super) floor: u64,
     /// Whether to fetch every page, changed or not.
     pub(super) is_full_check: bool,
@@ -119,9 +119,9 @@ impl FetchedPage {
 
 /// The pages to request for one region or form.
 pub(super) struct Requests {
-    /// Pages that are not checked against the JSON page in `numbers`, such as the pages that list regions and stations.
+    /// Pages such as the lists of regions and stations. Unlike `shown`, they are not checked against `numbers`.
     pub(super) register: Vec<Page>,
-    /// Pages that display the data of the JSON page `numbers`, and must match it.
+    /// Pages that display the same data as the JSON page in `numbers`. They must match that page.
     pub(super) shown: Vec<Page>,
     /// The JSON page with the region's results, or with the form.
     pub(super) numbers: Page,
@@ -136,7 +136,7 @@ pub(super) struct Responses {
 }
 
 impl Requests {
-    /// Fetches all pages. Returns `None` if the JSON page `numbers` does not exist.
+    /// Fetches all pages. Returns `None` if the JSON page (`self.numbers`) does not exist.
     pub(super) async fn fetch(self, source: &Source, floor: u64) -> Result<Option<Responses>, Failure> {
         let shown_count = self.shown.len();
         let register = fetch_pages(source, self.register, floor).await?;
@@ -153,7 +153,8 @@ impl Responses {
         self.register.iter().chain(&self.shown).chain([&self.numbers]).try_for_each(|page| page.store(draft))
     }
 
-    /// Whether all `shown` pages exist and match `numbers`, which last changed at log index `changed`.
+    /// Whether all `shown` pages exist and show the same data as the JSON page `numbers`. `changed` is the log index at
+    /// which that data last changed.
     pub(super) fn are_consistent(&self, changed: u64) -> bool {
         let span = changed..=self.numbers.metadata.index;
         self.has_all_shown && self.shown.iter().all(|page| span.contains(&page.metadata.index))
@@ -193,7 +194,8 @@ impl Walk<'_, '_> {
         Page::new(self.draft, path)
     }
 
-    /// Builds a request for a page that does not depend on forms; `None` if the draft already has the page.
+    /// Returns the `Page` to fetch, or `None` if the draft already has it. Use this only for pages that do not depend
+    /// on forms.
     pub(super) fn register_page(&self, path: SitePath) -> Option<Page> {
         (!self.draft.entries().contains_key(&path)).then(|| self.page(path))
     }

@@ -42,8 +42,7 @@ pub struct Blueprint {
     /// Template for each node's settings; `None` selects the defaults. Three things are not copied from it: node names,
     /// addresses, and the paths of the files that the certificate authority issues.
     pub model: Option<Settings>,
-    /// If set, node names are numbered by position, starting at 0, as in releases before 0.3.0. Otherwise a node is
-    /// named after its id.
+    /// If set, nodes are named by position: `node-0`, `node-1` and so on. Otherwise each node is named `node-ID`.
     pub names_from_zero: bool,
 }
 
@@ -76,7 +75,7 @@ impl Blueprint {
             let incarnation = data::create(&node.data, node.name)?;
             members.push(FoundingMember::of(node.name.node.0, &incarnation, &node.settings.listeners));
         }
-        // The node with the lowest id founds the cluster. Only its directory holds the plan, which is written last.
+        // The node with the lowest id founds the cluster, so only it gets the founding plan. The plan is written last.
         if let Some(founder) = planned.first() {
             Founding { name: self.name.clone(), members, administrator, level }.save(&founder.data)?;
         }

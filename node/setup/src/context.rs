@@ -35,7 +35,7 @@ pub struct Context {
     pub format: Option<u32>,
     /// Certificate of the authority.
     pub ca: Option<PathBuf>,
-    /// An operator's certificate, for ops listeners on a network.
+    /// The operator's client certificate. It is needed for ops listeners that are reached over a network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate: Option<PathBuf>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -49,7 +49,7 @@ pub struct Context {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContextAccount {
     pub username: Option<String>,
-    /// The password itself. Only a demo stores it here.
+    /// The password in plain text. Only a demo stores it here.
     #[serde(default, skip_serializing)]
     pub password: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -172,7 +172,7 @@ pub fn make_default(context: &Path) -> bool {
     if let Ok(present) = link.canonicalize() {
         return present == target;
     }
-    // Replace any dangling symlink to the context of a deleted cluster.
+    // A deleted cluster may have left a dangling symlink here. Replace it.
     let cleared =
         link.parent().map_or(Ok(()), durable::create_directory).and_then(|()| durable::remove(&link));
     cleared.and_then(|()| std::os::unix::fs::symlink(target, link)).is_ok()

@@ -15,7 +15,7 @@ use crate::failure::{Failure, file_error};
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Access {
-    /// Only the owner: keys, password hashes.
+    /// Only the file's owner. Used for keys and password hashes.
     Owner,
     Everyone,
 }
@@ -69,7 +69,7 @@ pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, F
     serde_json::from_slice(&bytes).map(Some).map_err(|error| file_error(path, &error))
 }
 
-/// Removes a file if it is there, durably.
+/// Removes a file and syncs its directory. A missing file is not an error.
 pub fn remove(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Ok(()) => path.parent().map_or(Ok(()), sync_directory),

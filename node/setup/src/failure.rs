@@ -88,10 +88,10 @@ impl std::error::Error for Failure {}
 pub enum Obstacle {
     /// A failure that does not clear until an operator fixes the cause.
     Final(Failure),
-    /// A failure that may clear soon, such as a port in use or a missing file. If it outlasts a short wait, the
-    /// configuration is wrong.
+    /// A failure that may clear soon, such as a port in use or a missing file. If it persists after a short wait, it
+    /// counts as a configuration error.
     Brief(Failure),
-    /// A failure that may need a long wait. It clears when another service sets the clock or assigns a network address.
+    /// A failure that may be slow to clear: another service must first set the clock or assign a network address.
     Lasting(Failure),
 }
 

@@ -15,10 +15,10 @@ use crate::failure::{Failure, file_error};
 use crate::text;
 use crate::tls::identity::cluster_from_hex;
 
-/// Name of the plan in the founder's data directory.
+/// File name of the founding plan, in the founding node's data directory.
 const FILE: &str = "founding.json";
-/// Name of the file with the plan's feature level. It is a file of its own, because releases up to 0.3.0 refuse a plan
-/// with an unknown field. They ignore this file and start the cluster at level 1.
+/// Name of the file with the plan's feature level. The level is not in the plan, because releases up to 0.3.0 refuse a
+/// plan with an unknown field. Those releases ignore this file and start the cluster at feature level 1.
 const LEVEL_FILE: &str = "founding-level.json";
 const LEVEL_FILE_VERSION: u32 = 1;
 /// The feature level to assume if the founding plan has no level file.
@@ -48,11 +48,11 @@ pub struct FoundingMember {
     pub id: u64,
     /// Incarnation identifier of the member's Raft log, as 32 hexadecimal digits.
     pub incarnation: String,
-    /// Where its peers reach it.
+    /// The address at which peers reach this member.
     pub peer_address: String,
-    /// Where officers reach it.
+    /// The URL at which officers reach this member.
     pub officer_url: String,
-    /// Where the public reaches it.
+    /// The URL at which the public reaches this node.
     pub public_url: String,
     /// Where operators reach it.
     pub ops_url: String,
@@ -69,12 +69,12 @@ pub struct Administrator {
 impl Founding {
     /// Writes the plan into the founder's data directory.
     pub fn save(&self, data: &Path) -> Result<(), Failure> {
-        // Write the level file first, so that a crash cannot leave a plan without it.
+        // Write the feature level first, so that a crash cannot leave a founding plan without its feature level.
         write(&data.join(LEVEL_FILE), &LevelFile { version: LEVEL_FILE_VERSION, level: self.level })?;
         write(&data.join(FILE), self)
     }
 
-    /// The plan, if this node has one to carry out.
+    /// Reads the founding plan from the data directory; `None` if this node has no plan to carry out.
     pub fn load(data: &Path) -> Result<Option<Self>, Failure> {
         let path = data.join(FILE);
         // Read the level file before the plan, because a running founder removes the plan first and the level file
@@ -89,7 +89,7 @@ impl Founding {
         Ok(Some(Self { level: level?, ..plan }))
     }
 
-    /// Removes the executed plan.
+    /// Removes the founding plan's files. Call it after the plan has been executed.
     pub fn finished(data: &Path) -> io::Result<()> {
         durable::remove(&data.join(FILE))?;
         durable::remove(&data.join(LEVEL_FILE))
@@ -111,7 +111,7 @@ impl Founding {
 }
 
 impl FoundingMember {
-    /// A member from a node's settings.
+    /// Builds a member from a node's listener settings.
     pub fn of(id: u64, incarnation: &[u8; 16], listeners: &crate::settings::Listeners) -> Self {
         Self {
             id,
@@ -148,7 +148,7 @@ mod tests {
     const GOLDEN_PLAN: &str = include_str!("golden/founding.json");
     const GOLDEN_LEVEL: &str = include_str!("golden/founding-level.json");
 
-    /// Creates a data directory with a plan and, optionally, a level file with this content.
+    /// Creates a data directory with a founding plan. If `level_file` is set, writes it to the feature level file.
     fn directory(level_file: Option<&str>) -> tempfile::TempDir {
         let data = tempfile::tempdir().unwrap();
         durable::write(&data.path().join(FILE), GOLDEN_PLAN.as_bytes(), Access::Owner).unwrap();

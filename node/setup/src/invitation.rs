@@ -1,7 +1,7 @@
 //! The invitation file for a new node: the URL to contact, the authority to trust and the secret to present.
 //!
-//! Invariant: the file lets its holder add one node to the cluster, once, before the invitation expires. So only its
-//! owner can read it, and it never contains a key.
+//! Invariant: the file is readable only by its owner, and it never contains a key. Any user who has the file can add
+//! one node to the cluster, once, until the invitation expires.
 
 use std::path::Path;
 
@@ -63,7 +63,6 @@ impl InvitationFile {
         Ok(file)
     }
 
-    /// Identifier of the cluster.
     pub fn cluster(&self) -> Option<[u8; 16]> {
         cluster_from_hex(&self.cluster)
     }

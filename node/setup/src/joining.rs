@@ -1,10 +1,10 @@
 //! The saved progress of `rakit join`, so that the command can resume.
 //!
-//! `TLS-DIRECTORY.joining` holds the node's keys, the join request and the cluster's answer until the data directory is
-//! complete. Then `DATA/joined.json` records the invitation until the node starts serving.
+//! Until the data directory is complete, `TLS-DIRECTORY.joining` holds the node's keys, the join request and the
+//! cluster's answer. After that, `DATA/joined.json` records the invitation until the node starts serving.
 //!
-//! Invariant: a node does not serve until its join has finished. So a resumed join can safely create an empty log: the
-//! node has not yet voted or acknowledged anything under this incarnation.
+//! Invariant: a node does not serve until its join has finished. Until then it has not voted or acknowledged anything
+//! since it began to join, so a resumed join can safely create an empty log.
 
 use std::path::{Path, PathBuf};
 
@@ -17,7 +17,7 @@ use crate::failure::{Failure, file_error};
 use crate::settings::Settings;
 use crate::text;
 
-/// The version of the join's file format that this release writes and reads.
+/// Format version of the file that records a join's progress. This release reads and writes only this version.
 pub const FORMAT: u32 = 1;
 const RECEIPT: &str = "joined.json";
 
@@ -61,7 +61,7 @@ fn write(path: &Path, value: &impl Serialize) -> Result<(), Failure> {
 }
 
 impl Progress {
-    /// Reads the record; `None` if no join is under way.
+    /// Reads the saved progress of a join. Returns `None` if no join is under way.
     pub fn load(settings: &Settings) -> Result<Option<Self>, Failure> {
         let path = progress_path(settings);
         match durable::read_json::<Self>(&path)? {
@@ -90,7 +90,7 @@ impl Receipt {
         durable::read_json(&settings.node.data.join(RECEIPT)).ok()?
     }
 
-    /// Writes the receipt durably.
+    /// Writes this record of the finished join durably to the data directory.
     pub fn save(&self, settings: &Settings) -> Result<(), Failure> {
         write(&settings.node.data.join(RECEIPT), self)
     }

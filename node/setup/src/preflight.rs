@@ -61,8 +61,8 @@ pub fn times(settings: &Settings, node: NodeName) -> Findings {
     findings
 }
 
-/// Finds certificates that clients will refuse. The cause is a missing host name, a missing chain, or a server
-/// certificate from a foreign authority.
+/// Finds server certificates that clients will refuse: those that lack a host name, lack their chain, or come from a
+/// foreign authority.
 pub fn names(settings: &Settings, node: NodeName) -> Findings {
     let (files, listeners, mut findings) = (&settings.tls, &settings.listeners, Findings::default());
     let (path, id) = (&files.server_certificate, node.node.0);
@@ -77,7 +77,7 @@ pub fn names(settings: &Settings, node: NodeName) -> Findings {
             "berlaku untuk {present}, bukan {host} di listeners.{listener}.url; buat yang baru: rakit ca issue --dir CA --node {id} --host {host} --out DIR",
             "is for {present}, not for {host} of listeners.{listener}.url; make a new one: rakit ca issue --dir CA --node {id} --host {host} --out DIR"
         );
-        // Only a warning for `public`: its URL may point to a proxy that has its own certificate.
+        // For `public`, a host mismatch is only a warning: the URL may point to a proxy with its own certificate.
         let list = if listener == "public" { &mut findings.warnings } else { &mut findings.faults };
         list.push(finding_for(path, &finding));
     }

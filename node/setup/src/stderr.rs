@@ -81,7 +81,7 @@ pub fn start_queue(report: fn(u64)) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Writes whole lines.
+/// Writes to standard error, through the queue if there is one. `lines` must contain only complete lines.
 pub fn write(lines: &[u8]) {
     match QUEUE.get() {
         Some(queue) => queue.push(lines),

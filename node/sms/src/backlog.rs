@@ -1,4 +1,4 @@
-//! Counts the waiting messages and answers for the gateway's status report.
+//! Builds the gateway's status report, with the numbers of waiting messages and of unsent answers.
 
 use api_contract::dto::sms::GatewayReport;
 use tally::units;

@@ -30,14 +30,14 @@ use super::state::{Answer, Record, Route};
 
 /// Limit for the events in the channel, and in one commit.
 const EVENTS_MAX: usize = 1_024;
-/// Limits for concurrent requests: submissions to the cluster, and answers to the send URL.
+/// The next two constants limit concurrent requests: submissions to the cluster, and SMS replies to the send URL.
 const SUBMISSIONS_IN_FLIGHT_MAX: usize = 64;
 const ANSWERS_IN_FLIGHT_MAX: usize = 8;
 /// Maximum number of outbox files staged per commit. Each holds an open file descriptor.
 const STAGED_MAX: usize = 128;
-/// A sender's queue holds this many times the sender's rate limit, which is a number of messages per ten minutes.
+/// A sender's queue capacity is this factor times the sender's rate limit (in messages per ten minutes).
 const WAITING_WINDOWS: usize = 10;
-/// The longest wait for an event.
+/// How long the idle engine waits for an event before it runs its loop again.
 const TICK: Duration = Duration::from_millis(100);
 /// Interval for updating the report, sending reminders and removing expired entries.
 const UPKEEP_MS: u64 = 3_000;
@@ -73,7 +73,7 @@ pub struct Engine {
     nodes: Arc<Nodes>,
     send_url: Option<SendUrl>,
     submissions: Lanes,
-    /// Answers queued for the send URL.
+    /// Answers that wait to be sent through the SMS provider's URL.
     answers: Lanes,
     answers_in_flight: usize,
     responses: Responses,
@@ -82,8 +82,8 @@ pub struct Engine {
     reports: watch::Sender<GatewayReport>,
     warnings: Warnings,
     began: Instant,
-    /// When the next upkeep is due, in milliseconds of uptime. `stop_at` is the deadline of a requested stop, on the
-    /// same clock.
+    /// The uptime in milliseconds at which the next upkeep is due. `stop_at` is also an uptime: the deadline of a
+    /// requested stop.
     upkeep_at: u64,
     stop_at: Option<u64>,
 }
@@ -139,7 +139,7 @@ impl Engine {
         units::millis(self.began.elapsed())
     }
 
-    /// Runs until [`Event::STOP`], or until a file cannot be written. Needs a blocking thread of the runtime.
+    /// Runs until [`Event::STOP`], or until a file cannot be written. Call it on one of tokio's blocking threads.
     pub fn run(mut self) -> Result<(), Failure> {
         self.upkeep();
         self.nodes.spawn_reporters(&self.reports.subscribe());

@@ -27,9 +27,9 @@ use super::sender::Sender;
 use super::state::{Identity, Route, is_within};
 use super::{now_ms, unusable, utf16};
 
-/// Limit for the file names in one listing. The oldest are kept.
+/// Maximum number of file names in one listing of the inbox. If there are more files, the oldest are listed.
 const NAMES_MAX: usize = 200_000;
-/// Limit for the messages in one commit.
+/// Maximum number of messages that are read and committed together.
 const BATCH_MAX: usize = 256;
 /// Minimum interval between two listings of the inbox directory. After a slow listing, the interval is longer.
 const LISTING_PAUSE: Duration = Duration::from_millis(200);
@@ -37,7 +37,7 @@ const LISTING_PAUSE: Duration = Duration::from_millis(200);
 /// stalled.
 const SETTLE_MS: u64 = 1_000;
 const EMPTY_SETTLE_MS: u64 = 60_000;
-/// To find the message that a part belongs to, at most this many candidate messages are checked.
+/// Maximum number of messages checked when searching for the message that a part belongs to.
 const CANDIDATES_MAX: usize = 64;
 /// Maximum number of bytes read from one file. The longest text that a node accepts fits within this limit, even in
 /// UTF-16.
@@ -60,14 +60,14 @@ pub(super) struct Files {
     names: Vec<String>,
 }
 
-/// The inbox directory, and the files of its last listing that were not read yet.
+/// The inbox directory. Tracks which files from the latest directory listing are still unread.
 pub(super) struct Inbox {
     path: PathBuf,
     unread: VecDeque<Files>,
     listed_at: u64,
     next_listing: Instant,
-    /// `skipped` counts the messages in the current directory listing that were unreadable or deferred. `deferred`
-    /// holds the senders whose files are still changing.
+    /// Counts the messages of the current directory listing that were skipped: those that are unreadable, and those
+    /// from a sender in `deferred`. A sender is in `deferred` if one of its files is still changing.
     skipped: Backlog,
     deferred: BTreeSet<Sender>,
     warnings: Warnings,
@@ -160,7 +160,7 @@ impl Inbox {
         })
     }
 
-    /// Whether the last listing has files that were not tried yet.
+    /// Whether the latest listing of the inbox directory has files that still wait to be read.
     pub(super) fn has_unread(&self) -> bool {
         !self.unread.is_empty()
     }
@@ -219,9 +219,9 @@ impl Inbox {
         fs::metadata(self.path.join(name)).ok().as_ref().map(modified_ms)
     }
 
-    /// Reads a message, or returns `None` if one of its files may still change. A file's age is measured at the moment
-    /// when the directory was listed. If the file was new at that moment, the daemon may since have written another
-    /// part that is missing from the listing.
+    /// Reads a message, or returns `None` if one of its files may still change. File ages are measured at the time of
+    /// the directory listing. If a file was new then, the daemon may have written another part of the message after the
+    /// listing.
     fn read(&self, files: &Files) -> io::Result<Option<Message>> {
         let (mut texts, mut arrived_at) = (Vec::new(), None);
         for name in &files.names {
@@ -236,8 +236,8 @@ impl Inbox {
             texts.push(text);
             arrived_at.get_or_insert(modified);
         }
-        // Derive the message's identity from its first file only: a crash while removing the files may leave just that
-        // one.
+        // Derive the identity only from the file of the message's first part. That file is removed last, so it may be
+        // the only one left after a crash.
         let identity = |(name, text): (&String, &String)| Identity::of(&["gammu", name, text]);
         Ok(files.names.first().zip(texts.first()).map(identity).map(|identity| Message {
             identity,
@@ -282,7 +282,7 @@ impl Inbox {
         }
     }
 
-    /// The messages of the last listing that are still in the inbox.
+    /// Counts the messages from the last directory listing that are still in the inbox.
     pub(super) fn backlog(&self) -> Backlog {
         let mut backlog = self.skipped;
         let oldest = self.unread.front().and_then(|files| self.since(files.names.first()?));

@@ -111,7 +111,7 @@ fn rewrite(directory: &Path, state: &State) -> io::Result<(File, usize)> {
         file.write_all(&line)?;
         bytes += line.len();
     }
-    // End with an empty commit, so that damage to the lines above is not mistaken for a torn commit.
+    // End with an empty commit line. Damage to the last data line then cannot be mistaken for a torn write.
     file.write_all(&line_of(&[])?)?;
     file.sync_all()?;
     fs::rename(draft, directory.join("journal"))?;

@@ -17,13 +17,13 @@ const DELAY_MS_MAX: u64 = WINDOW_MS;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Attempt<T> {
-    /// The item got a final response.
+    /// The receiver gave a final response to the item that was sent.
     Done(T),
     /// The item itself is wrong, and a retry cannot succeed.
     Invalid(String),
     /// This sender must wait for this many milliseconds.
     Throttled(u64),
-    /// The receiver is failing, so all senders wait.
+    /// The destination (the cluster or the SMS provider) is failing, so the items of all senders wait.
     Failed(String),
 }
 

@@ -25,8 +25,8 @@ use super::responses::Post;
 
 /// Limit for a request body. The longest text takes 5 KiB when escaped, and providers add up to 2 KiB of other fields.
 const BODY_BYTES_MAX: usize = 32 * 1024;
-/// Connection limit. The process stays below 1,024 file descriptors, even if a batch of outbox files and the
-/// connections to the nodes are open too.
+/// Connection limit. It keeps the process below 1,024 file descriptors, including those for a batch of outbox files and
+/// for the connections to the nodes.
 const CONNECTIONS_MAX: usize = 640;
 /// Shortest allowed token. Failed attempts are not rate-limited, so the token must be too long to guess.
 const TOKEN_CHARACTERS_MIN: usize = 16;
@@ -118,7 +118,7 @@ impl Listener {
         self.socket.local_addr().ok()
     }
 
-    /// Serves until the engine has stopped.
+    /// Serves requests until the receiver of `events`, the gateway's `Engine`, has stopped.
     pub async fn serve(self, events: mpsc::Sender<Event>) -> Result<(), Failure> {
         let (token_hash, sender) = (self.token_hash, events.clone());
         let service = tower::service_fn(move |request| {

@@ -18,12 +18,12 @@ use super::state::{
 
 /// Limit for waiting submissions. Further messages stay in gammu's inbox, or get 503.
 const SUBMISSIONS_MAX: usize = 100_000;
-/// Limit for incomplete forms. Above it, the oldest tenth is dropped.
+/// Maximum number of incomplete forms. When it is exceeded, the oldest 10% of them are dropped.
 const GROUPS_MAX: usize = 50_000;
-/// Limit for unsent answers. Further answers are dropped.
+/// Maximum number of SMS answers that wait to be sent. Further answers are dropped.
 const ANSWERS_MAX: usize = 100_000;
-/// Maximum number of senders for which an answer quota is tracked. Any further sender gets an answer only if its
-/// message has a valid MAC or one-time code.
+/// Maximum number of senders with an answer quota. The quota covers messages without a valid MAC or one-time code. At
+/// this limit, such messages from a new sender get no answer.
 const QUOTAS_MAX: usize = 200_000;
 /// Maximum number of answers per hour to a sender whose messages have no valid MAC or one-time code. Each answer costs
 /// money.
@@ -31,7 +31,7 @@ const UNAUTHENTICATED_ANSWERS_MAX: usize = 5;
 /// The sender of an incomplete form gets a reminder after this long without a new part.
 const REMINDER_MS: u64 = 10 * 60 * 1_000;
 
-/// If a `Group` collects the segments of a concatenated SMS, its name starts with this prefix.
+/// Prefix for the name of a `Group` that collects the segments of a concatenated SMS.
 pub(super) const SEGMENTS: &str = "segments";
 
 /// A message from a modem or provider.
@@ -51,18 +51,18 @@ pub(super) struct Message {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Place {
     pub(super) group: String,
-    /// From 1 to `count`.
+    /// The number of this piece, from 1 to `count`.
     pub(super) number: usize,
     pub(super) count: usize,
 }
 
-/// The state, and its changes since the last commit.
+/// The SMS gateway's state, and the changes to it since the last journal commit.
 pub(super) struct Messages {
     state: State,
     records: Vec<Record>,
     committed: Totals,
-    /// Maximum number of waiting submissions per sender. The same limit applies separately to a sender's incomplete
-    /// forms.
+    /// Maximum number of submissions that one sender can have queued. A sender can also have at most this many
+    /// incomplete forms.
     sender_waiting_max: usize,
     has_send_url: bool,
 }
@@ -71,8 +71,8 @@ fn add(counter: &mut u64, count: usize) {
     *counter = counter.saturating_add(units::to_u64(count));
 }
 
-/// Truncates an overlong text, but leaves it just above the nodes' length limit. A node then still sees that the text
-/// is too long, and classifies it as unknown.
+/// Truncates an overlong text to slightly more than `sms::TEXT_BYTES_MAX`. The result is still too long on purpose, so
+/// that the receiving node classifies the message as unknown.
 fn truncate_text(text: &mut String) {
     text.truncate(text.ceil_char_boundary(const { sms::TEXT_BYTES_MAX + 1 }));
 }
@@ -81,7 +81,7 @@ fn group_name(part: &Part) -> String {
     format!("{}{}", part.count, part.group)
 }
 
-/// The key in `State::arrivals` that marks a multipart form as accepted.
+/// The key for a multipart form in `State::arrivals`. An entry under this key means that the form was accepted.
 fn completion(sender: &Sender, name: &str) -> Identity {
     Identity::of(&["group", sender.as_str(), name])
 }
@@ -136,8 +136,8 @@ impl Messages {
         self.state.submissions.len() >= SUBMISSIONS_MAX
     }
 
-    /// Records a message, unless it is a duplicate. `waiting` is the number of its sender's queued submissions. Returns
-    /// the submission's number if the message creates one.
+    /// Records an incoming SMS, unless it is a duplicate. If the SMS completes a submission, returns that submission's
+    /// number. `waiting` is the number of submissions that the sender already has in the queue.
     pub(super) fn receive(&mut self, message: Message, waiting: usize, now: u64) -> Option<u64> {
         let Message { identity, route, sender, mut text, sent_at, segment } = message;
         if self.state.arrivals.contains_key(&identity) {
@@ -172,8 +172,8 @@ impl Messages {
         Some(number)
     }
 
-    /// Drops and counts a message whose sender has reached the queue limit. A flood from one sender is recorded as one
-    /// rejection, so that it does not push other entries out of the list of recent rejections.
+    /// Drops and counts a message whose sender has reached the queue limit. Only one such rejection per sender is
+    /// recorded, so that a flood cannot fill the list of recent rejections.
     fn drop_message<T>(&mut self, sender: &Sender, text: &String, now: u64) -> Option<T> {
         add(&mut self.state.totals.dropped, 1);
         let is_same = |earlier: &SmsRejection| earlier.cause == "rate" && earlier.sender == sender.as_str();
@@ -255,8 +255,8 @@ impl Messages {
         }
     }
 
-    /// Counts one answer against the sender's quota, which applies to messages without a valid MAC or one-time code.
-    /// Returns false if the quota is used up.
+    /// Counts one reply against the sender's quota. Returns false if the quota is used up. The quota limits replies to
+    /// unauthenticated messages, which have no valid MAC or one-time code.
     fn use_quota(&mut self, sender: &Sender, is_unknown: bool, now: u64) -> bool {
         let known = self.state.quotas.get(sender).cloned();
         if !sender.is_phone() || (known.is_none() && self.state.quotas.len() >= QUOTAS_MAX) {
@@ -329,13 +329,13 @@ impl Messages {
         self.set_reply(&identity, reply, now);
     }
 
-    /// Whether the cluster has yet to decide about a message.
+    /// Whether a message still awaits the cluster's decision.
     pub(super) fn is_pending(&self, identity: &Identity) -> bool {
         self.state.arrivals.get(identity).is_some_and(|arrival| arrival.reply == Reply::Pending)
     }
 
-    /// Returns the answer to put into the HTTP response to the provider. The `answered` counter grows only the first
-    /// time that an answer is returned.
+    /// Returns the answer to put into the HTTP response to the provider. The `answered` counter counts each answer
+    /// once, even if it is returned again.
     pub(super) fn deliver(&mut self, identity: &Identity, now: u64) -> Option<String> {
         match self.state.arrivals.get(identity)?.reply.clone() {
             Reply::Pending | Reply::Empty => None,
@@ -379,7 +379,7 @@ impl Messages {
         }
     }
 
-    /// Removes the expired arrivals, quotas, groups and answers.
+    /// Removes expired state: records for detecting duplicates, rate limits, incomplete forms and unsent answers.
     pub(super) fn expire(&mut self, now: u64) {
         self.state.expire(now);
         let is_over =

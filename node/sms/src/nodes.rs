@@ -35,8 +35,8 @@ const PATIENCE: Duration = Duration::from_secs(15);
 const ATTEMPT_MS: u64 = 7_000;
 /// How long the gateway waits for the cluster at startup. After that it stores messages until the cluster answers.
 const START_PATIENCE: Duration = Duration::from_secs(5);
-/// The pause after a failed sign-in. If the account was refused, the longer pause below applies, because a node allows
-/// only five wrong passwords in ten minutes.
+/// The pause after a failed sign-in. If a node refused the account, `REFUSED_SIGN_IN_PAUSE` applies instead. That pause
+/// is longer, because a node allows only five wrong passwords in ten minutes.
 const SIGN_IN_PAUSE: Duration = Duration::from_secs(1);
 const REFUSED_SIGN_IN_PAUSE: Duration = Duration::from_secs(150);
 /// Interval for resending an unchanged report. It is long enough to save traffic, and short enough that a restarted
@@ -111,8 +111,8 @@ impl Nodes {
         }
     }
 
-    /// Returns the session's token. `ended` is a token that a node has refused. Signs in first if the current token is
-    /// missing or equals `ended`.
+    /// Returns the session's token, and signs in first if there is none. To replace a token that a node has refused,
+    /// pass that token as `ended`.
     async fn token(&self, ended: Option<&str>) -> Result<String, Failure> {
         let mut session = self.session.lock().await;
         let is_current = |(at, result): &&(Instant, Result<String, Failure>)| match result {
@@ -173,8 +173,8 @@ impl Nodes {
         let sent_at = submission.sent_at.filter(|_| submission.route == Route::Http);
         let body = SmsBody { parts: submission.texts, sent_at: sent_at.map(|at| time(LogTime(at))) };
         let call = Call::new(Method::POST, "/api/v1/sms").with_json(&body).map_err(failure)?;
-        // The sender and the message's age go in headers, because nodes of release 0.3.0 would refuse them in the body.
-        // The sender is hex-encoded, because its name may hold any character.
+        // Send the sender's name and the message's age as headers: nodes of release 0.3.0 would refuse them in the
+        // body. The name is hex-encoded, because it may contain any character.
         let call =
             call.with_header("sms-sender", &hex(submission.sender.as_str().as_bytes())).map_err(failure)?;
         let call = call.with_header("sms-waited-ms", &waited_ms.to_string()).map_err(failure)?;
@@ -207,8 +207,8 @@ impl Nodes {
                     response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
                 Attempt::Throttled(seconds.unwrap_or(10_u64).saturating_mul(1_000))
             }
-            // These statuses are final only if the body is a node's `ProblemBody`. Otherwise the response comes from a
-            // proxy. An operator can fix the proxy, so the submission is retried.
+            // These statuses are final only if the body is a node's `ProblemBody`. Any other body comes from a proxy.
+            // In that case the submission is retried, because an operator can fix the proxy.
             (400 | 413 | 422, Ok(_)) => Attempt::Invalid(refusal(&response)),
             _ => Attempt::Failed(refusal(&response)),
         }

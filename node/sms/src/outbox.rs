@@ -1,10 +1,10 @@
 //! Hands answers to `gammu-smsd`'s `files` service.
 //!
-//! An answer is written to a folder that the daemon ignores, then marked as answered in the journal, then moved into
-//! the outbox.
+//! An answer is first written to a staging folder that the daemon ignores. The journal then marks it as answered, and
+//! the file is moved into the outbox.
 //!
-//! Invariant: after a crash, a staged file is moved if the journal marks its answer as answered, and is written again
-//! if not. So each answer enters the outbox exactly once, as a complete file.
+//! Invariant: each answer enters the outbox exactly once, as a complete file. After a crash, staged answers that have
+//! the journal's mark are moved to the outbox. Answers without the mark are written again.
 
 use std::collections::BTreeSet;
 use std::fs::{self, DirEntry, File};
@@ -48,8 +48,8 @@ fn outgoing(folder: &Path) -> impl Iterator<Item = DirEntry> {
 }
 
 impl Outbox {
-    /// Opens the outbox, and finishes moving the files that an earlier process staged. `unmarked` lists the answers
-    /// that the journal has not marked as answered.
+    /// Opens the outbox, and moves into it the files that an earlier process staged. `unmarked` lists the answers whose
+    /// messages the journal has not marked as answered. Their staged files are deleted instead of moved.
     pub(super) fn open<'a>(
         spool: &Path,
         unmarked: impl Iterator<Item = &'a Answer>,
@@ -73,7 +73,7 @@ impl Outbox {
         self.is_full
     }
 
-    /// Writes answers durably where the daemon does not see them. After an error the process must end.
+    /// Writes answers durably to a staging folder that `gammu-smsd` ignores. After an error, the process must exit.
     pub(super) fn stage(&self, answers: &[&Answer]) -> Result<(), Failure> {
         let write = |answer: &&Answer| {
             let mut file = File::create(self.staging.join(name_of(answer)))?;
@@ -85,7 +85,7 @@ impl Outbox {
             .map_err(|error| unusable(&self.staging, &error))
     }
 
-    /// Moves all staged files into the outbox. The journal must already have marked them as answered.
+    /// Moves all staged files into the outbox. Call it only after the journal has marked their messages as answered.
     pub(super) fn release(&self) -> Result<(), Failure> {
         let moved = fs::read_dir(&self.staging).and_then(|entries| {
             let names = entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<BTreeSet<_>>>()?;
@@ -103,8 +103,8 @@ impl Outbox {
         let first = outgoing(&self.path).inspect(|_| backlog.add(1, None)).min_by_key(DirEntry::file_name);
         backlog.add(0, first.and_then(|entry| entry.metadata().ok()).as_ref().map(modified_ms));
         self.is_full = backlog.count >= FILES_MAX;
-        // Moving a file sets the `ctime` of the file and of its new folder. So the `ctime` of `sent/` is the time of
-        // the last successful send.
+        // Moving a file updates the `ctime` of both the file and the destination folder. So the `ctime` of the `sent/`
+        // folder is the time of the last successful send.
         let changed = |file: &fs::Metadata| (file.ctime(), file.ctime_nsec());
         let folder_changed = |name: &str| fs::metadata(self.spool.join(name)).ok().as_ref().map(changed);
         let last_success = folder_changed("sent");

@@ -27,7 +27,7 @@ const TIME_FIELDS: [&str; 3] = ["time", "timestamp", "message-timestamp"];
 /// If a provider sends no id or time, duplicates are detected per time slot of this length: identical texts from one
 /// sender in the same slot count as one message.
 const REPEAT_PERIOD_MS: u64 = 60_000;
-/// The longest text that a node accepts fits into this many UCS-2 segments.
+/// Maximum number of segments in one SMS message. Enough for the longest text that a node accepts, in UCS-2.
 const SEGMENTS_MAX: usize = 32;
 
 /// The format in which an HTTP response carries the answer to an SMS.
@@ -35,7 +35,7 @@ const SEGMENTS_MAX: usize = 32;
 pub(super) enum Format {
     /// `{"answer": ...}`.
     Json,
-    /// The text alone, as Kannel expects it.
+    /// The body is just the answer's text. Kannel expects this format.
     Plain,
     Twiml,
     /// The provider ignores the response's body.
@@ -121,8 +121,8 @@ fn unescape(text: &str) -> Vec<u8> {
     percent_encoding::percent_decode_str(&text.replace('+', " ")).collect()
 }
 
-/// Decodes UTF-8, or the UCS-2 that Kannel forwards when its `mo-recode` option is off. A byte pair in which only the
-/// first byte is zero indicates UCS-2.
+/// Decodes UTF-8 or UCS-2. Kannel forwards UCS-2 when its `mo-recode` option is off. The text counts as UCS-2 if any
+/// byte pair is a zero followed by a non-zero byte.
 fn text_of(bytes: &[u8]) -> String {
     if bytes.as_chunks().0.iter().any(|[high, low]| *high == 0 && *low != 0) {
         utf16(bytes, u16::from_be_bytes)

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use super::messages::{Message, Messages};
 use super::state::Identity;
 
-/// How long a post waits for its answer. It must stay below the providers' timeouts; Twilio's is 15 s.
+/// How long a provider's HTTP request waits for its answer. Keep it below the providers' timeouts (Twilio: 15 s).
 const WAIT_MS: u64 = 5_000;
 
 /// The channel that returns the answer to a provider's HTTP request. The answer is sent only after the request's SMS is
@@ -19,12 +19,13 @@ pub(super) type Responder = oneshot::Sender<Option<String>>;
 
 pub(super) struct Post {
     pub(super) message: Message,
-    /// Whether the HTTP response to this post can carry the answer to the SMS.
+    /// Whether the reply to the SMS can be sent in the HTTP response to this POST request.
     pub(super) carries_answer: bool,
     pub(super) responder: Responder,
 }
 
-/// The open posts, with deadlines on a monotonic clock. Their number is bounded by the listener's connection limit.
+/// The providers' HTTP requests that await a response. Their deadlines use a monotonic clock. The listener's connection
+/// limit bounds their number.
 #[derive(Default)]
 pub(super) struct Responses {
     open: BTreeMap<Identity, (u64, Responder)>,
@@ -67,7 +68,8 @@ impl Responses {
     /// Sends the prepared responses. The related journal records must already be committed.
     pub(super) fn send(&mut self) {
         for (responder, answer) in self.ready.drain(..) {
-            // A provider that has disconnected gets the answer if it posts again.
+            // Ignore a failed send: the SMS provider has disconnected, and gets the answer if it posts the message
+            // again.
             drop(responder.send(answer));
         }
     }

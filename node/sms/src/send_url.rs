@@ -19,7 +19,7 @@ use serde_json::Value;
 use super::lanes::Attempt;
 use super::state::Answer;
 
-/// The timeout of one request. After it the answer is sent again.
+/// Timeout of one request to the provider. If the request times out, the SMS answer is sent again.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How answers reach the provider.
@@ -152,8 +152,8 @@ impl SendUrl {
         Ok(request)
     }
 
-    /// Classifies the provider's response. A success without the expected text is not retried, so that a wrong
-    /// `--send-expect` cannot cause endless resends.
+    /// Classifies the provider's response. A 2xx response that lacks the `--send-expect` text is not retried. Otherwise
+    /// a wrong value of that flag would cause endless resends.
     pub(super) fn classify(&self, status: StatusCode, body: &[u8]) -> Attempt<()> {
         match status {
             StatusCode::BAD_REQUEST | StatusCode::UNPROCESSABLE_ENTITY => {

@@ -9,15 +9,15 @@ use serde::{Deserialize, Serialize};
 
 /// Length of a phone number with its country code. The minimum excludes short codes; the maximum is that of E.164.
 const NUMBER_DIGITS: RangeInclusive<usize> = 9..=15;
-/// An alphanumeric sender has up to 11 characters, but a provider may add a prefix.
+/// Maximum length of a sender's name. SMS allows 11 characters, but a provider may add a prefix.
 const NAME_CHARACTERS_MAX: usize = 32;
 
-/// A phone number such as `+6281234567890`, or the letters and digits of any other sender.
+/// A phone number such as `+6281234567890`. For a name or a short code, only its letters and digits are kept.
 #[derive(Clone, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize)]
 pub(super) struct Sender(String);
 
 impl Sender {
-    /// Reads a sender. A number that begins with a single 0 is Indonesian.
+    /// Normalises a sender's phone number or name. A single leading 0 is replaced by Indonesia's prefix, +62.
     pub(super) fn parse(text: &str) -> Self {
         let compact = text.replace([' ', '-', '(', ')'], "");
         let international = compact.strip_prefix('+').or_else(|| compact.strip_prefix("00"));

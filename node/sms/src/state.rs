@@ -17,7 +17,7 @@ pub(super) const HOUR_MS: u64 = 60 * 60 * 1_000;
 pub(super) const RETENTION_MS: u64 = 48 * HOUR_MS;
 /// A sender gets at most one answer to unrecognised texts within this period.
 pub(super) const UNKNOWN_PERIOD_MS: u64 = 24 * HOUR_MS;
-/// Limit for stored identities; above it, the oldest is dropped. Each takes up to 400 bytes.
+/// Maximum number of stored `Identity` hashes. Above it, the oldest is dropped. Each takes up to 400 bytes.
 const IDENTITIES_MAX: usize = 400_000;
 
 /// A hash that is the same for each delivery of one message.
@@ -45,7 +45,7 @@ pub(super) enum Route {
 pub(super) struct Submission {
     pub(super) number: u64,
     pub(super) at: u64,
-    /// The identity of the message that completed the submission.
+    /// The hash that identifies the message. For a multipart form, this is the message that completed the form.
     pub(super) identity: Identity,
     pub(super) route: Route,
     pub(super) sender: Sender,
@@ -53,7 +53,7 @@ pub(super) struct Submission {
     pub(super) sent_at: Option<u64>,
 }
 
-/// The parts of a form that is not complete.
+/// The SMS parts received so far for a form that still lacks some parts.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Group {
     pub(super) sender: Sender,
@@ -69,13 +69,14 @@ pub(super) struct Group {
 }
 
 impl Group {
-    /// The number of stored parts that the cluster has not received. It is 0 if the parts duplicate an accepted form.
+    /// The number of stored parts that the cluster has not received. Returns 0 if the cluster has already accepted this
+    /// form.
     pub(super) fn missed_parts(&self) -> usize {
         if self.repeat { 0 } else { self.parts.iter().flatten().count() }
     }
 }
 
-/// A record that a message was received, or that a multipart form was accepted. It is used to detect duplicates.
+/// A record for detecting duplicates. It stands for a received SMS, or for an accepted form that came in parts.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Arrival {
     pub(super) at: u64,
@@ -86,17 +87,17 @@ pub(super) struct Arrival {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Reply {
-    /// The cluster has not decided yet.
+    /// The cluster has not accepted or rejected the message yet.
     Pending,
     /// No answer is due, or the answer is sent another way.
     Empty,
-    /// An answer that no response has carried yet.
+    /// An answer that has not been sent in an HTTP response yet.
     Ready(String),
-    /// An answer that a response has carried.
+    /// An answer that was already sent in an HTTP response.
     Delivered(String),
 }
 
-/// An answer that waits for gammu's outbox or the send URL.
+/// An SMS reply that is not sent yet. It will go to gammu's outbox or to the URL for sending SMS.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Answer {
     pub(super) number: u64,
@@ -106,7 +107,7 @@ pub(super) struct Answer {
     pub(super) text: String,
 }
 
-/// Rate-limits the answers to a sender without a valid MAC or one-time code. Holds the times of earlier answers.
+/// When a sender without a valid MAC or one-time code was answered. These times are used to rate-limit the answers.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub(super) struct Quota {
     pub(super) unknown_at: Option<u64>,
@@ -122,7 +123,7 @@ pub(super) struct Totals {
     pub(super) unknown: u64,
     pub(super) dropped: u64,
     pub(super) answered: u64,
-    /// The last number assigned to a submission or an answer.
+    /// The last sequence number assigned. Submissions and answers share one sequence.
     pub(super) number: u64,
 }
 
@@ -151,13 +152,13 @@ pub(super) struct State {
     pub(super) groups: BTreeMap<(Sender, String), Group>,
     pub(super) answers: BTreeMap<u64, Answer>,
     pub(super) quotas: BTreeMap<Sender, Quota>,
-    /// Newest first.
+    /// The most recent rejections, newest first.
     pub(super) rejections: VecDeque<SmsRejection>,
     pub(super) totals: Totals,
 }
 
-/// Whether `at` differs from `now` by less than `period_ms`, in either direction. A time far in the future counts as
-/// expired too, because the clock can be set back.
+/// Whether `at` is less than `period_ms` before or after `now`. The limit also applies to future times, because the
+/// clock can be set back.
 pub(super) const fn is_within(at: u64, now: u64, period_ms: u64) -> bool {
     now.abs_diff(at) < period_ms
 }
@@ -202,7 +203,7 @@ impl State {
         }
     }
 
-    /// Removes expired identities and quotas. No journal record is needed: after a restart they are removed again.
+    /// Removes expired identities and quotas. Needs no journal record, because they are still expired after a restart.
     pub(super) fn expire(&mut self, now: u64) {
         while let Some(oldest) = self.order.front().and_then(|oldest| self.arrivals.get(oldest))
             && !is_within(oldest.at, now, RETENTION_MS)

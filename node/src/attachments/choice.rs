@@ -1,4 +1,4 @@
-//! Changes the cluster's choice of storage, and reports the state of the bucket.
+//! Changes where the cluster stores attachments (on nodes or in a bucket), and reports the state of the bucket.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use super::{AttachmentStore, OwnerNote};
 /// detect an outage while there are no uploads.
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 
-/// If the check that a form's attachment is stored times out, the alarm stays on for this long.
+/// How long the alarm stays on after a timeout while checking that a form's attachment is stored.
 const SLOW_ALARM_TIME: Duration = Duration::from_mins(1);
 
 pub(super) const OWNER_MISSING: &str =
@@ -92,8 +92,8 @@ impl AttachmentStore {
             return Err(OperationError::Precondition(texts::bucket_differs(&before.url)));
         }
         match self.read_owner(bucket).await {
-            // The owner note (the object that names the bucket's owner) is missing. Even a copied bucket has that note,
-            // so the bucket's address must be wrong. Fail even with `take_over`.
+            // A bucket that is in use has an object that names its owner, and so does any copy of that bucket. This
+            // bucket has no such object, so its address must be wrong. Fail even with `take_over`.
             Ok(None) if is_in_use => return Err(bucket_error(OWNER_MISSING)),
             Ok(Some(owner)) if owner != own && !take_over => {
                 return Err(OperationError::Precondition(texts::bucket_has_other_owner(
@@ -147,7 +147,7 @@ impl AttachmentStore {
             .next()
     }
 
-    /// The findings of the scrub, while attachments are in the bucket.
+    /// The result of the bucket's scrub. `None` if there is none, or if attachments are not written to the bucket.
     pub fn scrub_summary(&self) -> Option<BucketScrub> {
         let in_bucket = self.choice().storage.writes_to_bucket();
         self.state.lock().scrub.as_ref().filter(|_| in_bucket).map(summary)

@@ -1,5 +1,4 @@
-//! Converts attachment metadata and errors between the store's types and the types in the `api` layer's interfaces
-//! (ports).
+//! Converts attachment metadata and errors between the store's types and the types of `api_reads::ports`.
 
 use api_contract::media::MediaType;
 use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentScan};

@@ -18,8 +18,8 @@ use tally::storage::{Storage, StorageChoice};
 use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
 pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
-/// Timeout for fetching an attachment from another node once the move to the bucket has finished. By then, a node holds
-/// an attachment only if its form was submitted just as the move began.
+/// Timeout for fetching an attachment from another node after all attachments have moved to the bucket. A node then
+/// holds an attachment only if the form was submitted just as that move began.
 const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
 
 type Lookup = Result<Option<Attachment>, BucketError>;

@@ -1,7 +1,7 @@
 //! Checks that the attachments of a form are stored, before the form is proposed.
 //!
 //! Invariant: an attachment seen in the bucket's photos folder stays readable for at least `bucket.keep_unnamed_s`,
-//! because the scrub keeps it in the trash for that time before deleting it. Its form is committed much sooner.
+//! because the scrub keeps it in the trash for that time. The form is committed long before that time is over.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,18 +25,18 @@ const HOLD_DEADLINE: Duration = Duration::from_secs(2);
 /// Capacity of each of the two maps of [`ConfirmationCache`].
 const CONFIRMED_MAX: usize = 50_000;
 
-/// Attachments recently confirmed to be in the bucket. Forms that reference them need no request to the bucket, and so
-/// are accepted even during a bucket outage.
+/// Attachments recently confirmed to be in the bucket. A form can reference them without a request to the bucket. Such
+/// a form is therefore accepted even during a bucket outage.
 #[derive(Default)]
 pub(super) struct ConfirmationCache {
-    /// The log index of the cluster's last storage change. Another change invalidates the cache.
+    /// The log index at which the cluster's storage setting last changed. The cache is valid only for this index.
     index: u64,
     newer: BTreeMap<AttachmentId, Instant>,
     older: BTreeMap<AttachmentId, Instant>,
 }
 
 impl ConfirmationCache {
-    /// Records a confirmed attachment. `at` is the start time of the request that confirmed it.
+    /// Records that an attachment is in the bucket. `at` is the start time of the request that confirmed this.
     pub(super) fn insert(&mut self, choice: &StorageChoice, id: AttachmentId, at: Instant) {
         if self.index != choice.index {
             *self = Self { index: choice.index, ..Self::default() };
@@ -54,8 +54,8 @@ impl ConfirmationCache {
 }
 
 impl AttachmentStore {
-    /// Checks that the bucket has the attachments that `items` reference. If an attachment has no entry in the result,
-    /// the voters check their own disks for it instead.
+    /// Checks that the bucket has the attachments that `items` reference. The result omits attachments that the voters
+    /// must check on their own disks instead.
     pub async fn hold(&self, items: &[Item]) -> BucketChecks {
         let ids = referenced_by(items);
         if ids.is_empty() {
@@ -71,8 +71,8 @@ impl AttachmentStore {
                 self.state.lock().slow_at = Some(Instant::now());
             }
             let check = check.ok().and_then(Result::ok).unwrap_or_else(|| {
-                // The check failed. Still accept the attachment if a stored form references it: the scrub never removes
-                // referenced attachments.
+                // The bucket check failed or timed out. Accept the attachment anyway if a stored form references it,
+                // because the scrub never removes referenced attachments.
                 let is_named = matches!(self.cluster.view().attachment(id), Ok(Some(_)));
                 Some(if is_named && choice.storage.writes_to_bucket() {
                     Ok(())
@@ -85,7 +85,7 @@ impl AttachmentStore {
         checks.buffer_unordered(HOLDS_MAX).filter_map(std::future::ready).collect().await
     }
 
-    /// Checks that one attachment is stored. `None` means that the voters must check their own disks for it.
+    /// Checks that one attachment is stored. Returns `None` if the voters must still check their own disks for it.
     async fn hold_one(
         &self,
         choice: &StorageChoice,

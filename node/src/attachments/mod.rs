@@ -1,7 +1,8 @@
 //! Stores attachments either on the nodes, where `cluster` replicates them, or in a bucket. The cluster chooses which.
 //!
-//! Invariant: a copy is removed only while another one is known to be intact, or after no form has referenced it for
-//! twice `bucket.keep_unnamed_s`. A reader checks every place where a move or the scrub may have put an attachment.
+//! Invariant: a copy is removed in two cases only. Either another copy is known to be intact, or no form has referenced
+//! the attachment for twice `bucket.keep_unnamed_s`. A read checks every place that an attachment may have been moved
+//! to, including by the scrub.
 
 mod choice;
 mod convert;
@@ -32,9 +33,9 @@ const READS_MAX: usize = 16;
 /// Limit for concurrent checks of new forms' attachments. It is separate from the download limit, so that downloads
 /// cannot delay forms.
 const HOLDS_MAX: usize = 32;
-/// Maximum number of attachments that a move or the scrub processes concurrently.
+/// Maximum number of attachments processed concurrently by the scrub, or by a move between disk and bucket.
 const BACKGROUND_MAX: usize = 8;
-/// Interval at which background tasks read the choice of storage.
+/// Interval at which background tasks check whether the cluster stores attachments on nodes or in a bucket.
 const TICK: Duration = Duration::from_secs(1);
 /// Pause of a background task after a failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
@@ -60,14 +61,14 @@ struct BucketState {
     scrub: Option<ScrubProgress>,
     confirmed: hold::ConfirmationCache,
     moved: u64,
-    /// Why the last pass of a move did not finish.
+    /// Why the last pass of moving attachments to or from the bucket did not finish.
     move_failure: Option<String>,
     /// Why the scrub cannot go on.
     scrub_failure: Option<String>,
-    /// When the check of a form's attachment last timed out.
+    /// The time of the last timeout while checking that a form's attachment is in the bucket.
     slow_at: Option<tokio::time::Instant>,
-    /// `Some` once this node has copied the whole bucket to its disk. The value is the log index of the storage change
-    /// that required the copy.
+    /// Set once this node has copied the whole bucket to its disk. Holds the log index of the command that started
+    /// moving attachments from the bucket to the nodes.
     copied_index: Option<u64>,
 }
 
@@ -114,8 +115,8 @@ impl AttachmentStore {
         store
     }
 
-    /// The storage choice in this node's state. If the state is unreadable, returns the default; the readiness check
-    /// reports that error.
+    /// Where attachments are stored, according to this node's state. Returns the default if the state is unreadable;
+    /// the readiness check reports that error.
     fn choice(&self) -> StorageChoice {
         self.cluster.view().storage().unwrap_or_default()
     }

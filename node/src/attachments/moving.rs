@@ -1,7 +1,7 @@
 //! Moves attachments between this node's disk and the bucket. Every node does its own part.
 //!
-//! Invariant: a file is removed only after the bucket has returned the same bytes. A move back to the nodes removes
-//! nothing. No progress is stored: a pass skips the attachments that are already at the destination.
+//! Invariant: a local file is removed only after the bucket has returned the same bytes. Moving from the bucket to the
+//! nodes removes nothing. No progress is stored: a pass skips the attachments that are already at the destination.
 
 use std::sync::Arc;
 
@@ -26,8 +26,8 @@ impl AttachmentStore {
         let mut drained_index = None;
         loop {
             let (choice, files) = (self.choice(), self.cluster.attachment_status());
-            // Skip the directory scan while the file count is 0. But scan once after each change of storage, because
-            // the count misses files that an operator copied in.
+            // Skip the directory scan while the file count is 0. The count misses files that an operator copied in, so
+            // still scan once each time the storage setting changes.
             let has_files = files.count > 0 || !files.exact || drained_index != Some(choice.index);
             let must_copy =
                 !self.cluster.settings().edge && self.state.lock().copied_index != Some(choice.index);
@@ -84,7 +84,7 @@ impl AttachmentStore {
     }
 
     async fn drain_one(&self, bucket: &Bucket, id: AttachmentId) -> Result<Option<u64>, BucketError> {
-        // An edge's files are only a cache, so they are removed without an upload.
+        // An edge node only caches attachments, so it removes its files without uploading them.
         let size =
             if self.cluster.settings().edge { Some(0) } else { self.copy_to_bucket(bucket, id).await? };
         self.on_disk(move |files| if size.is_some() { files.remove(id) } else { files.quarantine(id) })
@@ -119,10 +119,10 @@ impl AttachmentStore {
         Ok(stored.map(|stored| units::to_u64(stored.bytes.len())))
     }
 
-    /// Copies the bucket to this node in one pass, including uploads that no form references yet.
+    /// Copies all attachments from the bucket to this node in one pass, even those that no form references yet.
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
-        // Require the object that names the bucket's owner. Otherwise an empty bucket at a wrong endpoint would count
-        // as fully copied.
+        // The bucket must contain `owner-v1.json`. Without this check, a wrong endpoint could lead to an empty bucket,
+        // and the copy would appear complete.
         let (bucket, mut damaged) = (self.verified_bucket(choice).await?, None);
         for folder in [Folder::Photos, Folder::Trash] {
             if !self.copy_folder(bucket, folder, choice, &mut damaged).await? {

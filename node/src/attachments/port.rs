@@ -24,15 +24,15 @@ use super::convert::{about, from_bucket, from_nodes, info};
 use super::find::{FETCH_DEADLINE, read_whole};
 use super::{AttachmentStore, unavailable};
 
-/// Longest wait for a majority to have an upload.
+/// Longest wait until a majority of the voters has stored an uploaded attachment.
 const FINISH_DEADLINE: Duration = Duration::from_secs(30);
 /// Timeout for looking up an attachment's kind and size on the nodes.
 const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
 /// Timeout for looking up an attachment's kind and size in the bucket. It is short, because a form's page waits for the
 /// lookup, and the shipped proxies time out after two seconds.
 const HEAD_DEADLINE: Duration = Duration::from_secs(1);
-/// After a read from the bucket fails, metadata lookups in the bucket are skipped for this long. During an outage,
-/// background reads fail more often than this, so lookups stay off until the outage ends.
+/// How long metadata lookups skip the bucket after a failed read. During an outage, each failed background read
+/// restarts this period before it ends. So lookups skip the bucket for the whole outage.
 const SKIP_TIME: Duration = Duration::from_secs(20);
 /// Longest time that a download from the bucket waits for a permit.
 const PERMIT_DEADLINE: Duration = Duration::from_secs(5);
@@ -212,8 +212,8 @@ impl Attachments for AttachmentStore {
             if choice.storage.writes_to_bucket() {
                 let id =
                     self.store_in_bucket(&choice, bytes.clone(), about.clone()).await.map_err(from_bucket)?;
-                // A move to the nodes may have begun during the upload and missed this object, so check the storage
-                // choice again.
+                // Check the storage choice again. A migration from the bucket to the nodes may have started during the
+                // upload and missed this object.
                 if self.choice().storage.writes_to_bucket() {
                     return Ok(info(id, units::to_u64(bytes.len()), &about));
                 }
@@ -287,8 +287,8 @@ impl Attachments for AttachmentStore {
                 (self.cluster.list_attachments(after, limit).await.map_err(from_nodes)?, self.choice());
             if choice.storage != Storage::Nodes {
                 let in_bucket = self.list_bucket(&choice, after).await.map_err(from_bucket)?;
-                // Compare the last id from the nodes with the last id from the bucket, and end the merged page at the
-                // smaller one. Beyond that id, the page could have gaps.
+                // The nodes and the bucket each returned one page of ids. Cut the merged page where the first of these
+                // two pages ends, because ids beyond that point could be missing.
                 let end = ids.last().into_iter().chain(in_bucket.last()).min().copied();
                 ids.extend(in_bucket);
                 ids.retain(|id| Some(*id) <= end);

@@ -1,8 +1,8 @@
-//! The leader's scrub of the bucket: it verifies attachments that forms reference, and removes the others.
+//! The leader's scrub of the bucket. It verifies referenced attachments and removes unreferenced ones.
 //!
-//! Invariant: an object is deleted only from the trash, by the bucket's owner, after a linearizable read. Ages are
-//! measured only on the object store's clock. The scrub's position is saved in the bucket, so the next leader continues
-//! there.
+//! Invariant: only the cluster that owns the bucket deletes objects. It deletes them only from the trash, after a
+//! linearizable read. Ages are measured only on the object store's clock. The scrub's position is saved in the bucket,
+//! so the next leader continues there.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,8 +21,8 @@ use super::find::find_in_bucket;
 use super::{AttachmentStore, BACKGROUND_MAX, RETRY_PAUSE, TICK, throttle, unavailable};
 
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
-/// One call of `step` checks at most this many attachments that forms reference. The limit exceeds the page size of the
-/// bucket's listing.
+/// Maximum number of referenced attachments that one call of `step` checks. An attachment is referenced if a form lists
+/// it. This limit is larger than one page of the bucket's listing.
 const NAMED_MAX: usize = 2_048;
 /// The scrub records the ids of at most this many damaged attachments.
 const DAMAGED_MAX: usize = 1_000;
@@ -32,7 +32,7 @@ enum Finding {
     Intact(u64),
     Missing,
     Damaged,
-    /// No form references the attachment, or it was in the trash.
+    /// The attachment is not counted: either no form references it, or the scrub found it in the trash folder.
     Other,
 }
 
@@ -73,7 +73,7 @@ impl AttachmentStore {
             Err(BucketError::Damaged(_)) => ScrubProgress::default(),
             note => note?.map(|(progress, _)| progress).unwrap_or_default(),
         };
-        // Scrub the trash first, so that attachments restored from it do not count as missing.
+        // Scrub the trash folder first. Otherwise an attachment that is restored from it would count as missing.
         progress.folder.get_or_insert(Folder::Trash);
         let mut pass = Pass { store: self, choice, bucket, progress, saved_at: Instant::now(), now_s: 0 };
         pass.save().await?;
@@ -88,8 +88,8 @@ impl AttachmentStore {
 }
 
 impl Pass<'_> {
-    /// Saves the progress in the bucket, and reads the object store's clock. Fails unless this cluster and epoch own
-    /// the bucket.
+    /// Saves the progress in the bucket, and reads the object store's clock. Fails unless the bucket's recorded owner
+    /// is this cluster in its current epoch.
     async fn save(&mut self) -> Result<(), BucketError> {
         if self.store.read_owner(self.bucket).await? != Some(self.store.own_identity()) {
             return Err(unavailable("the bucket has another owner"));
@@ -101,7 +101,7 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// Fails if the leader or the storage choice has changed. Saves the position when a save is due.
+    /// Fails if the leader or the cluster's storage setting has changed. Saves the scrub's position when due.
     async fn checkpoint(&mut self) -> Result<(), BucketError> {
         if !self.store.scrubs(self.choice) {
             return Err(unavailable("the leader or the storage has changed"));
@@ -109,8 +109,8 @@ impl Pass<'_> {
         if self.saved_at.elapsed() < SAVE_INTERVAL { Ok(()) } else { self.save().await }
     }
 
-    /// Checks the objects in the next page of a folder's listing. Also checks the attachments in that page's id range
-    /// that forms reference.
+    /// Checks the objects in the next page of a folder's listing. If a form references an attachment in that page's id
+    /// range, the attachment is checked even if the listing lacks it.
     async fn step(&mut self, folder: Folder) -> Result<(), BucketError> {
         self.checkpoint().await?;
         let after = self.progress.after.as_deref().and_then(store::attachments::parse_name);
@@ -139,8 +139,8 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// Returns the attachments in a page's id range that forms reference. If there are more than `NAMED_MAX`, shortens
-    /// the range to fit.
+    /// Returns the attachment ids in the page's range that are referenced by a form. If there are more than
+    /// `NAMED_MAX`, shortens the page's range to fit.
     fn named(&self, after: Option<AttachmentId>, page: &mut Page) -> Result<Vec<AttachmentId>, BucketError> {
         let mut named = self.store.cluster.view().attachments(after, NAMED_MAX).map_err(unavailable)?;
         if let Some(last) = named.get(NAMED_MAX - 1) {
@@ -172,7 +172,7 @@ impl Pass<'_> {
             checked = attempt().await;
         }
         let Err(error) = checked else { return checked };
-        // If the store still serves other objects, report this object and continue the pass.
+        // Read the owner note to test whether the bucket still responds. If so, report the error and continue the pass.
         self.store.read_owner(self.bucket).await?;
         self.bucket.report(&error);
         Ok(if is_named && folder == Folder::Photos { Finding::Damaged } else { Finding::Other })
@@ -202,8 +202,8 @@ impl Pass<'_> {
         self.bucket.delete(Folder::Photos, id).await
     }
 
-    /// Copies an attachment from the trash back to the photos folder. An earlier leader's request to delete it from the
-    /// photos folder may still be in flight. So the copy in the trash is deleted only once it is older than
+    /// Copies an attachment from the trash back to the photos folder. An earlier leader's delete request may still be
+    /// in flight and remove the restored copy. So the copy in the trash is kept until it is older than
     /// `bucket.keep_unnamed_s`.
     async fn restore_from_trash(&self, id: AttachmentId, is_old: bool) -> Result<(), BucketError> {
         let Some(attachment) = find_in_bucket(self.bucket, id).await? else { return Ok(()) };

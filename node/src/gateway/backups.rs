@@ -46,15 +46,15 @@ struct Offer {
     source: Arc<BackupSource<RocksEngine>>,
     manifest: Bytes,
     used: Instant,
-    /// When a linearizable read confirmed that the backup's state was current.
+    /// The time at which a linearizable read confirmed that the backup's state was current.
     confirmed_at: Option<(LogTime, Instant)>,
 }
 
 #[derive(Default)]
 struct State {
     preparing: bool,
-    /// When a linearizable read confirmed that the state was current. Applies to the backup that is being prepared or
-    /// is in `ready`.
+    /// The time at which a linearizable read confirmed that a backup's state was current. That backup is either being
+    /// prepared or waiting in `ready`.
     confirmed_at: Option<(LogTime, Instant)>,
     /// The prepared backup that no client has claimed yet, and when it became ready.
     ready: Option<(Result<BackupSource<RocksEngine>, OperationError>, Instant)>,
@@ -68,10 +68,10 @@ pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,
     turn: Semaphore,
-    /// When the last offered backup was confirmed as current by the leader, in milliseconds since 1970. It is 0 if the
-    /// node has offered no confirmed backup since it started.
+    /// The time at which the leader confirmed that the last offered backup is current, in milliseconds since 1970. It
+    /// is 0 if this node has offered no confirmed backup since it started.
     pub(super) offered_ms: AtomicU64,
-    /// Like `offered_ms`, for the last backup that a client has stored.
+    /// Like `offered_ms`, but for the last backup that a client reported as stored.
     pub(super) stored_ms: AtomicU64,
 }
 
@@ -103,7 +103,8 @@ impl Offer {
 }
 
 impl Offers {
-    /// Takes the prepared backup, if there is one.
+    /// Takes the prepared backup, if any. Discards it if it is older than `READY_MAX`. Also discards a backup that the
+    /// leader has not confirmed, unless `may_be_stale` is set.
     fn take_ready(&self, may_be_stale: bool) -> Option<Result<OfferedBackup, OperationError>> {
         let mut state = self.state.lock();
         let (ready, at) = state.ready.take()?;

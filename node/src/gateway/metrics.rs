@@ -82,7 +82,8 @@ impl Gateway {
     }
 
     fn export_identity(&self, status: &Status, figures: &mut Exposition) {
-        // If the state is unreadable, use defaults: the readiness check reports that, and other metrics still help.
+        // Use defaults if the state is unreadable, so that the other metrics are still exported. The readiness check
+        // reports the failure.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let own = status.members.iter().find(|member| member.member.id == status.node);
         let labels = [

@@ -99,12 +99,13 @@ impl Gateway {
         Arc::clone(&self.attachments)
     }
 
-    /// The signer of the transparency log. This gateway serves proofs for the signed totals.
+    /// The signer of the transparency log. This gateway serves proofs for the totals that the signer has signed.
     pub(crate) fn signer(&self) -> Arc<Signer> {
         Arc::clone(&self.signer)
     }
 
-    /// Creates the publisher, which reads through this gateway. Public readiness depends on the publisher.
+    /// Creates the publisher, which reads through this gateway. The public listener is not ready until the publisher
+    /// is.
     pub fn publish(&self) -> Arc<Publisher> {
         Arc::clone(self.publisher.get_or_init(|| Publisher::new(Arc::new(self.clone()))))
     }

@@ -70,7 +70,7 @@ impl Gateway {
 impl Operations for Gateway {
     fn status(&self) -> Cluster {
         let status = self.cluster.status();
-        // If the state is unreadable, use defaults: the readiness check reports that, and the rest is still useful.
+        // If the ledger is unreadable, still return the rest of the status. The readiness check reports the error.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let nodes = status.members.into_iter().map(|member| dto::cluster::Member {
             id: member.member.id.0,
@@ -236,7 +236,7 @@ impl Operations for Gateway {
 
     fn summary(&self) -> NodeSummary {
         let status = self.cluster.status();
-        // If the state is unreadable, use defaults: the readiness check reports that.
+        // If the state is unreadable, use defaults. The readiness check reports the read error.
         let ledger = self.cluster.view().ledger().unwrap_or_default();
         let log = self.cluster.log().statistics();
         let attachments = self.attachments.statistics();

@@ -12,11 +12,11 @@ use texts::Message;
 
 use super::Gateway;
 
-/// After this many milliseconds without a leader, the officer readiness check fails. A write waits longer for a leader
-/// (five seconds). By the time the officer retries, the load balancer has therefore dropped this node.
+/// After this many milliseconds without a leader, the officer readiness check fails. This is shorter than the five
+/// seconds that a write waits for a leader, so the load balancer drops this node before the officer retries.
 const LEADER_AGE_MS_MAX: u64 = 3_000;
-/// Without a leader, the officer readiness check fails after this many election timeouts or after `LEADER_AGE_MS_MAX`,
-/// whichever is longer.
+/// How many election timeouts may pass without a leader before the officer readiness check fails. The check always
+/// allows at least `LEADER_AGE_MS_MAX`.
 const ELECTIONS_MAX: u64 = 3;
 
 impl Gateway {
@@ -29,7 +29,7 @@ impl Gateway {
         Self::check("stopping", !stopping, texts::node_stopping)
     }
 
-    /// Returns the English text and the cause of each failed readiness check. Covers the public and officer listeners.
+    /// Returns the English text and the cause of each failed readiness check of the public and officer listeners.
     pub(super) fn not_ready(&self) -> (Vec<String>, Vec<Option<Cause>>) {
         let officer = if self.serves_officers() { self.ready_officer() } else { Vec::new() };
         let failed = self.ready_public().into_iter().chain(officer);
@@ -78,8 +78,7 @@ impl Gateway {
         let age_ms = self.cluster.leader_age_ms();
         let age_ms_max =
             LEADER_AGE_MS_MAX.max(ELECTIONS_MAX * self.cluster.settings().timers.election_max_ms);
-        // If the state is unreadable, do not report the cluster as not founded. The check named `apply` reports that
-        // failure.
+        // An unreadable state must not fail the `founded` check. The `apply` check reports that problem.
         let unfounded = self.cluster.view().ledger().is_ok_and(|ledger| ledger.level == 0);
         vec![
             Self::check("role", self.serves_officers(), texts::node_is_edge),

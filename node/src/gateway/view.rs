@@ -27,8 +27,8 @@ pub(super) struct NodeView {
 }
 
 impl NodeView {
-    /// Takes a snapshot of the applied state. The staleness bound (`leader_age`) is read first, so that it holds for
-    /// the snapshot.
+    /// Takes a snapshot of the applied state. The time since the last leader contact is read before the snapshot is
+    /// taken, so the snapshot is never staler than that time suggests.
     pub(super) fn pin(Gateway { cluster, public_url, signer, shares, maps_leaders, .. }: &Gateway) -> Self {
         let confirmed = ConfirmationTime::by(|| cluster.leader_age_ms());
         Self {
@@ -44,7 +44,7 @@ impl NodeView {
 }
 
 fn failed(error: &StoreError) -> ReadError {
-    // The log gets the cause; the client only learns that the read failed.
+    // Log the cause here. The client learns only that the read failed.
     tracing::error!(%error, "the store could not be read");
     ReadError::Store(error.to_string())
 }

@@ -41,7 +41,7 @@ impl KeyFile {
         self.failed.load(Ordering::Relaxed) && self.seed.load().is_none()
     }
 
-    /// Reads the file once, and creates it if it is missing.
+    /// Loads the key from its file, unless it is already loaded. Creates the file if it is missing.
     pub(super) fn load(&self) -> io::Result<()> {
         let _access = self.access.lock();
         if self.seed.load().is_some() {

@@ -32,11 +32,11 @@ use self::key_file::KeyFile;
 /// How often a node checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// After this long without a state change, the signer polls less often: it then waits this long between polls. A state
-/// change ends the wait early.
+/// The signer becomes idle after this long without a state change. An idle signer also waits this long between polls. A
+/// state change ends the wait early.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The pauses between two checks for work.
+/// Times the signer's pauses between polls for work.
 struct PollTimer {
     applied: watch::Receiver<u64>,
     changed_at: Instant,
@@ -127,8 +127,8 @@ impl Signer {
         answer.is_some_and(|answer| answer.is_ok())
     }
 
-    /// Reports a checkpoint that contradicts this node's state. Saves its text in `refused`, so that it is reported
-    /// only once.
+    /// Reports a checkpoint that contradicts this node's state. Saves the checkpoint's text in `refused`, so that the
+    /// same checkpoint is not reported again.
     fn refuse(&self, refused: &mut String, checkpoint: &SignedText) {
         refused.clone_from(&checkpoint.text);
         self.refusals.fetch_add(1, Ordering::Relaxed);
@@ -156,14 +156,14 @@ impl Round {
         checkpoint.keys == self.keys.to_string()
     }
 
-    /// Whether this node may sign the checkpoint: it must list the current keys, including this node's key, and must
-    /// not have this node's signature yet.
+    /// Whether this node may sign the checkpoint. The checkpoint must list the current keys, including this node's key.
+    /// It must not have this node's signature yet.
     fn may_sign(&self, checkpoint: &SignedText) -> bool {
         self.has_keys_of(checkpoint)
             && self.own.as_ref().is_some_and(|(node, _)| !checkpoint.is_signed_by(*node))
     }
 
-    /// Parses the checkpoint's text and returns it if it matches this node's state. The vote totals are not checked.
+    /// Returns the checkpoint's parsed statement if it matches this node's state. Does not check the vote totals.
     fn confirm(&self, checkpoint: &SignedText) -> Result<Option<Statement>, StoreError> {
         let Some(stated) = Statement::parse(&checkpoint.text) else { return Ok(None) };
         let own = self.statement();
@@ -172,9 +172,9 @@ impl Round {
         Ok((same && stated.at <= own.at && has_history(&self.view, &stated)?).then_some(stated))
     }
 
-    /// Whether the leader should open a draft (a checkpoint that is still collecting signatures). If a draft exists, it
-    /// is replaced only if this node refused to sign it. If none exists, one is needed unless the signed checkpoint
-    /// matches the current log and keys.
+    /// Whether the leader should open a new draft (a checkpoint that is still collecting signatures).
+    /// - With an open draft: true if this node refused to sign that draft.
+    /// - Without one: true unless the signed checkpoint matches the current log and keys.
     fn needs_draft(&self, kind: CheckpointKind, refused: &str) -> bool {
         let checkpoints = self.signatures.of(kind);
         if let Some(draft) = &checkpoints.draft {
@@ -186,8 +186,8 @@ impl Round {
             .is_none_or(|signed| signed.head != self.log.head())
     }
 
-    /// Builds the `Sign` command, with this node's signature if it has a key. A leader without a key still opens drafts
-    /// for the other voters to sign.
+    /// Builds the `Sign` command, with this node's signature if it has a key. A leader without a key still proposes
+    /// draft checkpoints, so that the other voters can sign them.
     fn sign(&self, statement: &Statement, opens: bool) -> LogCommand {
         let text = statement.to_string();
         let signature = |(node, key): &(NodeId, SigningKey)| NodeSignature {

@@ -1,7 +1,7 @@
 //! Recomputes the Merkle tree of the vote totals from the forms, signs its root, and keeps the tree for proofs.
 //!
-//! Invariant: this runs outside `apply`, and no write waits for it. Forms are read at the low priority of the public
-//! threads, unless the signed totals are older than `AGE_ON_TIME_MAX`.
+//! Invariant: this work runs outside `apply`, and no write waits for it. It reads forms at the same low priority as
+//! public requests. It uses a higher priority only when the signed totals are older than `AGE_ON_TIME_MAX`.
 
 use std::io;
 use std::sync::{Arc, Once};
@@ -19,22 +19,22 @@ use super::{PollTimer, Round, Signer};
 
 /// Minimum time between the starts of two recomputations.
 const INTERVAL_MIN: Duration = Duration::from_secs(5);
-/// The CPU time of the last recomputation is multiplied by this factor to get the interval until the next one. Under
-/// light load, recomputations therefore use at most 5% of a core.
+/// The interval between recomputations is this factor times the CPU time of the last one. Under light load,
+/// recomputations therefore use at most 5% of a core.
 const INTERVAL_FACTOR: u32 = 20;
 /// The longest interval between recomputations.
 const INTERVAL_MAX: Duration = Duration::from_secs(8);
-/// Totals older than this are late. Late totals are recomputed at normal priority, because otherwise a busy node would
-/// never catch up.
+/// If the signed vote totals are older than this, they count as late and are recomputed at normal CPU priority. At low
+/// priority, a busy node would never catch up.
 const AGE_ON_TIME_MAX: Duration = Duration::from_secs(10);
-/// Niceness of a recomputation that is not late. It equals that of the public threads.
+/// Niceness for recomputing totals that are not late. The threads that serve the public use the same value.
 const NICENESS: i32 = 10;
-/// The leader holds back its next checkpoint until the previous one is signed. If the wait exceeds this limit, the
-/// leader recomputes the next checkpoint.
+/// The leader computes the next checkpoint in advance, and holds it until the previous one is signed. If the held
+/// checkpoint is overdue by more than this limit, the leader discards it and computes a fresh one.
 const NEXT_AGE_MAX: Duration = Duration::from_secs(30);
-/// The file of the saved tree, in the data directory.
+/// The file in the data directory that stores the Merkle tree of the vote totals.
 const TREE_FILE: &str = "totals.tree";
-/// Minimum time between two saves of the tree. After a restart, the forms stored since the last save are read again.
+/// Minimum time between two saves of the Merkle tree. A restarted node rereads the forms stored since the last save.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The state of the task that signs totals. It holds the Merkle tree of the totals at one Raft index, and the task's
@@ -50,9 +50,9 @@ struct Progress {
     /// The leader's next checkpoint. The leader computes it while the followers are still checking the previous
     /// checkpoint.
     next: Option<(Statement, TotalsTree)>,
-    /// When the leader may compute `next`.
+    /// The earliest time at which the leader may compute its next checkpoint (`next`).
     due: Instant,
-    /// When the signed totals become older than `AGE_ON_TIME_MAX`.
+    /// The time at which the age of the signed totals reaches `AGE_ON_TIME_MAX`.
     deadline: Instant,
     refused: String,
     stop: watch::Receiver<bool>,
@@ -63,8 +63,8 @@ fn thread_cpu_time() -> Duration {
     Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
 
-/// Runs `work` at low priority; `None` if the system refuses that. It uses a new thread, because a thread that has
-/// lowered its priority may not raise it again.
+/// Runs `work` on a new, low-priority thread. Returns `None` if the system refuses the thread or the priority. A new
+/// thread is needed because a thread is not allowed to raise its priority again.
 fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> Option<T> {
     static WARNING: Once = Once::new();
     let lowered = || -> io::Result<T> {
@@ -94,7 +94,7 @@ impl Progress {
         let (began, cpu_before) = (Instant::now(), thread_cpu_time());
         let mut advance = Advance::new(&round.view, (&self.tree, self.index), index)?;
         // A rebuild from index 0 reads all forms and takes minutes, and a node with a wrong state rebuilds repeatedly.
-        // To avoid slowing down officers, a rebuild stays at low priority even when the totals are late.
+        // So a rebuild stays at low priority even past the deadline for signing, to avoid slowing down officers.
         let may_wait = || self.index == 0 || Instant::now() < self.deadline;
         let mut low_priority_time = Duration::ZERO;
         if may_wait() {
@@ -212,8 +212,8 @@ impl Signer {
                 progress.reset(round.log.name);
             }
         }
-        // Save the tree before the early returns below. Under load, a slow follower returns early in every round,
-        // because it always has a checkpoint to confirm.
+        // Save the tree here, before the early returns below. Under load, a slow follower has a new checkpoint to
+        // confirm in every round, so it never reaches the end of this function.
         self.save_when_due(progress);
         let age_ms =
             self.signed_totals().map_or(u64::MAX, |kept| round.at.0.saturating_sub(kept.statement.at.0));
@@ -238,8 +238,8 @@ impl Signer {
         Ok(None)
     }
 
-    /// Like [`Self::confirm_totals`], but also returns the tree. Reuses the cached tree if the checkpoint is already
-    /// confirmed, because a recomputation might have to go back to an older index.
+    /// Like [`Self::confirm_totals`], but also returns the tree. If the checkpoint is already confirmed, this reuses
+    /// the cached tree, because the tree in `progress` may have moved past the checkpoint's index.
     fn confirm_signed(
         &self,
         round: &Round,
@@ -252,8 +252,8 @@ impl Signer {
         Ok(self.confirm_totals(round, progress, signed)?.map(|statement| (statement, progress.tree.clone())))
     }
 
-    /// Returns the parsed checkpoint if the totals computed from this node's forms match it. In that case, `progress`
-    /// holds the checkpoint's Merkle tree afterwards.
+    /// Compares the checkpoint with the vote totals computed from this node's forms. If they match, returns the parsed
+    /// checkpoint and leaves its Merkle tree in `progress`.
     fn confirm_totals(
         &self,
         round: &Round,

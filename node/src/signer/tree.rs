@@ -36,7 +36,7 @@ impl Signer {
                 let Ok((next, after)) = work.await else { return };
                 (command, progress) = (next.map_err(|error| self.warn(&error)).ok().flatten(), after);
             }
-            // Pause between rounds, except while the backfill of the transparency log makes progress.
+            // Skip the pause only if this iteration has advanced the backfill of the transparency log.
             let backfill = command == Some(LogCommand::Extend);
             let applied = if let Some(command) = command { self.propose(command).await } else { false };
             if !(backfill && applied) {
@@ -67,7 +67,8 @@ impl Signer {
         Ok(None)
     }
 
-    /// The command that is needed before signing, if any: backfill the log, update the signers, or announce the key.
+    /// Returns the command that must be applied before signing, if any. The command backfills the transparency log,
+    /// updates the list of signers, or records this node's public key.
     fn upkeep(&self) -> Result<Option<LogCommand>, StoreError> {
         let (view, node) = (self.cluster.view(), self.cluster.settings().node);
         let signers = &view.signatures()?.signers;
@@ -111,7 +112,7 @@ impl Signer {
         let written = spawn_blocking(move || signer.key.replace()).await;
         written.map_err(|error| failed(&error))?.map_err(|error| failed(&error))?;
         tracing::info!("this node has a new key for the transparency log");
-        // Wait for `sign_tree` to announce the key. If two tasks announced keys, the old key could be committed last.
+        // Leave announcing the key to `sign_tree`. If this task announced it too, the old key could be committed last.
         let began = Instant::now();
         while listed()?.and_then(|signer| signer.key) != self.key.public() {
             if began.elapsed() > REPLACEMENT_MAX {

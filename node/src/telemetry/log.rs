@@ -31,8 +31,8 @@ pub struct LogControl {
     current: Mutex<(String, String)>,
 }
 
-/// The filter for the layer whose format is `own`. Returns `filter` if `own` equals the active `format`, and `off`
-/// otherwise.
+/// Builds the filter for one log layer. `own` is the layer's format, and `format` is the active format. If they match,
+/// the layer gets `filter`. Otherwise it gets `off`.
 fn filter_of(own: &str, filter: &str, format: &str) -> Result<EnvFilter, String> {
     parse(if own == format { filter } else { "off" })
 }

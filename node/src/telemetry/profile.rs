@@ -11,7 +11,7 @@ use pprof::{ProfilerGuardBuilder, Report};
 
 /// Samples per second of CPU time. The odd rate avoids sampling in lockstep with timers.
 const SAMPLES_PER_SECOND: i32 = 99;
-/// A sample inside these libraries is dropped: the unwinder could wait there for a lock that its own thread holds.
+/// Samples inside these libraries are dropped. Unwinding there could deadlock on a lock that the thread holds.
 const UNSAFE_LIBRARIES: [&str; 5] = ["libc", "libgcc", "pthread", "vdso", "ld-linux"];
 
 pub(super) async fn folded_stacks(time: Duration) -> Result<String, OperationError> {

@@ -233,8 +233,8 @@ fn span_name(method: &str, route: Option<String>) -> String {
 
 /// Whether a trace is sampled. The trace id alone decides, so all nodes agree.
 fn is_sampled(trace: TraceId, percent: u8) -> bool {
-    // Sample by the last two bytes, which are random in most UUIDs. A version 1 UUID ends with a fixed MAC address, so
-    // mix in the UUID's timestamp.
+    // Sample by the last two bytes, which are random in most UUIDs. In a version 1 UUID they belong to a fixed MAC
+    // address, so for that version XOR them with two bytes of the timestamp.
     let [_, _, clock_high, clock_low, _, _, version, .., high, low] = trace.to_bytes();
     let (high, low) = if version >> 4 == 1 { (high ^ clock_high, low ^ clock_low) } else { (high, low) };
     u32::from(u16::from_be_bytes([high, low])) * 100 < u32::from(percent) * (1 << 16)

@@ -1,7 +1,7 @@
 //! The contests and elections that a site publishes totals for.
 //!
-//! Invariant: the site's list of contests is not signed. That list supplies names, the party of each option, and
-//! disqualifications. The log determines which contests the list must contain.
+//! Invariant: the site's list of contests is not signed, so the log determines which contests must be on it. The list
+//! supplies only details: names, the party of each option, and disqualifications.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -68,9 +68,9 @@ fn parse_list(bytes: &[u8], name: &str) -> Result<BTreeMap<ContestId, Arc<Contes
     for raw in list.contests {
         let value = json::parse(raw.get().as_bytes()).ok_or_else(ambiguous)?;
         let mut contest = parse_one(&value, "").map_err(|_| malformed())?;
-        // If two contests overlap, only the one that was defined first belongs to the election. The site's list does
-        // not give the order of definition. So assume that a contest came first if its identifier names an election, as
-        // `pdpr-3201` does.
+        // If two contests overlap, only the one defined first belongs to the election. The site's list does not show
+        // which one that is. Assume that contests whose identifier names an election, such as `pdpr-3201`, were defined
+        // before all others.
         contest.index = election_in(contest.id).is_none().into();
         if listed.insert(contest.id, Arc::new(contest)).is_some() {
             return Err(ambiguous().into());

@@ -55,7 +55,7 @@ pub struct SiteCheck<'c> {
     pub retired: Vec<ContestId>,
     /// Contests that have forms and are of the same kind as an election, but are left out of that election's sums.
     pub excluded: Vec<ContestId>,
-    /// The number of Sirekap files that differ from their region's page, where a newer form may explain the difference.
+    /// Number of Sirekap files that differ from their region's page, but possibly only because a newer form arrived.
     pub sirekap_undecided: usize,
 }
 
@@ -81,7 +81,7 @@ impl<'c> SiteCheck<'c> {
         Walk { site, ballots, selection: *selection, collection, findings }
     }
 
-    /// Fetches the list of contests and the pages.
+    /// Fetches the site's list of contests and the result pages to check.
     pub async fn collect(&mut self, progress: &ProgressBar) -> Result<(), AuditError> {
         self.ballots.refresh(self.site).await?;
         let mut visits = Visits::default();
@@ -109,12 +109,13 @@ impl<'c> SiteCheck<'c> {
         Ok(())
     }
 
-    /// The highest log index among the pages that are not yet compared with the recount.
+    /// The highest log index of any fetched page that has not been compared with the recount yet.
     pub fn awaited_index(&self) -> Option<u64> {
         self.collection.pages.first().map(|page| page.index)
     }
 
-    /// Compares the pages up to log index `index`. The recount must hold every entry up to that index.
+    /// Compares each fetched page whose log index is at most `index` with the recount. `replay` must already include
+    /// every entry up to `index`.
     pub fn reach(&mut self, index: u64, replay: &mut Replay, log: &Statement) {
         while let Some(page) = self.collection.pages.pop_if(|page| page.index <= index) {
             compare(&page, self.ballots, replay, log.is_rehearsal(), &mut self.findings);
@@ -122,8 +123,8 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Runs the final checks, once the recount has reached the checkpoint `log`. `accepted` lists the contests for
-    /// which the user accepts that they are retired or left out of every election's sums.
+    /// Runs the final checks after the recount has reached the checkpoint `log`. A contest gets a notice if it is
+    /// retired or left out of its election's sums, unless the user has listed it in `accepted`.
     pub async fn finish(
         &mut self,
         replay: &mut Replay,
@@ -174,15 +175,15 @@ impl<'c> SiteCheck<'c> {
         Ok(())
     }
 
-    /// Whether a second check must confirm the faults. That is the case if a cache, a lagging node or an amended
-    /// contest could explain all of them.
+    /// Whether the site must be checked again to confirm the faults. A second check is needed if every fault could be
+    /// due to a cache, a lagging node or an amended contest.
     pub fn needs_recheck(&self) -> bool {
         let findings = &self.findings;
         self.site.is_live() && !findings.is_certain && (findings.has_faults() || findings.unsettled.is_some())
     }
 
-    /// Compares the pages of contests that are in the log but not in the site's list. A retired contest keeps its pages
-    /// and accepts no new forms.
+    /// Compares the pages of contests that are in the log but that the site does not list. Such a contest may be
+    /// retired: it then accepts no new forms, but still has pages.
     async fn compare_unlisted(
         &mut self,
         contests: &[ContestId],
@@ -214,7 +215,7 @@ impl<'c> SiteCheck<'c> {
     /// Checks what the site says about a contest that has forms.
     fn check_contest(&mut self, id: ContestId, replay: &Replay) {
         let (catalog, findings) = (&self.ballots.catalog, &mut self.findings);
-        // If an election has the same identifier as a retired contest, the election takes over that contest's URLs.
+        // Skip a retired contest whose identifier an election has reused: its URLs serve the election's pages.
         if catalog.election(&id).is_some() {
             self.excluded.push(id);
             return;
@@ -248,7 +249,8 @@ impl<'c> SiteCheck<'c> {
         }
     }
 
-    /// Reports missing pages of regions that have forms, and Sirekap mismatches that no newer entry explains.
+    /// Reports missing pages of regions that have forms. Also reports Sirekap files that do not match the recount,
+    /// unless a newer log entry could explain the difference.
     fn check_files(&mut self, replay: &Replay, log: &Statement) {
         let Collection { absent, depth, sirekap_mismatches, .. } = &self.collection;
         let logs = |place| region_logs(replay, &self.ballots.catalog, place);

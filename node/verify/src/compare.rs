@@ -1,7 +1,7 @@
 //! Compares one published page with the recount.
 //!
-//! Invariant: the caller's recount must include exactly the log entries up to the page's log index. Only entries of
-//! stations in the page's region matter.
+//! Invariant: the caller passes a recount of all log entries up to the page's log index, and of no later entry. This
+//! requirement applies only to the stations in the page's region.
 #![warn(clippy::arithmetic_side_effects)]
 
 use std::collections::BTreeSet;
@@ -20,7 +20,7 @@ use super::replay::{RegionLog, Replay};
 
 const COUNTED: &str = "counted_votes.";
 
-/// The log's data for a region, with one item for each contest whose votes are included in the region's page.
+/// Returns the log's data for a region's page: one item for each contest whose votes the page includes.
 pub fn region_logs(
     replay: &Replay,
     catalog: &Catalog,
@@ -83,8 +83,8 @@ fn recounted(
     summable(sums)
 }
 
-/// Pairs each option's label with its votes. Parties are labelled and sorted by ballot number instead of identifier:
-/// the suffix of a party's identifier depends on the order in which contests were defined, and that order is not
+/// Pairs each option's label with its votes. Parties are labelled and sorted by ballot number, not by identifier. A
+/// party's identifier has a suffix that depends on the order in which the contests were defined. That order is not
 /// public.
 fn label_votes<'p>(options: &[&'p str], votes: &[u64], by_party: bool) -> Vec<(&'p str, u64)> {
     let name = |id: &'p str| id.split_once('_').filter(|_| by_party).map_or(id, |(number, _)| number);
@@ -106,7 +106,7 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
         Some(parties) => {
             shown.len() == parties.len() && shown.iter().collect::<BTreeSet<_>>() == parties.iter().collect()
         }
-        // A contest's options can change until its first form arrives.
+        // A contest's options can change until its first form arrives, so compare them only if it has a form.
         None => {
             replay.region(page.contest, RegionCode::NATION).index == 0
                 || replay.options(page.contest) == &*rows.options
@@ -133,9 +133,8 @@ fn compare_json(page: &Page, rows: &Rows, ballots: &Ballots, replay: &mut Replay
             let field = format!("{prefix}{name}").replace(char::is_control, " ");
             let (contest, index, page) = (page.contest.to_string(), page.index, page.region.to_string());
             findings.differ(Difference { contest, region, page, index, field, published, recounted });
-            // A difference does not prove a fault if it is in an election's sums, or in the votes that remain after
-            // disqualifications. Those numbers depend on the list of contests, which may have changed since the page
-            // was rendered.
+            // An election's sums and the votes left after disqualifications depend on the list of contests. That list
+            // may have changed since the page was rendered. So a difference in these numbers does not prove a fault.
             findings.is_certain |= !is_election_id && prefix != COUNTED;
         };
         for (field, numbers) in
@@ -170,7 +169,7 @@ pub(crate) fn compare(
     if page.is_rehearsal != is_rehearsal && page.index > 0 {
         let path = page.path();
         if page.is_rehearsal {
-            // A cache may still serve a rehearsal's page after the rehearsal's log is gone.
+            // Not a fault: a cache may still serve a page from a rehearsal after that rehearsal's log was removed.
             findings.unsettled =
                 Some(text!("{path} masih menampilkan gladi", "{path} still shows a rehearsal"));
         } else {

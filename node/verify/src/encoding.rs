@@ -43,7 +43,7 @@ impl Encoding {
         }
     }
 
-    /// The extension that `rakit publish` adds to the name of the plain file.
+    /// The extension that `rakit publish` appends to a file's name for this compression. `None` if uncompressed.
     pub(crate) const fn extension(self) -> Option<&'static str> {
         match self {
             Self::Identity => None,

@@ -81,7 +81,7 @@ pub struct Difference {
     pub(super) contest: String,
     /// The region or station that the number belongs to.
     pub(super) region: String,
-    /// The region whose page shows the number.
+    /// The region whose page shows the differing number.
     pub(super) page: String,
     pub(super) index: u64,
     pub(super) field: String,
@@ -126,7 +126,7 @@ impl Findings {
         }
     }
 
-    /// Records a fault of the file at a URL path.
+    /// Records a mismatch found in the file at the URL path `path`.
     pub(super) fn fault(&mut self, path: &str, (kind, text): Mismatch) {
         if self.faults.len() < LISTED_MAX {
             self.faults.push(Finding::new(kind, &self.url, format!("{path}: {text}")));
@@ -143,14 +143,14 @@ impl Findings {
         self.difference_count > 0 || !self.faults.is_empty()
     }
 
-    /// Drops the faults and differences if the site's files may come from different points in time.
+    /// Discards the faults and differences found so far, if the site's files may come from different points in time.
     pub(super) fn withdraw_if_unsettled(&mut self) {
         if self.unsettled.is_some() {
             (self.differences, self.difference_count, self.faults) = (Vec::new(), 0, Vec::new());
         }
     }
 
-    /// The error to return if the check must be repeated later.
+    /// Returns a "try again later" error if the check could not reach a result yet.
     pub fn unsettled_failure(&self) -> Option<Failure> {
         let (url, cause) = (&self.url, self.unsettled.as_ref()?);
         Some(Failure::unavailable(text!("{url}: {cause}; ulangi nanti", "{url}: {cause}; try again later")))

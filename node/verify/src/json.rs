@@ -53,11 +53,11 @@ fn remove_unknown(served: &mut Value, known: &Value, unknown: &mut Vec<String>) 
     }
 }
 
-/// The keys in `bytes` that are missing from `parsed`, such as keys added by a later release. `None` if another parser
-/// could read different values from the bytes.
+/// Lists the keys that `bytes` has and `parsed` lacks, such as keys added by a later release. Returns `None` if the
+/// JSON is ambiguous, meaning that another parser could read different values from it.
 pub(crate) fn unknown_keys(bytes: &[u8], parsed: &impl Serialize) -> Option<Vec<String>> {
     let mut unknown = Vec::new();
-    // Fast path: a page exactly as a node wrote it serialises back to the same bytes, so it needs no second parse.
+    // Fast path: if `parsed` serialises back to `bytes`, there are no unknown keys. An unaltered page always does.
     if serde_json::to_vec(parsed).ok()? == bytes {
         return Some(unknown);
     }

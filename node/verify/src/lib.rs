@@ -1,8 +1,8 @@
-//! Checks the transparency log and the published totals from public files alone, for `rakit verify` and
-//! `rakit witness`.
+//! Checks the transparency log and the published totals, using only public files. `rakit verify` and `rakit witness`
+//! use this crate.
 //!
-//! Invariant: nothing that a site serves is trusted before it is tied to a signed checkpoint. A failed check and an
-//! unreachable site are different errors. `docs/reference/log.md` has the formats.
+//! Invariant: data from a site is trusted only after it has been verified against a signed checkpoint. A failed check
+//! and an unreachable site are different errors. `docs/reference/log.md` has the formats.
 #![forbid(unsafe_code)]
 
 pub mod ballots;

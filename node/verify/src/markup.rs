@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-/// Markers in a block's texts: `ROW` starts a row or an option's bar, and `CELL` starts a cell. Texts are trimmed, so
-/// no text equals a marker.
+/// `ROW` and `CELL` are markers inserted between a block's texts. `ROW` starts a row or an option's bar, and `CELL`
+/// starts a cell. Real texts are trimmed, so they never start with a newline as the markers do.
 pub(crate) const ROW: &str = "\ntr";
 pub(crate) const CELL: &str = "\ntd";
 
@@ -18,7 +18,7 @@ const VOID_ELEMENTS: [&str; 3] = ["input", "link", "meta"];
 const ATTRIBUTES: &str = "action autocomplete charset checked class content cx cy d defer download enterkeyhint fill for \
     height href id lang lengthAdjust maxlength method name patternUnits property r rel reversed role rx scope src tabindex \
     textLength title transform type viewBox width x x1 x2 y y1 y2";
-/// The `id` of each element whose texts are kept as one block.
+/// The `id` of each element that is a block. The texts inside a block are collected in one list.
 const BLOCKS: [&str; 14] = [
     "asal",
     "banding",
@@ -35,14 +35,14 @@ const BLOCKS: [&str; 14] = [
     "ringkas",
     "suara",
 ];
-/// Elements that hold names. They are the only place outside a block where text may contain digits.
+/// Elements that hold names. Text may contain digits only in these elements and in those listed in `BLOCKS`.
 const NAME_ELEMENTS: [&str; 5] = ["a", "h1", "nav", "small", "title"];
 /// The elements allowed inside `NAME_ELEMENTS`.
 const IN_NAMES: &str = "a li ol rect small span svg ul";
 /// The elements allowed around a block. A browser shows their content unchanged.
 const CONTAINERS: &str = "body div footer header html main section table";
 const NAMES: &str = "names";
-/// Release 0.3.0 writes a space before a percent sign.
+/// Removes the no-break space that release 0.3.0 writes before a percent sign.
 const SPACED_PERCENT: (&str, &str) = ("\u{a0}%", "%");
 const ENTITIES: [(&str, &str); 6] =
     [SPACED_PERCENT, ("&#34;", "\""), ("&#39;", "'"), ("&#60;", "<"), ("&#62;", ">"), ("&#38;", "&")];
@@ -83,7 +83,7 @@ impl<'h> Tag<'h> {
             }
             rest = after.trim_start_matches(' ');
         }
-        // Refuse the class `unseen`, which hides an element. The templates use it only on the empty element `kabar`.
+        // The class `unseen` hides an element. Allow it only on the empty element `#kabar`, where the templates use it.
         if attributes.get("class").is_some_and(|class| class.contains("unseen"))
             && attributes.get("id") != Some(&"kabar")
         {
@@ -101,7 +101,7 @@ impl<'h> Tag<'h> {
     fn fits(&self, open: &[(&str, Option<&'static str>)]) -> bool {
         let is_shown = || open.iter().all(|(name, _)| is_among(CONTAINERS, name));
         match open.last() {
-            // Allow `transform` only on the squares of the map. Anywhere else it could stretch a bar.
+            // Allow `transform` only on the map's squares. Elsewhere it could change the length of a bar in a chart.
             inside if self.attributes.contains_key("transform") => {
                 self.name == "a"
                     && inside == Some(&("svg", Some("petak")))
@@ -123,7 +123,7 @@ impl<'h> Tag<'h> {
 }
 
 impl PageText {
-    /// Parses a page. The error is the first piece of HTML that the site's templates cannot have written.
+    /// Parses a page. Fails with the first HTML fragment that the site's templates could not have produced.
     pub(crate) fn parse(html: &str) -> Result<Self, &str> {
         let (mut page, mut open) = (Self::default(), Vec::<(&str, Option<&'static str>)>::new());
         for piece in html.strip_prefix("<!doctype html>\n<").ok_or(html)?.split('<') {
@@ -188,7 +188,7 @@ impl PageText {
         Some(())
     }
 
-    /// The texts of the element with this `id`, of the table's head (`thead`), or of the link preview (`meta`).
+    /// The texts of the block `name`. The name is an element's `id`, `thead` (table head) or `meta` (link preview).
     pub(crate) fn block(&self, name: &str) -> &[String] {
         self.blocks.get(name).map_or(&[], Vec::as_slice)
     }

@@ -1,8 +1,8 @@
-//! A published page of results. It is kept in memory until the recount reaches the page's log index.
+//! A published page of results. It is kept in memory until the recount reaches the page's log index. Its numbers are
+//! kept as varints, because the pages of a general election have millions of rows.
 //!
-//! Invariant: each row of a page is a different child of the page's region, and the rows' form counts add up to the
-//! region's form count. So if every row matches the recount, no row with a form is missing. Numbers are kept as
-//! varints, because the pages of a general election have millions of rows.
+//! Invariant: each row is a different child of the page's region, and the rows' form counts add up to the region's
+//! count. So if every row matches the recount, the page omits no child that has a form.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use tally::station::TallyState;
 use super::finding::{FindingKind, Mismatch};
 use super::markup::PageText;
 
-/// Limit for the rows of a page. A child's code adds at most four digits to its parent's code.
+/// Maximum rows per page. A child's code adds at most four digits, so no region has more children than this.
 const ROWS_MAX: usize = 10_000;
 const FIELD_COUNT: usize = 9;
 
@@ -72,7 +72,7 @@ impl Numbers {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Page {
-    /// A contest or an election.
+    /// The ID of the contest, or of the whole election, that the page shows.
     pub contest: ContestId,
     pub region: RegionCode,
     /// The log index shown on the page.
@@ -153,12 +153,12 @@ pub(crate) fn check_page(page: &ResultsPage, region: RegionCode) -> Result<(), M
         }
     };
     let [reported, stations, flagged, registered] = counts(&page.progress);
-    // A station's row does not show its registered voters, so a village's total cannot be checked.
+    // Station rows omit the number of registered voters, so a village's total of them cannot be checked.
     let registered = if region.level() == Level::Village { 0 } else { registered };
     check_rows([reported, stations, flagged, registered], &page.children.iter().map(row).collect::<Vec<_>>())
 }
 
-/// The numbers of a JSON page.
+/// The vote counts and other numbers from one JSON results page.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(crate) struct Rows {
     pub(crate) options: Arc<[String]>,
@@ -197,14 +197,15 @@ fn push_row(
 }
 
 impl Rows {
-    /// Packs a page's rows, and also returns its child regions. `None` if a row is not a child of `region`, or if a
-    /// row's options differ from `options`.
+    /// Converts a page's rows to a compact form, and also returns the page's child regions. `None` if a row is not a
+    /// child of `region`, or if a row's options differ from `options`.
     pub(crate) fn of(
         page: &ResultsPage,
         region: RegionCode,
         options: Arc<[String]>,
     ) -> Option<(Self, Vec<RegionCode>)> {
-        // Limit memory use: a row without totals is tiny in JSON, but takes one byte per option once packed.
+        // Refuse oversized pages to limit memory use. A row without totals is tiny in JSON, but its packed form takes
+        // one byte per option.
         (options.len() <= OPTIONS_MAX && page.children.len() <= ROWS_MAX).then_some(())?;
         let (mut rows, mut children) = (Vec::new(), Vec::new());
         let below = page.children.iter().filter_map(|child| match child {

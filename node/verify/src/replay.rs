@@ -1,6 +1,6 @@
-//! Downloads the log's entries and forms in order, and feeds them to a recount.
+//! Downloads the log's entries and forms in order, and recomputes the totals from them.
 //!
-//! Invariant: after [`Replay::advance`] has succeeded, the recount's entries, the site's hash tiles and the totals all
+//! Invariant: after [`Replay::advance`] has succeeded, the downloaded entries, the site's hash tiles and the totals all
 //! match the signed checkpoint. After a fault the replay holds unverified entries and must be dropped.
 
 use std::collections::{BTreeMap, btree_map};
@@ -34,11 +34,11 @@ const ALL_PARTS: u8 = 0x7f;
 /// What the log says about one region in one contest.
 #[derive(Clone, Copy, Default)]
 pub struct RegionLog {
-    /// The log index and time of the region's last entry; 0 if it has none.
+    /// The Raft log index and time of the region's last entry in the transparency log; 0 if it has none.
     pub(crate) index: u64,
     pub(crate) at: LogTime,
-    /// The log index of the region's last entry whose time is at or before [`Replay::deadline`]. The region's page must
-    /// include that entry.
+    /// The region's page must include all entries up to this log index. It is the index of the region's last entry at
+    /// or before [`Replay::deadline`].
     pub due_index: u64,
     /// The number of the region's stations that have a form.
     pub(crate) forms: u64,
@@ -50,7 +50,7 @@ pub struct RegionLog {
 /// The state of a station's form after the station's last log entry.
 #[derive(Clone, Copy, Default)]
 struct StationLog {
-    /// `None` if the station has no form.
+    /// The state of the station's form; `None` if it has no form.
     state: Option<TallyState>,
     revision: u32,
     is_partial: bool,
@@ -82,7 +82,7 @@ struct Bundle {
 
 #[derive(Default)]
 pub struct Replay {
-    /// A site's pages must include all entries up to this log time.
+    /// The site under verification must show every log entry up to this log time.
     pub deadline: LogTime,
     recount: Recount,
     contests: BTreeMap<ContestId, LoggedContest>,
@@ -150,7 +150,7 @@ impl Replay {
         self.recount.stations().count()
     }
 
-    /// The contests that have an entry.
+    /// The contests that appear in the log entries replayed so far.
     pub fn contests(&self) -> impl Iterator<Item = ContestId> {
         self.contests.keys().copied()
     }
@@ -160,7 +160,7 @@ impl Replay {
         self.contests.get(&contest).map_or(&[], |logged| &logged.ids)
     }
 
-    /// What the entries so far say about a region.
+    /// A region's state in one contest, according to the log entries replayed so far.
     pub(crate) fn region(&self, contest: ContestId, region: RegionCode) -> RegionLog {
         self.contests
             .get(&contest)
@@ -193,8 +193,8 @@ impl Replay {
         }
     }
 
-    /// Recounts the entries up to `checkpoint`, which `tiles` must cover, and checks its root and totals. Calls
-    /// `reached` with a log index whenever the recount holds exactly the entries up to that index.
+    /// Recounts the entries up to `checkpoint`, and checks the checkpoint's root and totals. `tiles` must cover those
+    /// entries. Calls `reached` with a log index whenever the recount holds exactly the entries up to that index.
     pub async fn advance(
         &mut self,
         tiles: &Tiles<'_>,
@@ -300,7 +300,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Compares the tiles above level 0 with the hashes of the counted entries.
+    /// Checks the log's hash tiles above tree level 0 against the hashes computed from the recounted entries.
     async fn check_upper_tiles(&mut self, tiles: &Tiles<'_>) -> Result<(), AuditError> {
         let (mut level, mut hashes) = (1, self.bundle_roots.clone());
         while !hashes.is_empty() {

@@ -11,7 +11,7 @@ use super::site::read_limited;
 
 /// Size limit for a saved file. A totals proof for the largest ballot takes less than a tenth of this.
 const FILE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// The em dash of a signature line, after its UTF-8 was read as Windows-1252 and saved again.
+/// A signature line starts with an em dash. This is its UTF-8 form, misread as Windows-1252 and saved again.
 const MISREAD_DASH: &str = "\u{e2}\u{20ac}\u{201d}";
 /// The em dash in Windows-1252.
 const WINDOWS_DASH: u8 = 0x97;

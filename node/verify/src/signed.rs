@@ -29,8 +29,8 @@ pub const POLL_PAUSE: Duration = Duration::from_millis(500);
 /// A live site is read up to this many times before its files count as inconsistent. Retries are needed because a site
 /// does not replace all files at once.
 const READS_MAX: u32 = 4;
-/// If a live site serves only one of `/log/checkpoint` and `/log/totals`, it is polled up to this many times for the
-/// missing checkpoint.
+/// A live site may at first serve only one of `/log/checkpoint` and `/log/totals`. This is the maximum number of polls
+/// for the missing one.
 const START_POLLS_MAX: u32 = 20;
 
 /// A parsed checkpoint. Its signatures are unverified.
@@ -56,7 +56,7 @@ impl SignedCheckpoint {
         self.statement.head.size < other.statement.head.size || self.statement.index < other.statement.index
     }
 
-    /// Its log time, RFC 3339.
+    /// The checkpoint's timestamp, in RFC 3339 format.
     pub fn time(&self) -> String {
         time(self.statement.at)
     }
@@ -87,7 +87,7 @@ pub struct ListedWitness {
 }
 
 impl ListedWitness {
-    /// The last checkpoint that it cosigned, according to the site.
+    /// The last checkpoint that this witness cosigned, according to the site.
     pub fn cosigned(&self) -> Option<SignedCheckpoint> {
         SignedCheckpoint::parse(self.checkpoint.as_ref()?.as_bytes())
     }
@@ -100,12 +100,12 @@ pub async fn witnesses(site: &Site) -> Result<Option<Vec<ListedWitness>>, Failur
     Ok(list.map(|list| list.witnesses.into_iter().take(WITNESSES_MAX).collect()))
 }
 
-/// The signed files of one site.
+/// The signed checkpoints and the key list that one site serves.
 #[derive(Clone, Debug)]
 pub struct LogView {
     pub checkpoint: SignedCheckpoint,
     pub totals: SignedCheckpoint,
-    /// The served key list. At least one of the two checkpoints contains its hash.
+    /// The key list that the site serves. Its hash appears in `checkpoint`, in `totals` or in both.
     pub keys: KeyList,
 }
 
@@ -129,7 +129,7 @@ fn parse_checkpoint(site: &Site, path: &str, file: Option<Bytes>) -> Result<Sign
 }
 
 impl LogView {
-    /// Reads the files and passes them to `accept`. A live site is read again a few times if that fails.
+    /// Reads the files and passes them to `accept`. On a live site, retries a few times if either step finds a fault.
     pub async fn read<T>(site: &Site, accept: impl Fn(Self) -> Result<T, Finding>) -> Result<T, AuditError> {
         let attempt = async || Ok(accept(Self::read_once(site).await?)?);
         for _ in 1..READS_MAX {
@@ -142,7 +142,7 @@ impl LogView {
     }
 
     async fn read_once(site: &Site) -> Result<Self, AuditError> {
-        // With a new log or a new key list, one of the two checkpoints appears some seconds before the other.
+        // After a new log or key list, `CHECKPOINT` and `TOTALS` appear some seconds apart. Wait for both.
         let (mut totals, mut checkpoint) = (site.get(TOTALS).await?, site.get(CHECKPOINT).await?);
         for _ in 0..START_POLLS_MAX {
             if !site.is_live() || totals.is_some() == checkpoint.is_some() {
@@ -186,7 +186,7 @@ impl LogView {
         }
     }
 
-    /// The newer checkpoint. Its tiles cover both checkpoints.
+    /// The newer of the two checkpoints. The tiles of its tree are enough to verify both.
     pub const fn newest(&self) -> &SignedCheckpoint {
         let [_, newest] = self.in_order();
         newest
@@ -196,8 +196,9 @@ impl LogView {
         &self.checkpoint.statement.origin
     }
 
-    /// Checks that a quorum of `trusted` has signed both checkpoints. If one checkpoint is signed that way and contains
-    /// the hash of the served key list, a quorum of the served list is enough for the other.
+    /// Checks that a quorum of `trusted` has signed each of the two checkpoints. One exception: a checkpoint signed by
+    /// that quorum may contain the hash of the served key list. Then the other checkpoint may instead be signed by a
+    /// quorum of the served list.
     pub fn verify(&self, trusted: &KeyList, url: &str) -> Result<(), Finding> {
         let both = [&self.totals, &self.checkpoint];
         let hash = self.keys.hash();

@@ -1,6 +1,7 @@
 //! Compares a region's totals in the format of Sirekap (the KPU's result system) with the region's page of results.
 //!
-//! A Sirekap file has no log index. So a mismatch counts only if the log shows no recent entry that could explain it.
+//! A Sirekap file has no log index, so the file and the page may show different moments. A mismatch therefore counts
+//! only if no recent log entry could explain it.
 
 use std::collections::BTreeMap;
 
@@ -102,8 +103,8 @@ pub(crate) fn compare(bytes: &[u8], page: &ResultsPage, is_election: bool) -> Op
         text!("{field} adalah {shown}, seharusnya {expected}", "{field} is {shown} in place of {expected}");
     let time = page.as_of.at.as_deref().and_then(parse_time).and_then(|at| local_seconds(at, Zone::West));
     let reported = file.pointer("/progres/progres").and_then(Value::as_u64);
-    // The timestamp alone is not enough, so also compare the number of forms. Until a region has its first form, the
-    // file's timestamp is just the polling day.
+    // To detect an older file, compare the number of forms as well as the timestamp. Until a region has its first form,
+    // the file's timestamp is just the polling day.
     let is_older = reported.is_some_and(|reported| reported < page.progress.reported)
         || file
             .get("ts")

@@ -124,8 +124,8 @@ impl Site {
     /// `current` link once, so that all reads see the same version even while the publisher runs.
     pub fn directory(path: &Path) -> Result<Self, Failure> {
         let name = path.display().to_string();
-        // If `path` is itself one published version, ignore any `current` folder inside it: a web server would not
-        // serve the site from that folder.
+        // `path` may itself be a published version. Then ignore any `current` folder inside it, because a web server
+        // would not serve the site from that folder.
         let is_version = ["api", "index.html"].iter().any(|name| path.join(name).exists());
         let root = fs::canonicalize(if is_version { path.to_owned() } else { path.join("current") });
         let root = root.or_else(|_| fs::canonicalize(path));
@@ -148,7 +148,8 @@ impl Site {
         matches!(self.backend, Backend::Web(_))
     }
 
-    /// The site's pages must include all entries up to this log time. A live site may lag by `patience`.
+    /// The site's pages must include all log entries up to the returned time. For a live site, that is the current time
+    /// minus `patience`.
     pub fn deadline(&self) -> LogTime {
         let Backend::Web(clients) = &self.backend else { return LogTime(u64::MAX) };
         let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);

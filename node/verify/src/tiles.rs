@@ -24,7 +24,7 @@ const HASH_BYTES: usize = size_of::<Hash>();
 /// Number of tile levels in the largest possible tree.
 const LEVELS: u32 = 8;
 
-/// A file of the log that is addressed like a tile.
+/// A file of the transparency log whose path is derived from a `Tile`.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
 pub enum TileFile {
     Tile(Tile),
@@ -57,7 +57,7 @@ impl TileFile {
         }
     }
 
-    /// The byte length of this tile's items at the start of `bytes`; `None` if `bytes` holds too few items.
+    /// How many leading bytes of `bytes` this tile's items take up. `None` if `bytes` holds too few items.
     fn length_in(self, bytes: &[u8]) -> Option<usize> {
         let Tile { kind, width, .. } = self.tile();
         let length = match kind {
@@ -76,7 +76,7 @@ impl TileFile {
         bundles.chain((0..LEVELS).flat_map(move |level| row(TileKind::Hashes(level)).map(Self::Tile)))
     }
 
-    /// The partial files of a tree of `size` leaves.
+    /// The files at the right edge of a tree of `size` leaves. Their tiles are not full yet.
     pub fn edge(size: u64) -> impl Iterator<Item = Self> {
         let last = move |kind, level: u32| {
             let index = size.checked_shr((level + 1) * 8).unwrap_or(0);
@@ -151,7 +151,7 @@ impl<'s> Tiles<'s> {
         }
         let mut ranges = proof::consistency_ranges(old.size, size).unwrap_or_default();
         ranges.push(0..old.size);
-        // First do a dry run with blank tiles, to find out which tiles are needed to compute the hashes.
+        // First compute the hashes from zero-filled tiles, only to learn which tiles must be fetched.
         let mut needed = BTreeSet::new();
         for range in &ranges {
             tile::subtree_hash(size, range.clone(), &mut |tile| {

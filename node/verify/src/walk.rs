@@ -34,8 +34,8 @@ pub(crate) type Place = (ContestId, RegionCode);
 #[derive(Clone, Copy, Debug)]
 pub enum Selection<'s> {
     DownTo(Level),
-    /// The top page of each election and of each standalone contest, plus a random sample of the other pages. The same
-    /// `RandomState` draws the same sample.
+    /// A random sample of pages. The top page of each election and of each standalone contest is always included. The
+    /// same `RandomState` draws the same sample.
     Sample(&'s RandomState),
 }
 
@@ -59,7 +59,7 @@ pub(crate) enum Reason {
     Guess,
     /// The region has a row on its parent's page.
     Row,
-    /// The region appears in the list of contests.
+    /// The site's list of contests refers to the region. The nation is visited for at least this reason.
     List,
     /// The region's page is the top page of an election or of a standalone contest.
     Top,
@@ -74,10 +74,10 @@ impl Visits {
     }
 }
 
-/// A file of Sirekap that differs from its region's page of results.
+/// A mismatch between a region's Sirekap file and the same region's results page.
 pub(crate) struct SirekapMismatch {
     pub(crate) place: Place,
-    /// The log index of that page.
+    /// The log index of the region's results page.
     pub(crate) index: u64,
     pub(crate) mismatch: sirekap::Mismatch,
 }
@@ -89,7 +89,7 @@ pub struct Collection {
     pub depth: Option<Level>,
     /// The paths of pages that the site refers to but does not serve.
     pub(crate) absent: Vec<(Place, String)>,
-    /// The number of Sirekap's files that match their region's page.
+    /// The number of Sirekap-format files whose totals match their region's results page.
     pub sirekap_files: usize,
     pub(crate) sirekap_mismatches: Vec<SirekapMismatch>,
     /// The most recent option list of each contest. The contest's pages share this one copy, to save memory.
@@ -101,7 +101,7 @@ pub struct Collection {
 struct RegionFiles {
     sirekap: Vec<Bytes>,
     json: Vec<Bytes>,
-    /// `None` where the HTML page is not compared.
+    /// The bodies of the region's HTML page; `None` if that page is not checked.
     html: Option<Vec<Bytes>>,
 }
 
@@ -157,8 +157,8 @@ impl Walk<'_> {
         let last = levels.clone().count();
         for level in levels {
             let wave: Vec<_> = visits.0.extract_if(.., |(_, region), _| region.level() == level).collect();
-            // The pages of the next level are known only from this level's rows, so the progress bar covers one level
-            // at a time.
+            // The progress bar covers one level of the region tree at a time, because the next level's pages are
+            // unknown until this level has been fetched.
             progress.reset();
             progress.set_length(tally::units::to_u64(wave.len()));
             let step = level.number() + 1;
@@ -187,8 +187,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Fetches the home page, if there is one. A static copy has none if the home page's region is at a deeper level
-    /// than the copy includes.
+    /// Fetches the home page, if there is one. A static copy of the site may stop at some level of the region tree. It
+    /// has no home page if that page's region lies below this level.
     pub(crate) async fn home(&mut self) -> Result<(), AuditError> {
         if let Some(place) = self.ballots.home().filter(|(_, region)| region.level() < Level::Village) {
             for body in bodies(self.site, "/", true, Presence::Optional).await? {

@@ -176,7 +176,7 @@ impl Bucket {
         *self.last_failure(access) = failure.map(|cause| (Instant::now(), cause));
     }
 
-    /// Records that an object's content differs from what was stored.
+    /// Reports the object `key` as damaged (its content is not what was stored), and returns the error.
     pub(crate) fn damaged(&self, key: &str) -> BucketError {
         let error = BucketError::Damaged(format!("{}/{key}", self.0.url));
         self.report(&error);
@@ -273,7 +273,7 @@ impl Bucket {
         .await
     }
 
-    /// Lists one page of a folder's keys. It starts after the key `after`, or at the previous page's `page_token`.
+    /// Lists one page of a folder's keys. The page starts after the key `after`, or continues from `page_token`.
     pub(crate) async fn list(
         &self,
         folder: &str,

@@ -15,7 +15,7 @@ use crate::error::BucketError;
 
 /// The size of every part but the last. S3 demands at least 5 MiB.
 pub const PART_BYTES: u64 = 8 * 1024 * 1024;
-/// Deadline of a request. Long enough for a full part at 70 kB/s.
+/// Timeout for one request. It is long enough to transfer `PART_BYTES` at 70 kB/s.
 const PART_MAX: Duration = Duration::from_mins(2);
 /// Maximum number of list requests for one folder.
 const PAGES_MAX: usize = 100;

@@ -10,7 +10,7 @@ use crate::client::Bucket;
 use crate::error::BucketError;
 use crate::objects::Folder;
 
-/// An object with a fixed name.
+/// A JSON object that is stored in the bucket under a fixed key.
 pub trait Note: Serialize + DeserializeOwned + Sync {
     /// The object's key, relative to the bucket's prefix.
     const KEY: &'static str;
@@ -36,7 +36,7 @@ pub struct ScrubCounts {
     pub bytes: u64,
     /// Referenced attachments that have no copy.
     pub missing: u64,
-    /// Referenced attachments that have only damaged copies.
+    /// Number of attachments that a form references but whose copies are all damaged.
     pub damaged: u64,
 }
 
@@ -46,7 +46,7 @@ pub struct ScrubProgress {
     pub passes: u64,
     /// The folder that the running pass is checking; `None` between passes.
     pub folder: Option<Folder>,
-    /// The last id that the pass has checked in `folder`, hexadecimal.
+    /// The last id that the running scrub pass has checked in `folder`, in hexadecimal.
     pub after: Option<String>,
     pub running: ScrubCounts,
     /// The findings of the last completed pass.
@@ -60,7 +60,7 @@ impl Note for ScrubProgress {
 }
 
 impl Bucket {
-    /// Reads a note. Also returns the time it was written, in seconds on the store's clock.
+    /// Reads a `Note` object. Also returns when it was written, in Unix seconds by the object store's clock.
     pub async fn read_note<N: Note>(&self) -> Result<Option<(N, i64)>, BucketError> {
         let Some(object) = self.read(N::KEY, false).await? else { return Ok(None) };
         let note = serde_json::from_slice(&object.bytes).map_err(|_| self.damaged(N::KEY))?;

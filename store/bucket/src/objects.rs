@@ -23,11 +23,11 @@ const SCAN: Attribute = Attribute::Metadata(std::borrow::Cow::Borrowed("rakit-sc
 /// without any attachment.
 const LISTS_MAX: usize = 100;
 
-/// A folder below the prefix.
+/// A folder in the bucket, below the configured key prefix.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Folder {
-    /// Where uploads go.
+    /// New uploads are stored here.
     Photos,
     /// Attachments that no form has referenced for a long time. They can still be read and restored.
     Trash,
@@ -53,7 +53,7 @@ pub struct ListedObject {
 /// One page of a folder's listing: all attachments within a range of ids.
 #[derive(Debug)]
 pub struct Page {
-    /// In order.
+    /// Sorted by id.
     pub objects: Vec<ListedObject>,
     /// The last id of the range.
     pub through: AttachmentId,
@@ -78,7 +78,7 @@ impl Folder {
         format!("{}/{shard:02x}/", if self == Self::Photos { "photos" } else { "trash" })
     }
 
-    /// The key of an attachment, below the prefix.
+    /// The object key of an attachment, relative to the prefix in the bucket's URL.
     pub fn key(self, id: AttachmentId) -> String {
         self.directory(id.0[0]) + &hex(&id.0)
     }

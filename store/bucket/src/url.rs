@@ -8,7 +8,7 @@ use tally::storage::BUCKET_URL_BYTES_MAX;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BucketUrl {
     pub(crate) name: String,
-    /// Empty, or ends with a slash.
+    /// The key prefix. It is either empty or ends with a slash.
     pub(crate) prefix: String,
 }
 

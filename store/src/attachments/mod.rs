@@ -170,8 +170,8 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(Some((record, bytes.map_err(failed("reading", &path))?)))
     }
 
-    /// Records that the attachment is still needed at log time `at`. Returns whether the attachment exists and has a
-    /// readable record.
+    /// Records that the attachment is still needed at `at`, a timestamp from the Raft log. Returns whether the
+    /// attachment exists and has a readable record.
     pub fn renew(&self, id: AttachmentId, at: LogTime) -> Result<bool, StoreError> {
         self.rewrite(id, |record| AttachmentRecord { stored_at: record.stored_at.max(at), ..record })
     }
@@ -210,8 +210,8 @@ impl<F: Disk> AttachmentFiles<F> {
         self.remove_checked(id, None)
     }
 
-    /// Removes an attachment unless it was stored or renewed at or after log time `since`. The check and the removal
-    /// are one atomic step, so a renewal is never lost.
+    /// Removes an attachment, unless its last upload or renewal was at `since` or later. The check and the removal are
+    /// one atomic step, so a renewal is never lost.
     pub fn remove_unwanted(&self, id: AttachmentId, since: LogTime) -> Result<bool, StoreError> {
         self.remove_checked(id, Some(since))
     }
@@ -289,8 +289,8 @@ impl<F: Disk> AttachmentFiles<F> {
         self.shared.damaged.load(Ordering::Relaxed)
     }
 
-    /// If the totals are not exact, recounts the files of the next directory. Returns whether more directories remain
-    /// to be counted.
+    /// Recounts the next directory, unless the attachment count and total size are already exact. Returns whether more
+    /// directories remain to be counted.
     pub fn recount_next_shard(&self) -> Result<bool, StoreError> {
         let Some(shard) = self.shared.tracker.next_to_count() else { return Ok(false) };
         let directory = directory(shard);
@@ -305,7 +305,7 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(self.shared.tracker.next_to_count().is_some())
     }
 
-    /// Saves the totals, so that the next start need not recount.
+    /// Saves the number and total size of the attachments, so that the node need not recount them after a restart.
     pub fn save_totals(&self) -> Result<(), StoreError> {
         self.shared.tracker.save(&self.shared.files)
     }

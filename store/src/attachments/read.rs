@@ -15,7 +15,7 @@ use crate::records::AttachmentRecord;
 pub const PART_BYTES_MAX: usize = 1024 * 1024;
 /// Bytes covered by one checksum.
 const BLOCK_BYTES: usize = 64 * 1024;
-/// Bytes that the first pass reads at once.
+/// Bytes per read while the SHA-256 of the whole file is checked.
 const PASS_BYTES: usize = 4 * BLOCK_BYTES;
 
 /// Reads an attachment that was intact when opened. Every call may block on the disk.

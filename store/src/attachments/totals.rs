@@ -95,7 +95,7 @@ impl TotalsTracker {
         }
     }
 
-    /// Saves the totals. The file is marked exact only if no recount is pending and no change is in progress.
+    /// Saves the attachment count and size. The file is marked exact only if no recount or change is under way.
     pub(super) fn save<F: Disk>(&self, files: &F) -> Result<(), StoreError> {
         let mut state = self.0.lock();
         if state.saved_exact || !files.exists(TOTALS_FILE).map_err(failed())? {

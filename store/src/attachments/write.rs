@@ -74,8 +74,8 @@ impl<F: Disk> AttachmentWriter<F> {
         Ok(())
     }
 
-    /// Stores the attachment durably and returns its record. If an intact copy exists, keeps that copy and renews it at
-    /// log time `at`. A damaged copy is replaced.
+    /// Stores the attachment durably and returns its record. If an intact copy exists, keeps it and records that it is
+    /// still needed at log time `at`. A damaged copy is replaced.
     pub fn finish(self, about: &AttachmentMetadata, at: LogTime) -> Result<AttachmentRecord, StoreError> {
         self.finish_as(None, about, at)
     }
@@ -112,8 +112,8 @@ impl<F: Disk> AttachmentWriter<F> {
         }
         let shard = shard_of(id);
         let _held = attachment_files.shard(shard);
-        // The rename may replace a file. If another writer of the same bytes finished first, the totals stay the same.
-        // If the replaced file has a different length, it is damaged, and the effect on the totals is unknown.
+        // The rename may replace a file. If another writer stored the same bytes first, disk usage does not change. A
+        // replaced file of a different length is damaged, and the change to the tracked disk usage is then unknown.
         let replaced =
             if attachment_files.contains(id)? { Some(attachment_files.size(&path)?) } else { None };
         let change = match replaced {

@@ -25,7 +25,7 @@ pub struct BackupDirectory<D: Disk> {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum ObjectProgress {
-    /// It is complete and has the right hash.
+    /// The object is complete and has the right hash.
     Whole,
     /// This many bytes have arrived. Resume from that offset.
     Partly(u64),
@@ -108,7 +108,7 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(ids.into_iter().map(str::to_owned).collect())
     }
 
-    /// Whether a manifest matches its checksum file. If it matches but cannot be decoded, a newer release wrote it.
+    /// Whether a manifest matches its checksum file. An intact manifest that cannot be decoded is from a newer release.
     pub fn is_intact(&self, id: &str) -> bool {
         let read = |path: String| self.disk.read(&path).ok().flatten();
         let files = read(manifest_path(id)).zip(read(hash_path(id)));
@@ -145,7 +145,7 @@ impl<D: Disk> BackupDirectory<D> {
             .disk
             .read(&begun_path())
             .map_err(StoreError::file("reading the manifest of the unfinished backup"))?;
-        // If this manifest is unreadable, the backup starts again. Objects already fetched are still reused.
+        // Treat a damaged manifest as missing. The backup then restarts, but reuses the objects already fetched.
         Ok(frame.and_then(|frame| BackupManifest::decode(&frame).ok()))
     }
 
@@ -242,8 +242,8 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(stored)
     }
 
-    /// Removes the backups `ids`, then every object that no other backup references. Returns the bytes that were freed.
-    /// Manifests are removed first, so a crash leaves only unreferenced objects, which the next call removes.
+    /// Removes the backups `ids`, then all objects that no other backup references. Returns the number of bytes freed.
+    /// Manifests are removed first, so a crash leaves only unreferenced objects. The next call removes those.
     pub fn remove(&mut self, ids: &[String]) -> Result<u64, StoreError> {
         let failed = || StoreError::file("removing backups");
         let kept = self.list()?.into_iter().filter(|id| !ids.contains(id));

@@ -25,7 +25,7 @@ impl BackupManifest {
         Ok(manifest)
     }
 
-    /// SHA-256 of the frame. It covers the whole backup, because the frame lists each object's hash.
+    /// SHA-256 of the encoded manifest. It covers the whole backup, because the manifest lists each object's hash.
     pub fn sha256(&self) -> [u8; 32] {
         Sha256::digest(self.encode()).into()
     }

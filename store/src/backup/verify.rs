@@ -59,8 +59,8 @@ impl<D: Disk> BackupDirectory<D> {
         })
     }
 
-    /// Opens a backup and compares its rows with the manifest. The backup's objects must be free of faults. The
-    /// database is assembled on `scratch` from read-only links to the objects.
+    /// Opens a backup and compares its rows with the manifest. The backup's objects must be intact. The database is
+    /// assembled on `scratch` from read-only links to the objects.
     pub fn verify_rows(&self, manifest: &BackupManifest, scratch: &D) -> Result<VerifiedBackup, StoreError> {
         let id = &manifest.id;
         for object in &manifest.objects {
@@ -87,7 +87,7 @@ impl<D: Disk> BackupDirectory<D> {
     }
 }
 
-/// Reads the ledger row of a state database. Fails if there is none, because the cluster was never founded.
+/// Reads the ledger row of a state database. Fails if the row is missing, which means the cluster was never founded.
 pub(crate) fn founded_ledger<R: Reader>(rows: &R) -> Result<Ledger, StoreError> {
     let unfounded = || StoreError::BackupRefused("it belongs to no cluster: it was never founded".to_owned());
     read_ledger(rows)?.ok_or_else(unfounded)

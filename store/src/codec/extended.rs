@@ -1,10 +1,9 @@
-//! Encodes rows that have an extra field. Feature level 4 adds such a field to the ledger, regions, stations and
-//! contests. Level 9 adds one to accounts.
+//! Encodes rows that have extra fields. Feature level 4 adds an extra field to the ledger, regions, stations and
+//! contests. Level 9 adds one to accounts, and a second one to the ledger and contests.
 //!
-//! Invariant: if the extra field has its default value, the row is written in format 1, so earlier releases can read it
-//! and get the same hash. Otherwise it is written in format 2: the fields of format 1, then the extra field. Level 9
-//! also adds a second extra field to the ledger and to contests; a row that uses this second field is written in format
-//! 3.
+//! Invariant: a row whose extra fields have their default values is written in format 1, so earlier releases can read
+//! it and get the same hash. Format 2 is format 1 followed by the first extra field. Format 3 is for rows that use the
+//! second extra field.
 
 use tally::contest::Contest;
 use tally::ids::LogTime;
@@ -20,7 +19,7 @@ pub(super) fn seal_extended<S: Encode, F: Default + PartialEq, X: Encode + Store
     if *field == F::default() { seal(Format::RowV1, &row) } else { seal(Format::RowV2, &(row, X::of(field))) }
 }
 
-/// Decodes a row of format 1 or 2. `field` returns the row's extra field.
+/// Decodes a row of format 1 or 2. Format 2 has an extra field, and `field` selects where in the row it goes.
 pub(super) fn unseal_extended<T, S: Decode<()> + Stored<T>, F, X: Decode<()> + Stored<F>>(
     frame: &[u8],
     field: impl FnOnce(&mut T) -> &mut F,

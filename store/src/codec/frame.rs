@@ -68,7 +68,7 @@ impl Format {
     }
 }
 
-/// The stored type that represents a `T`. Encoding cannot fail. Decoding fails for values that `T` does not allow.
+/// The on-disk representation of a `T`. Encoding cannot fail. Decoding fails if the stored value is not a valid `T`.
 pub(super) trait Stored<T>: Sized {
     fn of(value: &T) -> Self;
     fn restore(self) -> Result<T, CodecError>;
@@ -141,7 +141,7 @@ fn body_error(error: &DecodeError) -> CodecError {
 
 /// A stored enum: one byte with the variant's number, then the variant's fields.
 pub(super) trait Choice: Sized {
-    /// The numbers of this enum's variants, without those of nested enums.
+    /// The stored variant numbers of this enum. The numbers of nested enums are not included.
     const NUMBERS: &[u8];
 
     fn number(&self) -> u8;

@@ -20,13 +20,13 @@ const HEADER_BYTES: usize = 1 + 4 + 8 + 8 + 8 + 4;
 const COVERED_FROM: usize = 5;
 /// Size of the prefix before each entry: its index and length.
 const ENTRY_PREFIX_BYTES: usize = 8 + 4;
-/// Group sequence numbers start just above this value. The log's `RocksDB` database never reaches such high sequence
-/// numbers. So if the `SYNCED` file records a number above this value, the log must have segments.
+/// Group sequence numbers start just above this value, which `RocksDB`'s own sequence numbers never reach. So a higher
+/// number in the `SYNCED` file proves that the log has segments.
 pub(crate) const SEQUENCE_BEFORE_FIRST: u64 = 1 << 48;
-/// Upper bound on the number of groups. A node does not reach it in thirty years.
+/// Upper bound on the number of groups (one per log flush). A node does not write this many in thirty years.
 const GROUPS_MAX: u64 = 1 << 44;
 
-/// The start value of the checksums in one segment.
+/// The initial CRC value for every checksum in one log segment.
 #[derive(Clone, Copy)]
 pub(crate) struct Salt(u32);
 
@@ -53,14 +53,14 @@ impl OpenGroup {
     /// Adds an entry. Returns where its value lies in the group.
     pub(crate) fn push(&mut self, entry: &LogEntry) -> Range<usize> {
         self.0.put_u64(entry.id.index);
-        // The length fits in a `u32`: frames between nodes limit an entry to 4 MiB.
+        // The length fits in a `u32`, because the protocol between nodes limits an entry to 4 MiB.
         self.0.put_u32(u32::try_from(entry_bytes(entry)).unwrap_or(u32::MAX));
         let begin = self.0.len();
         append_entry(entry, &mut self.0);
         begin..self.0.len()
     }
 
-    /// The bytes of the whole group.
+    /// Adds the header and `positions` to the entries, and returns the encoded group.
     pub(crate) fn seal(self, salt: Salt, sequence: u64, positions: &LogPositions) -> Vec<u8> {
         let mut bytes = self.0;
         let entries_bytes = bytes.len().saturating_sub(HEADER_BYTES);
@@ -84,7 +84,7 @@ fn with_header(mut bytes: Vec<u8>, salt: Salt, sequence: u64, entries_bytes: usi
     bytes
 }
 
-/// An intact group.
+/// A decoded group (the data of one flush) whose checksums are valid.
 #[derive(Debug, Eq, PartialEq)]
 pub(crate) struct Group {
     pub(crate) sequence: u64,
@@ -105,7 +105,7 @@ fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
 pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
     let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
     let mut headers = starts.filter_map(|(start, _)| header(salt, bytes.get(start..)?));
-    // Also require a plausible sequence number: in megabytes of recycled bytes, a checksum could match by chance.
+    // A recycled segment holds megabytes of old data, so a checksum can match by chance. Check the sequence number too.
     headers.any(|mut fields| fields.get_u64().wrapping_sub(SEQUENCE_BEFORE_FIRST) < GROUPS_MAX)
 }
 
@@ -131,7 +131,8 @@ pub(crate) fn decode_group(salt: Salt, bytes: &[u8]) -> Result<Option<Group>, Co
     Ok(Some(Group { sequence, entries, positions, bytes: group_end }))
 }
 
-/// Fuzzes the body of a group, with valid checksums. The first input byte is the length of the group's entries.
+/// Fuzzes the decoding of a group's body. The checksums are always valid. The first input byte gives the total length
+/// of the entries, and the rest is the body.
 #[cfg(any(test, fuzzing))]
 pub(crate) fn fuzz(data: &[u8]) {
     let Some((entries_bytes, body)) = data.split_first() else { return };

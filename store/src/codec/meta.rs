@@ -28,8 +28,8 @@ pub(crate) struct AppliedRecord {
 pub(crate) struct Mark {
     /// Incremented with each write. Of the slots in the `SYNCED` file, the one with the higher generation is newer.
     pub(crate) generation: u64,
-    /// The sequence number that a flush has made durable. It comes from the log database or, if the log uses segments,
-    /// from the last group.
+    /// The highest sequence number known to be flushed. If the log uses segment files, this is the number of the last
+    /// flushed group of entries. Otherwise it is the log database's sequence number.
     pub(crate) sequence: u64,
     /// The Raft vote at the time of the recorded flush.
     pub(crate) vote: Option<Vote>,
@@ -37,7 +37,7 @@ pub(crate) struct Mark {
     pub(crate) last: Option<LogId>,
 }
 
-/// The state of the log after one flush. Stored at the end of each group in a segment.
+/// The state of the log after one flush. It is stored at the end of the data that the flush adds to a segment.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(crate) struct LogPositions {
     pub(crate) vote: Option<Vote>,

@@ -2,10 +2,10 @@
 //!
 //! Invariant: [`read`] returns exactly the text given to [`write`], or `None`.
 
-/// Between the text and its checksum.
+/// Separates the text from its checksum.
 const SEPARATOR: &str = " crc32c ";
 
-/// A line with its checksum.
+/// Encodes `text` as one line that ends with a checksum.
 pub(crate) fn write(text: &str) -> Vec<u8> {
     format!("{text}{SEPARATOR}{:08x}\n", crc32c::crc32c(text.as_bytes())).into_bytes()
 }

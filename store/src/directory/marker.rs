@@ -25,7 +25,7 @@ pub(crate) fn check<D: Disk>(disk: &D) -> Result<(), StoreError> {
         return Err(if found.is_empty() {
             StoreError::Missing { dir }
         } else if found.iter().any(|name| name == SNAPSHOTS) {
-            // The snapshots directory exists only after the data was opened successfully. So `FORMAT` once existed and
+            // The snapshots directory is created only after a successful open, and an open needs `FORMAT`. So `FORMAT`
             // has been lost.
             StoreError::FileMissing { dir, file: FILE }
         } else {

@@ -308,7 +308,7 @@ fn flush_waits_while_compaction_is_behind() {
     threads.set_background_threads(0);
     let runs_max = super::rocks_options::RUNS_MAX;
     let flushes = (0..runs_max * 2).take_while(|_| engine.wait_for_compaction(1).is_ok()).map(flush).count();
-    // A few extra flushes succeed, because the first tables go to empty LSM levels below level 0.
+    // A few more than `runs_max` flushes succeed, because the first tables move from level 0 to empty deeper levels.
     assert!((0..7).contains(&(flushes - usize::from(runs_max))), "{flushes}");
 
     threads.set_background_threads(1);

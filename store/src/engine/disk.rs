@@ -49,7 +49,7 @@ impl<D: Disk> DataFile for NamedFile<D> {
 /// A root directory with files and databases in it.
 pub trait Disk: Clone + Send + Sync + 'static {
     type Engine: Engine<Disk = Self>;
-    /// Held while this process owns the root.
+    /// The lock on the root directory. This process owns the directory while it holds the lock.
     type Lock: Send + Sync + 'static;
 
     /// The path of the root directory, for use in messages.

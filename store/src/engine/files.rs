@@ -247,7 +247,7 @@ mod tests {
         files.write_whole("photo", b"bytes").unwrap();
         files.sync_file("missing").unwrap_err();
         assert_eq!(files.failed_flush(), None);
-        // Linux refuses to flush this device.
+        // Provoke an fsync failure: Linux refuses to flush `/dev/null`.
         std::os::unix::fs::symlink("/dev/null", files.path("device")).unwrap();
         files.clone().sync_file("device").unwrap_err();
         files.sync_file("photo").unwrap();

@@ -106,7 +106,7 @@ impl MemoryDisk {
         contents.databases.values().for_each(MemoryEngine::crash);
     }
 
-    /// An unlocked disk with the same contents. For a new owner, after the previous owner died holding the lock.
+    /// Returns an unlocked handle to the same contents. Use it after the previous owner died holding the lock.
     #[must_use]
     pub fn after_power_loss(&self) -> Self {
         Self { contents: Arc::clone(&self.contents), space: Arc::clone(&self.space), owned: Arc::default() }
@@ -118,9 +118,9 @@ impl MemoryDisk {
         self.copy_with(&mut |_, _| 0)
     }
 
-    /// Like [`Self::copy`], but keeps some unsynced data. `survivors` is called with a path and a count: a database's
-    /// number of unsynced writes, or an unsynced file's length in bytes. It returns how many of these writes or bytes
-    /// reached the disk, counted from the first.
+    /// Like [`Self::copy`], but keeps some unsynced data. `survivors(path, count)` returns `n`, and the first `n`
+    /// writes or bytes survive. For a database, `count` is the number of unsynced writes. For an unsynced file, `count`
+    /// is its length in bytes.
     #[must_use]
     pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
         let contents = self.contents.lock();

@@ -13,7 +13,7 @@ pub enum InjectedFault {
     Hides(Vec<u8>, u64),
     /// Every n-th write of a key with this prefix is dropped.
     Drops(Vec<u8>, u64),
-    /// Checkpoints omit keys with this prefix.
+    /// Database checkpoints (copies of the database) omit keys with this prefix.
     Omits(Vec<u8>),
     /// In a crash, the last batch loses its changes to keys with this prefix, even if the batch was flushed.
     Tears(Vec<u8>),

@@ -197,7 +197,7 @@ pub(crate) fn walk<R: Reader>(
                 return Ok(());
             }
         }
-        // Return a read error only here, after the readable rows were visited.
+        // If the scan failed, return its error only after visiting the rows that it did read.
         scanned?;
         match page.pop() {
             Some((last, _)) if page.len() + 1 == PAGE_ROWS => lower = crate::keys::after(last),

@@ -121,7 +121,7 @@ impl Engine for RocksEngine {
 
     fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
         let (path, mut rows) = (self.database.path().join(INCOMING), rows.peekable());
-        // Remove a leftover file. After a crash it may be a hard link to a live table, which a write would destroy.
+        // After a crash, a leftover file may be a hard link to a live SST file. Unlink it instead of overwriting it.
         let refused = |error: io::Error| EngineError { operation: "flush", message: error.to_string() };
         found(std::fs::remove_file(&path)).map_err(refused)?;
         if rows.peek().is_none() {
@@ -136,8 +136,8 @@ impl Engine for RocksEngine {
                 .map_err(failed("flush"))?;
         }
         table.finish().map_err(failed("flush"))?;
-        // Read the file back into the page cache. The table writer has evicted the file, but its rows are the next to
-        // be read.
+        // The table writer has evicted the file from the page cache. Read it back in, because its rows will be needed
+        // soon.
         io::copy(&mut File::open(&path).map_err(refused)?, &mut io::sink()).map_err(refused)?;
         let mut options = IngestExternalFileOptions::default();
         options.set_move_files(true);
@@ -161,7 +161,7 @@ impl Engine for RocksEngine {
     }
 }
 
-/// A directory with databases in it, which share one cache.
+/// A directory of databases. The databases share one cache.
 #[derive(Clone)]
 pub struct RocksDisk {
     files: Files,

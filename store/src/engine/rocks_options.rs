@@ -31,7 +31,7 @@ impl Shared {
 fn table(shared: &Shared) -> BlockBasedOptions {
     let mut table = BlockBasedOptions::default();
     table.set_block_cache(&shared.cache);
-    // Pin the table format for feature level 1. Every release that supports this level can read format 5 and the
+    // Pin the table format to version 5. Every release that supports feature level 1 can read this format and the
     // filters configured below.
     table.set_format_version(5);
     // When entries are applied, most reads are for rows that do not exist yet (a station's first form, a new
@@ -63,7 +63,7 @@ fn common(create: bool) -> Options {
     options.set_keep_log_file_num(2);
     // Disable the library's statistics dumps: they are never read, and they cost a wake-up every ten minutes.
     options.set_stats_dump_period_sec(0);
-    // Use one flush thread and one compaction thread, because RocksDB shares two cores with everything else.
+    // Use only one flush thread and one compaction thread: the whole node, including RocksDB, must run on two cores.
     options.set_max_background_jobs(2);
     // Sync tables incrementally. On a slow disk, syncing a whole table at once can delay the log's flush until the
     // watchdog ends the node. The same would then happen after every restart.
@@ -91,7 +91,7 @@ pub(super) fn log(shared: &Shared, create: bool) -> Options {
     // Write the recovered entries to table files when the database opens. Then no entry depends on a write-ahead log
     // whose flush may have failed.
     options.set_avoid_flush_during_recovery(false);
-    // Required by the recovery mode.
+    // The WAL recovery mode set above requires that WAL files are not recycled.
     options.set_recycle_log_file_num(0);
     options.set_wal_bytes_per_sync(0);
     // Writes to the log must never stall, however many files or bytes await compaction.
@@ -111,13 +111,13 @@ pub(super) fn state(shared: &Shared, create: bool) -> Options {
     options.set_block_based_table_factory(&table(shared));
     // A restore writes without a write-ahead log, so its flush must be atomic.
     options.set_atomic_flush(true);
-    // A restore that is interrupted must leave none of its writes.
+    // Do not flush on shutdown. Otherwise an interrupted restore would leave some of its writes on disk.
     options.set_avoid_flush_during_shutdown(true);
     // Use universal compaction. Idempotency keys are random, so each flushed file overlaps all others, and leveled
     // compaction would rewrite its base level after every few small files. Universal compaction takes only three fifths
     // as long. Older releases can still open the database.
     options.set_compaction_style(DBCompactionStyle::Universal);
-    // Keep the number of sorted runs low, because a scan seeks in every run. Raising the trigger to 20 would save only
+    // Compact at 12 sorted runs. The number is low because a scan seeks in every run. Raising it to 20 would save only
     // a tenth of the compaction time.
     options.set_level_zero_file_num_compaction_trigger(12);
     // Allow a second compaction thread. It starts only when sorted runs pile up during a long compaction.

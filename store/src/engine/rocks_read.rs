@@ -68,7 +68,7 @@ pub(super) fn walk<D: DBAccess>(
             Direction::Reverse => rows.prev(),
         }
     }
-    // Only the status distinguishes the end of the rows from a read error.
+    // The loop ends both after the last row and on a read error. Only the iterator's status shows which.
     rows.status().map_err(damage.failed("scan"))
 }
 

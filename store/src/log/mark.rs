@@ -52,7 +52,7 @@ fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
     if let Err(error) = &mark
         && bytes.iter().any(|byte| *byte != 0)
     {
-        // Only warn: a power loss during a write also leaves one damaged slot.
+        // This is only a warning, because a power loss during a write can damage one of the file's two slots.
         let file = disk.root().join(MARK_FILE).display().to_string();
         tracing::warn!(file, slot, %error, "one of the two slots of the sync mark is damaged; using the other");
     }
@@ -78,7 +78,7 @@ impl MarkFile {
         Self { now_us, ..self }
     }
 
-    /// Writes a `Mark`. Flushes the file if a flush is due or if `now` is true.
+    /// Writes `mark` to the `SYNCED` file. Flushes the file if a flush is due or if `now` is true.
     pub(crate) fn record<D: Disk>(&mut self, disk: &D, mark: Mark, now: bool) -> io::Result<()> {
         self.generation = self.generation.saturating_add(1);
         let mut bytes = Vec::new();

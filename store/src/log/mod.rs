@@ -1,8 +1,8 @@
 //! The Raft log, with a synchronous interface that does not depend on the consensus library.
 //!
-//! Invariant: a callback gets `Ok` only after a flush that began after its write, and callbacks run in write order.
-//! Entries are contiguous from the one after `purged` to `last`. The in-memory tail is truncated in the same
-//! call as the stored entries, and holds every entry that cannot be read from disk yet.
+//! Invariant: a write's callback gets `Ok` only after a flush that began after that write. Callbacks run in write
+//! order. The log has no gaps: it starts after `purged` and ends at `last`. The in-memory tail holds every entry that
+//! cannot be read from disk yet. One call truncates both the tail and the stored entries.
 
 mod durations;
 mod mark;
@@ -71,7 +71,7 @@ struct Ends {
     /// The number of truncations, so that a read can detect a concurrent one.
     truncations: u64,
     tail: Tail,
-    /// The appender for the segment files. `None` while the log still writes to its database.
+    /// Appends to the segment files. `None` while the log still stores new entries in its database instead.
     segments: Option<Appender>,
 }
 
@@ -272,8 +272,7 @@ impl<E: Engine> Log<E> {
         let mut batch = Batch::new();
         fill(&mut batch);
         self.shared.engine.write(&batch).map_err(|error| {
-            // After a failed write, the database's write-ahead log may have lost earlier writes too. So the Raft log
-            // must stop.
+            // Stop the Raft log. After a failed write, the database's write-ahead log may have lost earlier writes too.
             self.shared.worker.fail(&error.to_string());
             StoreError::from(error)
         })

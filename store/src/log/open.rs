@@ -54,11 +54,11 @@ pub(crate) struct LogInspection {
     pub(crate) last: Option<LogId>,
     /// A description of the lost data, if the log lacks anything that the `SYNCED` file records as flushed.
     pub(crate) broken: Option<String>,
-    /// The first entry that is missing or cannot be read.
+    /// The error for the first missing or unreadable entry.
     pub(crate) hole: Option<StoreError>,
 }
 
-/// Reads a log and compares it with the `SYNCED` mark.
+/// Reads a log and compares it with the `SYNCED` file, which records how far the log is durable.
 pub(crate) fn inspect<E: Engine>(stored: &StoredLog<E>) -> Result<(LogInspection, MarkFile), StoreError> {
     let disk = &stored.disk;
     let dir = || disk.root().display().to_string();
@@ -127,8 +127,8 @@ pub(crate) fn open<E: Engine>(
     Log::run(shared, options.flusher)
 }
 
-/// The result of reading all entries at startup. That scan finds a missing file or a damaged entry early, before a
-/// lagging follower needs the entry.
+/// The result of scanning all entries at startup. The scan detects a missing file or a damaged entry early, before a
+/// lagging follower needs that entry.
 #[derive(Default)]
 struct Entries {
     last: Option<LogId>,
@@ -154,7 +154,7 @@ impl Entries {
                 ControlFlow::Continue(())
             })
             .map_err(|source| unopenable(&stored.disk, "log", LOG, source))?;
-        // The segments were checked when they were read. They must begin where the database ends.
+        // Check that the segments begin where the database ends. Their contents were already checked during reading.
         if let Some(segments) = &stored.segments {
             let after = |last: Option<LogId>| last.map(LogId::next_index);
             let next = segments.index.first().or(after(segments.positions.last));

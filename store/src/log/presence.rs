@@ -22,7 +22,7 @@ impl<E: Engine> Log<E> {
             return Ok((!has_log).then(|| format!("{LOG}/*.log")));
         };
         for name in needed {
-            // Check that the segment is still needed: a purge may have recycled it meanwhile.
+            // A missing segment counts only if it is still needed. A concurrent purge may have recycled it.
             if !disk.exists(&name)? && segments().is_some_and(|needed| needed.contains(&name)) {
                 return Ok(Some(name));
             }

@@ -43,7 +43,7 @@ impl<E: Engine> Log<E> {
             if !whole && self.state().purged.is_some_and(|purged| purged.index >= found.next) {
                 continue;
             }
-            // A truncation can free the segment that is being read.
+            // A concurrent truncation may have freed the segment and caused the error. If one ran, restart the read.
             if read.is_err() && self.shared.ends.lock().truncations != found.truncations {
                 found = ReadBatch::new(range.start, bytes_max);
                 continue;
@@ -67,7 +67,7 @@ impl<E: Engine> Log<E> {
             *found = ReadBatch::new(kept, found.bytes_max);
         }
         found.truncations = ends.truncations;
-        // A log that was never purged may begin above the first index asked for.
+        // Even if the log was never purged, its first entry may have a higher index than the caller asked for.
         found.begins_anywhere = ends.state.purged.is_none();
         let end = end.min(ends.state.last.map_or(0, LogId::next_index));
         let unflushed =
@@ -93,7 +93,7 @@ struct ReadBatch {
     bytes_max: usize,
     next: u64,
     begins_anywhere: bool,
-    /// The number of log truncations at the time when the last disk read was planned.
+    /// The value of the log's truncation counter when the last disk read was planned.
     truncations: u64,
     error: Option<StoreError>,
 }

@@ -1,6 +1,7 @@
-//! A log as it lies on disk, for opening, `fsck` and recovery: the database, and the segments that continue it.
+//! Reads the Raft log from disk: the log database, then the segments that follow it. Used by startup, `fsck` and
+//! recovery.
 //!
-//! Invariant: nothing is changed.
+//! Invariant: this module changes nothing on disk.
 
 use std::ops::ControlFlow;
 
@@ -20,13 +21,13 @@ pub(crate) struct StoredLog<E: Engine> {
 }
 
 impl<E: Engine> StoredLog<E> {
-    /// Reads the segments, if there are any.
+    /// Opens the stored log and reads its segment files, if there are any.
     pub(crate) fn open(database: E, disk: &E::Disk, identity: &Identity) -> Result<Self, StoreError> {
         Ok(Self { database, disk: disk.clone(), segments: recover(disk, &identity.incarnation)? })
     }
 
-    /// Reads the vote or a log position. The value comes from the last group in the segments, or from the database if
-    /// there are no segments.
+    /// Reads the Raft vote or a log position. If the log has segments, the value comes from their last flushed group of
+    /// entries. Otherwise it comes from the database.
     fn position<T>(
         &self,
         key: &[u8],
@@ -83,8 +84,8 @@ impl<E: Engine> StoredLog<E> {
         Ok(())
     }
 
-    /// Returns a description of the lost data, if the log lacks anything that `mark` records as flushed. A log that
-    /// grew or was truncated after `mark` was written has a higher sequence number than `mark`, and passes the check.
+    /// Checks that the log still has everything that `mark` records as flushed. If not, returns a description of the
+    /// loss. A truncation after `mark` is not a loss: like an append, it raises the log's sequence number.
     pub(crate) fn missing(&self, mark: Mark, vote: Option<Vote>, last: Option<LogId>) -> Option<String> {
         let sequence =
             self.segments.as_ref().map_or_else(|| self.database.sequence(), |found| found.sequence);

@@ -15,7 +15,7 @@ use crate::engine::{Batch, Engine, EngineError};
 use crate::error::StoreError;
 use crate::keys;
 
-/// Minimum time between two rounds of upkeep. `SYNCED` may lag this far behind the log.
+/// Minimum time between two rounds of upkeep. The `SYNCED` file may lag behind the log by this time.
 const UPKEEP_PAUSE: Duration = Duration::from_millis(20);
 
 /// Runs one flush for all waiting callbacks, if there are any.
@@ -30,7 +30,7 @@ pub(super) fn flush_once<E: Engine>(shared: &Shared<E>) {
     }
 }
 
-/// What a flush has made durable.
+/// Identifies the writes that a flush has made durable.
 enum FlushOutcome {
     Database(Mark),
     Group { group: SealedGroup, opened_segment: bool },
@@ -83,7 +83,8 @@ fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
     drop(ends);
     let mut writer = shared.writer.lock();
     if !writer.has_begun() {
-        // Earlier writes to the database may not be durable yet, and the first group in a segment depends on them.
+        // Sync the database before this process first writes to a segment. That write depends on earlier database
+        // writes, which may not be durable yet.
         shared.engine.sync().map_err(|error| error.to_string())?;
     }
     let written = writer.write(&shared.disk, &shared.spares, &group);

@@ -78,7 +78,8 @@ fn empty<E: Engine>(engine: &E) -> Result<(), EngineError> {
     Ok(())
 }
 
-/// Runs the pending tasks. If `closing` is set, only writes the pending `Mark` to `SYNCED` and flushes that file.
+/// Runs the pending tasks. If `closing` is set, it only records the log's durable position in the `SYNCED` file and
+/// flushes that file.
 pub(super) fn run_once<E: Engine>(shared: &Shared<E>, closing: bool) {
     let Some(tasks) = shared.worker.take_tasks().filter(|_| !shared.worker.failed()) else { return };
     if let Err(message) = shared.upkeep.lock().run(shared, &tasks, closing) {

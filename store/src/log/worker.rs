@@ -1,6 +1,6 @@
-//! The queues between the callers of a log and its two threads, and the statistics of flushes.
+//! The queues between the log's callers and its two background threads. Also holds the flush statistics.
 //!
-//! Invariant: a thread is woken only while it waits, because each wake-up is a system call.
+//! Invariant: a caller signals a thread only if that thread is waiting, because each signal costs a system call.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::entry::FlushCallback;
 /// Pending background work. No writer waits for it.
 #[derive(Default)]
 pub(super) struct UpkeepTasks {
-    /// The newest durable position, for `SYNCED`.
+    /// The newest durable log position, to be written to the `SYNCED` file.
     pub(super) mark: Option<Mark>,
     /// The last entry to delete from the database.
     pub(super) purge_through: Option<u64>,
@@ -24,7 +24,7 @@ pub(super) struct UpkeepTasks {
     pub(super) first_segment: Option<u64>,
     /// Whether to prepare a spare file. Set when a segment is opened, because that may have used the last spare.
     pub(super) refill: bool,
-    /// Whether the segments have replaced all entries of the database.
+    /// Whether to empty the log database. Set once the segment files have replaced all of its entries.
     pub(super) empty_database: bool,
 }
 
@@ -47,8 +47,8 @@ pub(super) struct Worker {
     fsyncs: Durations,
     fsync_total_us: AtomicU64,
     fsync_last_us: AtomicU64,
-    /// Timestamp of the oldest write that waits for a flush, or 0 if none waits. `oldest_flushing_us` is the timestamp
-    /// of the oldest write in the running flush.
+    /// These two fields hold the timestamp of the oldest write that waits for a flush (0 if there is none), and of the
+    /// oldest write in the running flush.
     oldest_waiting_us: AtomicU64,
     oldest_flushing_us: AtomicU64,
 }

@@ -63,8 +63,8 @@ fn master_data(ledger: Option<&Row>) -> MasterData {
     if let Some(Row::Ledger(ledger)) = ledger { ledger.master_data } else { MasterData::default() }
 }
 
-/// The catalog after a round. `None` if it must be reloaded from the rows, for example when an existing contest
-/// changed.
+/// The catalog after a batch of entries is applied. Returns `None` if the catalog must be reloaded from the rows, for
+/// example because an existing contest changed.
 fn updated_catalog<E: Engine>(
     before: &View<E>,
     round: &Round<'_, E>,
@@ -79,7 +79,8 @@ fn updated_catalog<E: Engine>(
         }
     }
     let mut catalog = before.catalog().clone();
-    // Add new contests using the regions from before this apply round. The loop below then applies the round's changes.
+    // Add the new contests first, with the regions as they were before this round. The loop below then applies the
+    // round's changes.
     catalog.add(added, |code| before.region(code))?;
     for (key, stored) in &round.watched {
         if catalog.depends_on(key)
@@ -151,8 +152,8 @@ impl<E: Engine> Machine<E> {
         chunks.into_iter().try_for_each(|chunk| buffer.push(chunk))?;
 
         let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
-        // The catalog records when each election's sums last changed. To reset those times, reload the catalog once a
-        // rehearsal's forms have been removed.
+        // The catalog records when each election's sums last changed. Removing a rehearsal's forms must reset those
+        // times, so the catalog is reloaded once the removal ends.
         let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
         let contests = round.contests();
         let catalog = updated_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());

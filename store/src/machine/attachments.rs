@@ -5,16 +5,16 @@
 use tally::ids::AttachmentId;
 use tally::row::RowKey;
 
-/// Maximum number of listed references, enough for a few seconds of writes. Beyond it the caller must scan all
-/// attachments.
+/// Maximum number of newly referenced attachments that one poll lists, enough for a few seconds of writes. If there are
+/// more, the caller must scan all attachments.
 const NAMES_MAX: usize = 20_000;
 
-/// The attachments that forms referenced since the last poll.
+/// The attachments that were newly referenced by forms since the last poll.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum NewAttachments {
     /// The complete list of newly referenced attachments.
     These(Vec<AttachmentId>),
-    /// Unknown: any attachment that the state references may be new.
+    /// The list is not available. The caller must treat every referenced attachment as possibly new.
     Any,
 }
 

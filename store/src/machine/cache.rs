@@ -1,10 +1,10 @@
-//! A cache of the decoded rows that most requests read, shared by the apply thread and all views.
+//! A cache of the decoded rows that most requests read. The apply thread and all views share it.
 //!
-//! Each key maps to one cell, and keys may share a cell. A cell records the last log index that changed any of its
-//! keys.
+//! Each key maps to one cache cell, and several keys may share a cell. A cell records the log index of the last write
+//! to any of its keys.
 //!
-//! Invariant: a lookup misses if the cell changed after the reader's log index. It also misses if the cell changed
-//! after the index at which the cached row was read. No method waits: a locked cell counts as a miss.
+//! Invariant: a lookup hits only if that last write is no newer than both the reader's view and the cached row. No
+//! method waits: a locked cell counts as a miss.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -39,8 +39,8 @@ fn place_of(key: &RowKey) -> Option<u64> {
     match key {
         RowKey::Ledger => Some(0),
         RowKey::Log => Some(1),
-        // Only the oldest few rows of the request queue are read. All queue rows share four cells, so that new queue
-        // rows do not evict other rows.
+        // All rows of the request queue share four cache cells, so that new queue rows do not evict other rows. Four
+        // cells are enough, because only the oldest few queue rows are read.
         RowKey::RequestQueue(sequence) => Some(2 + sequence % 4),
         RowKey::Storage => Some(6),
         RowKey::Account(id) => Some(xxh3_64(&id.0.to_be_bytes()) >> 32),
@@ -71,8 +71,8 @@ impl RowCache {
         (cell.changed_index.load(Ordering::Acquire) <= index.min(*read_in)).then(|| slot.clone())
     }
 
-    /// Caches a row that was read from the database at `index`. Does nothing if the row's cache cell is locked or
-    /// changed after `index`.
+    /// Caches a row that was read from the database at log index `index`. Does nothing if the row's cache cell is
+    /// locked, or if the cell has changed since that index.
     pub(super) fn offer(&self, key: &RowKey, slot: &Slot, index: u64) {
         let current = |cell: &&Cell| cell.changed_index.load(Ordering::Acquire) <= index;
         if let Some(mut content) = self.cell(key).filter(current).and_then(|cell| cell.content.try_lock()) {

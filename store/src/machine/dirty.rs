@@ -9,10 +9,10 @@ use tally::row::RowKey;
 /// Maximum number of listed regions. Beyond it, all regions count as dirty.
 const REGIONS_MAX: usize = 20_000;
 
-/// Regions whose sums or complaints changed.
+/// The set of regions whose sums or complaints have changed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Dirty {
-    /// Exactly these regions.
+    /// Only the listed regions changed.
     Regions(BTreeSet<(ContestId, RegionCode)>),
     /// All regions, because too many changed to list them, or because master data changed.
     All,
@@ -55,8 +55,8 @@ impl DirtyRegions {
             | RowKey::SeatPlan(_)
             | RowKey::EarlierResult(..)
             | RowKey::Amendment(..) => *self = Self::ALL,
-            // A changed form or event need not mark its region as dirty. The same apply round also changes the region's
-            // `Aggregate` row (at least its version), and that row marks the region.
+            // Changes to form and event rows mark no region as dirty. Each such change is applied together with a
+            // change to the region's `Aggregate` row (at least to its version), which marks the region.
             RowKey::Ledger
             | RowKey::Account(_)
             | RowKey::Username(_)

@@ -1,5 +1,5 @@
-//! A Bloom filter of stored keys. Applying a form often looks up keys that do not exist, and the filter covers the
-//! families of those keys. It is kept only in memory.
+//! An in-memory Bloom filter of stored keys. Applying a form often looks up keys that do not exist. The filter covers
+//! only the key families in which such lookups happen (`keys::FILTERED`).
 //!
 //! Invariant: a key is added to the filter before it is written to the database. The filter reports no key as absent
 //! until preloading has finished. It describes the newest state, so views do not use it.

@@ -16,8 +16,8 @@ use crate::error::StoreError;
 use crate::keys;
 
 impl<E: Engine> StateSnapshot<E> {
-    /// Returns a copy of the state for flushing. Adds the applied position and the hash sums to the copy's write
-    /// buffer, then closes the buffer's tables to further changes.
+    /// Returns a copy of the state that is ready to flush. The copy's write buffer also holds the applied position and
+    /// the hash sums. The tables in that buffer accept no further changes.
     fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
         let AppliedPosition { id, membership_id, membership } = self.applied.clone();
         let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };
@@ -80,7 +80,7 @@ impl<E: Engine> Machine<E> {
             FlushedState { snapshot: engine.snapshot(), id: closed.applied.id, sums: closed.sums.clone() };
         let _core = shared.core.lock();
         let mut next = StateSnapshot::clone(&shared.state.load());
-        // A snapshot may have replaced the database meanwhile.
+        // Skip the update if a Raft snapshot replaced the database during the flush.
         if Arc::ptr_eq(&next.stored, &closed.stored) {
             next.stored = Arc::new(stored);
             next.buffer.forget(&closed.buffer);
@@ -108,7 +108,7 @@ impl<E: Engine> Machine<E> {
         self.shared.retired.lock().extend(retired);
     }
 
-    /// The last entry that is durable in the state. A restart resumes there or later.
+    /// The last applied entry whose changes are durable. After a restart, the state includes at least this entry.
     pub fn persisted_applied(&self) -> Option<LogId> {
         self.shared.state.load().stored.id
     }

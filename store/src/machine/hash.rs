@@ -83,7 +83,7 @@ fn bucket_of_region(region: RegionCode) -> u64 {
     })
 }
 
-/// A description of a bucket's rows, for messages.
+/// Describes which rows a bucket of the state hash covers. Used in messages.
 pub fn bucket_name(bucket: usize) -> String {
     match bucket {
         0 => "ledger, contests, accounts, sessions and epochs".to_owned(),
@@ -107,7 +107,7 @@ pub(super) fn contribution_of(row: &[u8]) -> u128 {
     xxhash_rust::xxh3::xxh3_128(row)
 }
 
-/// Accumulates the sums row by row.
+/// Computes the state hash and its per-bucket sums, one row at a time.
 #[derive(Default)]
 pub(crate) struct SumsBuilder {
     sums: StateSums,
@@ -180,17 +180,17 @@ mod tests {
 pub struct Sums {
     /// The state hash.
     pub state: u128,
-    /// The content hash, which a restore leaves unchanged. It omits the ledger, sessions, epoch records, the
-    /// transparency log, and the records of each node's release. After the first epoch, it also omits the audit records
-    /// of node starts.
+    /// The content hash, which a restore leaves unchanged. It omits the `Ledger` row, sessions, epoch records, the
+    /// transparency log, and the records of each node's release. It includes the audit records of node starts only if
+    /// they are from the first epoch.
     pub content: u128,
     /// Number of current forms.
     pub forms: u64,
 }
 
-/// Whether a row is a `NodeStarted` audit record written after a restore or recovery. The content hash omits these
-/// records, because a restore renumbers all nodes and so causes new records. The hash does include the `NodeStarted`
-/// records of the first epoch, so that it equals the content hash that earlier releases printed for the same backup.
+/// Whether a row is a `NodeStarted` audit record written after a restore or recovery. A restore renumbers all nodes,
+/// which causes such records, so the content hash omits them. Records of the first epoch stay in the hash. This keeps a
+/// backup's content hash equal to the one that earlier releases printed.
 fn is_start_in_later_epoch(key: &[u8], value: &[u8]) -> bool {
     let Some(key @ RowKey::Audit(INDEX_LEAP.., ..)) = keys::parse_row(key) else { return false };
     let row = codec::decode_row(&key, value);

@@ -58,8 +58,8 @@ use dirty::DirtyRegions;
 use recent::RecentSums;
 use view::StateSnapshot;
 
-/// The hash sums saved at recent `Command::Mark` entries, oldest first. The list is in an `Arc`, because all views
-/// share it.
+/// The state hash and its bucket sums at each recent `Command::Mark` entry, oldest first. The list is in an `Arc`,
+/// because all views share it.
 type Points = Arc<Vec<SumsPoint>>;
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -96,7 +96,7 @@ struct Shared<E: Engine> {
     state: ArcSwap<StateSnapshot<E>>,
     dirty: Mutex<DirtyRegions>,
     attachments: Mutex<NewAttachments>,
-    /// Locked during a flush. After a failed flush, it contains the error.
+    /// This mutex is held during a flush. After a failed flush, the mutex holds the error.
     flushing: Mutex<Option<EngineError>>,
     /// Directories of states replaced by snapshots, each with a handle that shows whether it is still open.
     retired: Mutex<Vec<(String, Weak<dyn Any + Send + Sync>)>>,
@@ -134,7 +134,7 @@ impl<E: Engine> Machine<E> {
         self.shared.state.load().applied.clone()
     }
 
-    /// The newest view.
+    /// Returns a consistent view of the newest state.
     pub fn view(&self) -> View<E> {
         View::of(self.shared.state.load_full())
     }
@@ -178,7 +178,7 @@ impl<E: Engine> Machine<E> {
         &self.shared.attachment_files
     }
 
-    /// The database. It has the state of the last flush.
+    /// The database. It contains the state as of the last flush.
     pub(crate) fn engine(&self) -> E {
         self.shared.core.lock().engine.clone()
     }

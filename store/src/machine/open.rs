@@ -31,8 +31,8 @@ use crate::options::{Options, StateMemory};
 use crate::records::StateSums;
 use crate::snapshot::SnapshotDirectory;
 
-/// Assumed buffer bytes per key. Each table of the write buffer has a capacity of `buffer_bytes_max /
-/// BUFFER_BYTES_PER_KEY` keys, which is enough for the keys written between two regular flushes.
+/// Assumed size of one key's data in the write buffer, in bytes. Each table of the buffer is sized for
+/// `buffer_bytes_max / BUFFER_BYTES_PER_KEY` keys. That covers the keys written between two regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
 
 /// Makes the state of a new node: no rows.
@@ -51,7 +51,8 @@ pub(crate) fn read_applied<R: Reader>(reader: &R) -> Result<AppliedRecord, Store
     Ok(record.map_err(StoreError::damaged("applied mark"))?.unwrap_or_default())
 }
 
-/// Reads the running sums and checks them against the hash in `applied`. They are zero if no row was ever written.
+/// Reads the running sums of the state hash and checks them against the hash in `applied`. The sums are zero if no row
+/// was ever written.
 pub(crate) fn read_sums<R: Reader>(reader: &R, applied: &AppliedRecord) -> Result<StateSums, StoreError> {
     let value = reader.get(&keys::SUMS)?;
     let sums = value.map(|value| codec::decode_sums(&value)).transpose();
@@ -63,7 +64,7 @@ pub(crate) fn read_sums<R: Reader>(reader: &R, applied: &AppliedRecord) -> Resul
     Ok(sums)
 }
 
-/// Reads the stored hash points, oldest first.
+/// Reads the state hashes that were saved at earlier log indexes (hash points), oldest first.
 pub(crate) fn read_points<R: Reader>(reader: &R) -> Result<Vec<SumsPoint>, StoreError> {
     let mut points = Vec::new();
     let mut broken = None;

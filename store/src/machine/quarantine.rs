@@ -11,7 +11,7 @@ use crate::error::StoreError;
 use crate::machine::Machine;
 
 pub(crate) const FILE: &str = "QUARANTINE";
-/// In the quarantine file, this header line precedes the reason.
+/// The first line of the quarantine file. The reason for the quarantine follows it.
 const PREFIX: &str = "rakit quarantine 1\n";
 
 /// Reads the quarantine reason of a directory. A malformed file also means quarantine.

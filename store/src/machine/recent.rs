@@ -7,7 +7,7 @@ use tally::row::{RowKey, RowMap};
 
 const ENTRY_BYTES: usize = 112;
 
-/// A cache with two generations. When `young` is full, it replaces `old`.
+/// A cache with two generations. When `young` is full, `old` is dropped and `young` takes its place.
 pub(super) struct RecentSums {
     young: RowMap<Box<[u8]>>,
     old: RowMap<Box<[u8]>>,
@@ -20,7 +20,7 @@ impl RecentSums {
         Self { young: RowMap::default(), old: RowMap::default(), young_bytes: 0, bytes_max }
     }
 
-    /// Whether rows of this kind are kept.
+    /// Whether the cache stores rows with this kind of key.
     pub(super) const fn takes(key: &RowKey) -> bool {
         matches!(key, RowKey::Aggregate(..) | RowKey::Neighbourhood(..))
     }

@@ -73,12 +73,12 @@ enum Status {
 pub(super) struct Round<'a, E> {
     base: Base<'a, E>,
     rows: RowMap<(Slot, Status)>,
-    /// The old values of changed rows. Only rows that the contests or the catalog may depend on are listed.
+    /// The old values of the changed rows that the contests or the catalog may depend on.
     pub(super) watched: Vec<(RowKey, Option<Arc<Row>>)>,
     has_contests: bool,
-    /// Whether the current item is a `Command::OnForm`. That command never overwrites an event, a change feed row or a
-    /// request queue row without reading it first. So if it writes such a row without reading it, the row must be new,
-    /// and the lookup of the old value is skipped.
+    /// Whether the current item is a `Command::OnForm`. That command always reads an existing event, change feed row or
+    /// request queue row before overwriting it. So any such row that it writes without a read is new, and the lookup of
+    /// the old value can be skipped.
     pub(super) is_form_step: bool,
     /// Why a row could not be read.
     pub(super) failure: Option<StoreError>,
@@ -97,7 +97,7 @@ impl<'a, E: Engine> Round<'a, E> {
         Self { base, rows, watched: Vec::new(), has_contests: false, is_form_step: false, failure: None }
     }
 
-    /// A row that the round has read or changed.
+    /// Returns the row if this apply round has already read or changed it.
     pub(super) fn held(&self, key: &RowKey) -> Option<&Row> {
         self.rows.get(key)?.0.row.as_deref()
     }
@@ -109,7 +109,7 @@ impl<'a, E: Engine> Round<'a, E> {
             .map(|(key, (slot, _))| (key, slot))
     }
 
-    /// Returns the changes since the last call, and adds them to the sums of the state hash.
+    /// Returns the rows that changed since the last call, and updates the state checksums (`sums`) to match.
     pub(super) fn encode(&mut self, sums: &mut StateSums) -> Chunk {
         let is_changed = |(_, status): &(Slot, Status)| *status == Status::Changed;
         let mut chunk = Chunk::with_capacity(self.rows.values().filter(|row| is_changed(row)).count());
@@ -158,8 +158,8 @@ impl<E: Engine> State for Round<'_, E> {
         if std::mem::replace(&mut held.get_mut().1, Status::Changed) == Status::Read {
             let key = held.key();
             self.has_contests |= matches!(key, RowKey::Contest(_));
-            // A contest added in this round may depend on any region row and on the contest's sums. So keep the old
-            // values of those rows too.
+            // Keep the old value if the catalog depends on the row. A contest added in this round may also depend on
+            // any region row and on its own sums, so those old values are needed too.
             if self.has_contests || matches!(key, RowKey::Region(_)) || self.base.catalog.depends_on(key) {
                 self.watched.push((key.clone(), held.get().0.row.clone()));
             }
@@ -169,7 +169,7 @@ impl<E: Engine> State for Round<'_, E> {
 
     fn contests(&self) -> Contests {
         let mut contests = Arc::clone(self.base.contests);
-        // Inserting is enough, because no command deletes a contest.
+        // No command deletes a contest, so the map needs only inserts and no removals.
         for (key, _) in self.watched.iter().filter(|(key, _)| matches!(key, RowKey::Contest(_))) {
             if let Some(Row::Contest(contest)) = self.held(key) {
                 Arc::make_mut(&mut contests).insert(contest.id, Arc::clone(contest));

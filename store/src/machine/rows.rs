@@ -1,6 +1,6 @@
-//! Reads rows: from a cache that has them, otherwise from the database.
+//! Reads rows. A row comes from a cache if possible, and otherwise from the database.
 //!
-//! Invariant: callers pass a `database` that holds the state at exactly the log index `index`.
+//! Invariant: the `database` argument must hold the state at exactly the log index in the `index` argument.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::error::StoreError;
 use crate::options::StateMemory;
 use crate::{codec, keys};
 
-/// The caches of one database. The apply thread and all views share it.
+/// The caches of one database. The apply thread and all views share them.
 pub(super) struct Lookup {
     pub(super) cache: RowCache,
     pub(super) stations: StationTable,

@@ -20,7 +20,7 @@ impl<E: Engine> Machine<E> {
     /// Reads every row of the flushed state. Each checksum must match, and the row hashes must add up to the running
     /// sums at the flushed log index.
     pub fn scrub(&self, pause: Rest<'_>) -> ScrubResult {
-        // Read only the flushed state. A view would keep its write buffer in memory for the whole pass.
+        // Read only the flushed state. A state view would keep its write buffer in memory until the scrub ends.
         let stored = Arc::clone(&self.shared.state.load().stored);
         let index = stored.id.map_or(0, |id| id.index);
         let mut counter = RowCounter::new(pause);

@@ -1,7 +1,7 @@
-//! An in-memory cache of stations, 16 bytes each. Named stations and withdrawn stations are not cached.
+//! An in-memory cache of stations, 16 bytes each. A station is not cached if it has a name or is withdrawn.
 //!
-//! Invariant: a lookup hits only if no station in the same village has changed since the reader's log index. No reader
-//! waits: a locked table counts as a miss.
+//! Invariant: a lookup misses if any station in the same village has changed since the reader's log index. Readers
+//! never wait: if the table is locked, the lookup misses.
 
 use indexmap::IndexMap;
 use parking_lot::RwLock;

@@ -59,8 +59,8 @@ impl<E: Engine> Machine<E> {
         })?;
         let damaged = self.snapshots().verify(should_continue)?;
         if !damaged.is_empty() {
-            // Build a new snapshot for lagging followers, because the remaining snapshots may end before the log
-            // begins.
+            // The intact snapshots may all end before the first log entry. Build a new snapshot, so that lagging
+            // followers can still catch up.
             self.build_snapshot()?;
         }
         Ok(damaged)

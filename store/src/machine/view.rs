@@ -26,8 +26,8 @@ pub(super) struct FlushedState<E: Engine> {
     pub(super) sums: StateSums,
 }
 
-/// The state at one log index: a database snapshot, the write buffer with all later changes, and in-memory data such as
-/// the catalog.
+/// The state at one log index. It consists of a database snapshot, a write buffer with the changes since that snapshot,
+/// and in-memory data such as the catalog.
 #[derive(Clone)]
 pub(super) struct StateSnapshot<E: Engine> {
     pub(super) stored: Arc<FlushedState<E>>,

@@ -31,7 +31,7 @@ impl MediaType {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 
-    /// Its MIME name.
+    /// The MIME type, such as `image/jpeg`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Jpeg => "image/jpeg",
@@ -93,7 +93,7 @@ pub struct AttachmentRecord {
     /// SHA-256 of the bytes.
     pub id: AttachmentId,
     pub size: u64,
-    /// Log time at which the attachment was stored on this node, or last marked as still needed.
+    /// When the attachment was stored on this node, or last marked as still needed. The time comes from the Raft log.
     pub stored_at: LogTime,
     pub about: AttachmentMetadata,
 }
@@ -102,6 +102,6 @@ pub struct AttachmentRecord {
 pub struct Totals {
     pub count: u64,
     pub bytes: u64,
-    /// Whether the numbers are exact. If not, a recount is running.
+    /// Whether `count` and `bytes` are exact. If not, the attachments are being counted again.
     pub exact: bool,
 }

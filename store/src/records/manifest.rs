@@ -62,7 +62,7 @@ pub struct BackupManifest {
     pub name: String,
     /// The node it was taken from.
     pub node: u64,
-    /// Log time of the last entry.
+    /// The leader's timestamp on the last log entry in the backup.
     pub log_time: LogTime,
     /// Number of form revisions accepted so far.
     pub revisions: u64,

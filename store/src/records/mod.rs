@@ -1,6 +1,6 @@
-//! Plain data types that `codec` encodes for attachments, the state, snapshots and backups.
+//! Plain data types for attachments, the state, snapshots and backups. `codec` encodes them.
 //!
-//! They are defined here, so that `codec` does not depend on the modules that call it. Those modules re-export the
+//! They are defined here so that `codec` does not depend on the modules that call it. Those modules re-export the
 //! types.
 
 mod attachment;

@@ -1,4 +1,4 @@
-//! The stored sums of the state hash. `machine::hash` computes them.
+//! The stored state hash and its partial sums by bucket. `machine::hash` computes them.
 
 /// Number of buckets. A bucket is a part of the state that has its own hash sum.
 pub const BUCKETS: usize = 64;
@@ -6,7 +6,7 @@ pub const BUCKETS: usize = 64;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StateSums {
     pub hash: u128,
-    /// The low 64 bits of the hash, summed by bucket.
+    /// For each bucket, the sum of its rows' hashes. Only the low 64 bits are kept.
     pub buckets: [u64; BUCKETS],
 }
 
@@ -29,7 +29,7 @@ impl StateSums {
         }
     }
 
-    /// Whether the buckets add up to the low half of the hash.
+    /// Whether the wrapping sum of `buckets` equals the low 64 bits of `hash`.
     pub fn is_consistent(&self) -> bool {
         self.buckets.iter().fold(0_u64, |sum, bucket| sum.wrapping_add(*bucket)) == low_half(self.hash)
     }

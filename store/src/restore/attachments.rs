@@ -31,7 +31,7 @@ pub fn lost_attachments<D: Disk>(disk: &D, holders: &[D]) -> Result<Option<u64>,
     Ok(Some(lost))
 }
 
-/// A file that cannot be reached counts as lost.
+/// Whether none of the `holders` has the attachment. A disk that returns an error counts as not having it.
 pub(super) fn is_lost<D: Disk>(id: AttachmentId, holders: &[D]) -> bool {
     let path = attachments::path_of(id);
     !holders.iter().any(|holder| holder.exists(&path).unwrap_or(false))

@@ -40,7 +40,7 @@ pub struct EpochPlan {
     pub next_node: NodeId,
     /// The members, as the cluster layer encoded them.
     pub membership: Bytes,
-    /// Describes the source of the new epoch's data.
+    /// Records which cluster and node the restored data came from.
     pub record: EpochRecord,
     /// Whether to end every session. This also invalidates the SMS secrets of the data entry app.
     pub end_sessions: bool,
@@ -51,7 +51,7 @@ pub struct EpochPlan {
 pub struct NewEpoch {
     /// Where the new log begins. The state includes everything up to this position.
     pub position: LogId,
-    /// Hashes and counts of the resulting rows. The content hash is computed before any session is ended.
+    /// Hashes and counts of the resulting rows. `EpochPlan::end_sessions` does not affect the content hash.
     pub sums: Sums,
 }
 

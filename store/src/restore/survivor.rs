@@ -29,12 +29,12 @@ const ROUND_ENTRIES_MAX: usize = 1_024;
 /// A batch of entries ends once it reaches this size, in bytes.
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The contents of a survivor's data directory.
+/// Describes the data directory of a surviving node, for recovery.
 #[derive(Clone, Debug)]
 pub struct SurvivorReport {
     pub identity: Identity,
     pub name: String,
-    /// Log time of the last entry.
+    /// The cluster's time as of the last entry. It comes from the leader's timestamps in the log.
     pub log_time: LogTime,
     /// The next unused node number, as of the last entry.
     pub next_node: NodeId,
@@ -48,12 +48,12 @@ pub struct SurvivorReport {
     pub membership: Bytes,
     /// The faults found. A survivor with faults cannot be used for recovery, unless `state_only` is set.
     pub faults: Vec<String>,
-    /// Whether the log has faults but the state has none. If so, the other fields ignore the log and describe the
-    /// state, which holds only committed data.
+    /// Set if the log has faults but the state has none. The other fields then describe only the state, not the log.
+    /// The state holds only committed data.
     pub state_only: bool,
 }
 
-/// The examined data directory of a stopped node. Holds its lock.
+/// A stopped node's data directory, after `examine` has checked it. This value holds the directory's lock.
 pub struct Survivor<D: Disk> {
     disk: D,
     state: String,
@@ -130,7 +130,7 @@ impl<D: Disk> Survivor<D> {
         Ok(in_state.map(|lost| lost + tally::units::to_u64(only_in_log.len())))
     }
 
-    /// Copies the survivor's state to a directory of another disk, and applies the whole log if it is usable.
+    /// Copies the survivor's state to the directory `state` on `disk`. Then replays the survivor's log, if usable.
     pub(super) fn copy_and_replay(
         &self,
         disk: &D,
@@ -168,8 +168,8 @@ impl<D: Disk> Survivor<D> {
 
 struct LogFault {
     text: String,
-    /// Whether the log is damaged. False if the log may be readable by another release, by another OS user or on a
-    /// retry. Recovery must not discard a log that may be readable.
+    /// Whether the log is damaged. False if another release, another OS user or a retry might still read the log.
+    /// Recovery must not discard a log that might be readable.
     is_damage: bool,
 }
 
@@ -178,7 +178,7 @@ impl From<StoreError> for LogFault {
         let text = error.to_string();
         let is_foreign =
             matches!(error, StoreError::Undecodable { .. } | StoreError::IdentitiesDiffer { .. });
-        // RocksDB reports the system's errors only as text.
+        // Match on the message, because RocksDB reports operating system errors only as text.
         let is_blocked = ["Permission denied", "Too many open files", "Cannot allocate memory"]
             .iter()
             .any(|cause| text.contains(cause));
@@ -186,7 +186,7 @@ impl From<StoreError> for LogFault {
     }
 }
 
-/// Checks the log, and updates `report` with the entries that are not in the state yet. An error leaves `report`
+/// Checks the Raft log, and updates `report` with the entries that have not been applied yet. An error leaves `report`
 /// unchanged.
 fn continue_with_log<D: Disk>(
     disk: &D,

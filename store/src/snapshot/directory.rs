@@ -37,7 +37,7 @@ impl<E: Engine> SnapshotHandle<E> {
         &self.kept.manifest
     }
 
-    /// Directory of its database, relative to the disk's root.
+    /// Directory of the snapshot's database, relative to the disk's root.
     pub(crate) fn state_path(&self) -> String {
         path(&[SNAPSHOTS, &self.kept.manifest.id, STATE])
     }
@@ -57,11 +57,11 @@ impl<E: Engine> SnapshotHandle<E> {
 /// The list of this node's complete snapshots, and the locks for adding one.
 pub(crate) struct SnapshotDirectory<E: Engine> {
     disk: E::Disk,
-    /// Oldest first.
+    /// The complete snapshots, oldest first.
     kept: Mutex<Vec<Arc<StoredSnapshot<E>>>>,
     /// Held while a snapshot is built or finished: one at a time.
     pub(crate) building: Mutex<()>,
-    /// The claim on the staging directory. It is alive while a received snapshot is being verified and installed.
+    /// The staging directory is in use while this has a strong reference: during a snapshot's verification and install.
     staged: Mutex<Weak<()>>,
 }
 
@@ -98,8 +98,8 @@ impl<E: Engine> SnapshotDirectory<E> {
         Ok(snapshots)
     }
 
-    /// Claims the staging directory for one received snapshot until the result is dropped. `None` if it is claimed
-    /// already.
+    /// Claims the staging directory for one received snapshot. Dropping the returned `Arc` releases the claim. Returns
+    /// `None` if the directory is already claimed.
     pub(crate) fn claim_staging(&self) -> Option<Arc<()>> {
         let mut staged = self.staged.lock();
         if staged.strong_count() > 0 {
@@ -118,8 +118,8 @@ impl<E: Engine> SnapshotDirectory<E> {
         self.kept.lock().iter().any(|kept| kept.manifest.id == id)
     }
 
-    /// Removes copies of received snapshots that were never installed. The caller must hold the staging claim and the
-    /// build lock, so that no copy in progress is removed.
+    /// Removes copies of received snapshots that were never installed. The caller must hold the `building` lock and the
+    /// guard from `claim_staging`, so that no copy in progress is removed.
     pub(crate) fn sweep(&self) -> Result<(), StoreError> {
         let failed = || StoreError::file("sweeping the snapshots");
         for name in self.disk.list(SNAPSHOTS).map_err(failed())? {

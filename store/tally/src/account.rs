@@ -102,7 +102,7 @@ impl Role {
         matches!(self, Self::SuperAdmin | Self::Admin | Self::Certifier | Self::Reviewer)
     }
 
-    /// Whether the role may read a form a second time.
+    /// Whether the role may review a form, that is, enter a second reading of it.
     pub const fn reviews(self) -> bool {
         matches!(self, Self::SuperAdmin | Self::Reviewer)
     }
@@ -164,9 +164,9 @@ pub struct CodeUse {
     /// The idempotency key of the sign-in that used the code. It lets the client retry that sign-in if the response is
     /// lost.
     pub attempt: RequestKey,
-    /// The last session that the code opened.
+    /// The most recent session that was opened with this one-time code.
     pub session: SessionId,
-    /// Log time of the first use.
+    /// When the code was first used.
     pub at: LogTime,
 }
 
@@ -194,7 +194,7 @@ pub struct Account {
     /// The user name: 1 to 64 characters of `a-z`, `0-9`, `.`, `-`, `_`.
     pub username: String,
     pub role: Role,
-    /// Where it may act.
+    /// The region or station in which the account may act.
     pub scope: Scope,
     /// The argon2id hash in PHC form, if a password is set. This crate does not parse it.
     pub password_hash: Option<String>,
@@ -213,7 +213,7 @@ pub struct Account {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct SmsKey {
     pub bytes: [u8; 32],
-    /// The account's `sessions_after` when the key was set.
+    /// The account's `sessions_after` at the time this key was set. The key is valid only while the two are equal.
     pub sessions_after: LogTime,
 }
 
@@ -247,12 +247,12 @@ pub struct Session {
     pub idle_ms: u64,
     /// Log time of the last recorded use. It lags behind the actual last use by at most an eighth of `idle_ms`.
     pub seen_at: LogTime,
-    /// Where it was opened from, if known.
+    /// The address of the client that opened the session, if known.
     pub address: Option<Address>,
 }
 
 impl Session {
-    /// Whether it is unexpired at a log time. Does not check that the account is active.
+    /// Whether the session is unexpired at `now`. Does not check that the account is active.
     pub const fn alive_at(&self, now: LogTime) -> bool {
         now.0 < self.expires_at.0 && now.0 < self.seen_at.plus_ms(self.idle_ms).0
     }

@@ -1,4 +1,4 @@
-//! The sums of one region in one contest. They are updated whenever a form changes (promise P5).
+//! The sums of one region in one contest. They are updated whenever a form changes (P5 in `docs/start/promises.md`).
 //!
 //! Invariant: a region's aggregate is the sum over its children, down to the stations. Storing a form also adds it to
 //! every region above its station, in the same decision. Removing the form subtracts exactly the same amounts.
@@ -54,13 +54,13 @@ pub struct Aggregate {
     pub held: u64,
     /// Reported forms with at least one flag.
     pub flagged: u64,
-    /// Reported forms with at least one unknown part.
+    /// Reported forms in which at least one part of the form is unknown.
     pub partial: u64,
     /// Reported forms that are certified.
     pub certified: u64,
     /// Last log index that changed this row.
     pub index: u64,
-    /// Log time of that change.
+    /// Timestamp of the log entry at `index`.
     pub updated_at: LogTime,
     /// Number of changes to this row. Each form event at a station in the region counts as one change.
     pub version: u64,

@@ -1,7 +1,7 @@
 //! Changes to stored master data, including the start and end of a rehearsal.
 //!
-//! Invariant: no amendment deletes a form of the real count. When a form is taken out of the sums, an event in its
-//! history records that.
+//! Invariant: no amendment deletes a form of the real count. If an amendment removes a form from the sums, the removal
+//! is recorded as an event in the form's history.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -28,7 +28,7 @@ pub enum Amendment {
     /// Closes a contest. Its forms are kept and still belong to it.
     RetireContest {
         contest: ContestId,
-        /// A new contest that replaces it and starts without forms.
+        /// A new contest that replaces the retired one. It starts without forms.
         successor: Option<Contest>,
     },
     /// Opens a retired contest again.
@@ -46,12 +46,12 @@ pub enum Amendment {
     /// Closes a region that has no station left.
     DissolveRegion {
         region: RegionCode,
-        /// The region of the same level that replaces it.
+        /// The region that replaces the dissolved one. Both are at the same level.
         successor: RegionCode,
     },
     /// Opens a dissolved region again.
     RestoreRegion(RegionCode),
-    /// Begins a rehearsal in a cluster without forms.
+    /// Begins a rehearsal. The cluster must not have any forms yet.
     BeginRehearsal,
     /// Stops a rehearsal and removes one batch of its forms. The caller must repeat the command until the outcome
     /// reports no change.
@@ -60,7 +60,7 @@ pub enum Amendment {
     SetDisqualified {
         contest: ContestId,
         option: String,
-        /// False reinstates it.
+        /// True disqualifies the option; false reinstates it.
         disqualified: bool,
     },
 }
@@ -102,7 +102,7 @@ pub enum Obstacle {
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Withdrawal {
-    /// No vote was held there.
+    /// No voting took place at the station.
     NotHeld,
     /// The station was merged into the given station, which took over its voters.
     MergedInto(StationCode),
@@ -110,7 +110,7 @@ pub enum Withdrawal {
 }
 
 impl Withdrawal {
-    /// All names on the wire.
+    /// The serialized name of each variant.
     pub const NAMES: [&str; 3] = ["not_held", "merged", "moved"];
 
     pub const fn name(self) -> &'static str {
@@ -133,13 +133,13 @@ impl Withdrawal {
 /// The ledger's record of master data changes and rehearsals.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct MasterData {
-    /// Log index of the last change to regions, stations, contests or the rehearsal. It is 0 while the feature level is
-    /// below [`AMENDMENTS_LEVEL`].
+    /// Log index of the last change to regions, stations, contests or the rehearsal status. It is 0 while the feature
+    /// level is below [`AMENDMENTS_LEVEL`].
     pub index: u64,
-    /// The current rehearsal, if any. It stays set until the last rehearsal form is removed.
+    /// The current rehearsal, if any. It stays set until all forms from the rehearsal have been removed.
     pub rehearsal: Option<Rehearsal>,
-    /// An idempotency record is invalid if it refers to an event and its sequence number is below this value. The
-    /// reason is that ending a rehearsal deletes its events.
+    /// Ending a rehearsal deletes its events, but idempotency records may still refer to them. So a record that refers
+    /// to an event is valid only if the record's sequence number is at least this value.
     pub first_valid_request: u64,
     /// When the last rehearsal ended. A form with an earlier `observed_at` is a rehearsal form, even if not marked so.
     pub rehearsal_ended_at: Option<LogTime>,
@@ -178,14 +178,14 @@ pub struct AmendmentRecord {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ValueChange {
-    /// Its name on the wire, such as `options.100025.name`.
+    /// The field's name in the API, such as `options.100025.name`.
     pub field: String,
     pub before: Option<String>,
     pub after: Option<String>,
 }
 
 impl ValueChange {
-    /// The change, if the values differ.
+    /// Returns `None` if `before` equals `after`.
     pub fn of(field: &str, before: Option<String>, after: Option<String>) -> Option<Self> {
         (before != after).then(|| Self { field: field.into(), before, after })
     }

@@ -1,7 +1,7 @@
 //! The audit log: every change of rights or master data, and every security event. Forms have their own history.
 //!
-//! Invariant: a record is written by the decision that it describes, or not at all, and never changes. It holds numbers
-//! and names, but no secrets and no display text.
+//! Invariant: a record is written only in the same step as the action that it describes, and never changes. It holds
+//! numbers and names, but no secrets and no display text.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -43,7 +43,7 @@ pub struct AccountChange {
     pub username: String,
     pub role: Role,
     pub scope: Scope,
-    /// Whether it may sign in.
+    /// Whether the account may sign in.
     pub active: bool,
     pub created: bool,
     /// Whether the account got a new password or one-time code.
@@ -149,11 +149,11 @@ pub enum AuditEvent {
         /// The share of valid votes that a party needs to win seats, in hundredths of a percent.
         threshold_basis_points: u32,
     },
-    /// Totals of an earlier election were stored or removed.
+    /// Comparison totals from a past election were stored or removed.
     EarlierDefined {
-        /// The current contest or election that the totals are compared with.
+        /// The current contest or election that the earlier election's totals are compared with.
         contest: ContestId,
-        /// Number of regions whose totals were newly added.
+        /// Number of regions that got totals and had none before.
         created: u32,
         /// Regions whose totals changed or were removed.
         changed: u32,

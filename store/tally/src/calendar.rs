@@ -72,7 +72,7 @@ impl Zone {
     }
 }
 
-/// The log time at which a station's local clock shows `hour`:00 on `day`. `None` for stations abroad, which vote on
+/// The moment at which a station's local clock shows `hour`:00 on `day`. `None` for stations abroad, which vote on
 /// other days.
 pub fn local_hour(station: StationCode, day: Day, hour: u8) -> Option<LogTime> {
     if station.abroad() {
@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn local_hour_follows_station_time_zone() {
-        // 14 February 2024 is day 19,767.
+        // `Day(19_767)` is 14 February 2024.
         let at = |code| local_hour(StationCode::parse(code).unwrap(), Day(19_767), 13);
         assert_eq!(at("3175091001087"), Some(LogTime(1_707_890_400_000)));
         assert_eq!(at("5104042004002"), Some(LogTime(1_707_886_800_000)));

@@ -29,13 +29,13 @@ pub use crate::principal::Principal;
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Header {
     pub principal: Principal,
-    /// The leader that proposed it.
+    /// The leader that made the proposal.
     pub node: NodeId,
     /// The time on the leader's clock when it made the proposal.
     pub proposed_at: LogTime,
 }
 
-/// Identifies a request, so that a retry is recognised (promise P2).
+/// Identifies a request, so that a retry is recognised and not applied twice (guarantee P2).
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct RequestIdentity {
     pub key: RequestKey,
@@ -103,16 +103,16 @@ pub enum Proof {
 pub struct AccountDefinition {
     pub username: String,
     pub role: Role,
-    /// Where it may act.
+    /// Where the account may act.
     pub scope: Scope,
     pub credential: NewCredential,
-    /// Whether it may sign in.
+    /// Whether the account may sign in.
     pub active: bool,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Command {
-    /// Advances log time; no other effect.
+    /// Only advances `LogTime`, the clock that the leader stamps on Raft entries.
     Mark,
     /// Founds the cluster and sets its name. This is the first entry of a new cluster. Refused if the cluster is
     /// already founded.
@@ -135,7 +135,7 @@ pub enum Command {
     /// Defines a contest. An identical definition changes nothing; a different one with the same id is refused.
     DefineContest(Contest),
     DefineAccounts(Vec<AccountDefinition>),
-    /// Opens a session after the gateway has checked the credential.
+    /// Opens a session. The API layer has already checked the credential.
     OpenSession {
         session: SessionId,
         account: AccountId,
@@ -154,7 +154,7 @@ pub enum Command {
     EndSessions(AccountId),
     /// Changes the caller's password and ends all their sessions.
     SetPassword {
-        /// The hash that the old password was checked against; `None` if the account had no password.
+        /// The hash of the old password, as it was when that password was verified. `None` if there was no password.
         before: Option<String>,
         /// The argon2id hash of the new password, in PHC form.
         after: String,
@@ -162,9 +162,9 @@ pub enum Command {
     /// Sets or removes the caller's second factor. Before proposing a new factor, the gateway verifies a code generated
     /// from its secret.
     SetSecondFactor(Option<SecondFactor>),
-    /// Stores this random SMS key for the calling officer, unless the account has a key. From level 9 on.
+    /// Stores this random SMS key for the calling officer, unless the account has one. Needs feature level 9.
     SetSmsKey([u8; 32]),
-    /// Begins or finishes a migration of the attachments, from the nodes to a bucket or back. From level 9 on.
+    /// Begins or finishes moving the attachments from the nodes to a bucket, or back. Requires feature level 9.
     SetStorage {
         /// Where attachments are stored after this command.
         storage: Storage,
@@ -172,27 +172,27 @@ pub enum Command {
     },
     /// Records requests that a node rejected.
     Observe(Vec<Observation>),
-    /// Records which release a node started with, both in the state and in the audit log. From level 2 on.
+    /// Records in the state and in the audit log which release a node started with. Requires feature level 2.
     NoteStart {
         node: NodeId,
         /// The release that the node runs. The name is at most [`RELEASE_BYTES_MAX`] bytes long.
         release: String,
     },
-    /// Replaces the seat plan of an election. From level 3 on.
+    /// Replaces the seat plan of an election. Requires feature level 3.
     DefineSeats(SeatPlan),
-    /// Replaces or removes totals of an earlier election. From level 5 on.
+    /// Replaces or removes totals of an earlier election. Needs feature level 5.
     DefineEarlier {
-        /// The current contest or election that the totals are compared with.
+        /// The current contest or election. The earlier results are compared with its results.
         contest: ContestId,
         /// At most one result per region.
         results: Vec<EarlierResult>,
     },
-    /// Changes stored master data, or begins or ends a rehearsal. From level 4 on.
+    /// Changes stored master data, or begins or ends a rehearsal. Requires feature level 4.
     Amend {
         amendment: Amendment,
         reason: String,
     },
-    /// Acts on the transparency log. From level 7 on.
+    /// Acts on the transparency log. Requires feature level 7.
     Log(LogCommand),
     /// Acts on the form of one station in one contest.
     OnForm {
@@ -217,7 +217,7 @@ pub enum FormStep {
         /// The form with its confirmations, reason and photos.
         submission: Submission,
     },
-    /// Adds photos to a form that was submitted with its photos still to follow (R31). From level 5 on.
+    /// Adds photos to a form that was submitted before its photos (rule R31). Needs feature level 5.
     Attach {
         /// The revision the officer saw.
         revision: u32,
@@ -239,7 +239,7 @@ pub enum FormStep {
     },
     /// Records an independent second reading of the form.
     Review {
-        /// The revision the caller saw.
+        /// The revision of the form that the caller saw.
         revision: u32,
         form: Form,
     },
@@ -276,7 +276,7 @@ impl FormStep {
         Command::OnForm { contest, station, step: self }
     }
 
-    /// The submission of a report or a correction; `None` for other steps.
+    /// The submission that a `Report` or `Correct` step carries; `None` for other steps.
     pub const fn submission(&self) -> Option<&Submission> {
         if let Self::Report { submission } | Self::Correct { submission, .. } = self {
             Some(submission)
@@ -299,7 +299,7 @@ pub const RELEASE_BYTES_MAX: usize = 64;
 pub const PROPOSAL_BYTES_MAX: usize = 256 * 1024;
 /// Longest name of a region, station, contest or option, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;
-/// Maximum advance of log time between two entries, in milliseconds.
+/// The timestamp of a Raft log entry exceeds that of the previous entry by at most this many milliseconds.
 pub const LOG_TIME_STEP_MS_MAX: u64 = 60_000;
 
 /// Maximum number of attachments per submission at the given feature level.
@@ -307,7 +307,7 @@ pub const fn attachments_max(level: u32) -> usize {
     if level >= 3 { ATTACHMENTS_MAX } else { 16 }
 }
 
-/// The log time of an entry. It never goes back and advances by at most [`LOG_TIME_STEP_MS_MAX`].
+/// The log time of an entry. Log time never decreases, and advances by at most [`LOG_TIME_STEP_MS_MAX`] per entry.
 pub fn log_time(last: LogTime, proposed_at: LogTime) -> LogTime {
     if last == LogTime::default() {
         return proposed_at;

@@ -114,7 +114,7 @@ pub struct NewComplaint {
 /// A complaint about a station's form. The complaint's number is stored in the row key.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Complaint {
-    /// Revision of the form that it is about.
+    /// The form revision that the complaint is about.
     pub revision: u32,
     pub kind: ComplaintKind,
     /// The form box that the complaint says is wrong, if it names one.
@@ -122,7 +122,7 @@ pub struct Complaint {
     /// The correct number for the box `field`, according to the complainant.
     pub read: Option<u32>,
     pub text: String,
-    /// Log time of submission.
+    /// When the complaint was submitted, by the leader's clock.
     pub at: LogTime,
     /// Log index of submission.
     pub index: u64,
@@ -135,7 +135,7 @@ pub struct ComplaintAnswer {
     pub verdict: ComplaintVerdict,
     pub text: String,
     pub account: AccountId,
-    /// Its role at that time.
+    /// The account's role at the time of the answer.
     pub role: Role,
     pub at: LogTime,
     /// Log index.
@@ -156,7 +156,7 @@ impl Complaints {
         u64::from(self.all) + u64::from(self.all.saturating_sub(self.open))
     }
 
-    /// Whether the limits allow another complaint.
+    /// Whether the form may get another complaint. Its open complaints and its total complaints each have a limit.
     pub const fn accepts_more(self) -> bool {
         self.open < COMPLAINTS_OPEN_MAX && self.all < COMPLAINTS_MAX
     }

@@ -34,7 +34,7 @@ pub struct Exemption {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Disqualification {
-    /// The option's identifier.
+    /// The ID of the disqualified option.
     pub option: String,
     /// The public reason.
     pub reason: String,
@@ -46,9 +46,9 @@ pub struct ContestStatus {
     /// Log index of the last amendment; 0 if the contest was never amended.
     pub index: u64,
     pub retired: bool,
-    /// The contest that replaced it.
+    /// The contest that replaced this contest.
     pub successor: Option<ContestId>,
-    /// Its disqualified options, in the order of their disqualification. From level 9 on.
+    /// The contest's disqualified options, in the order of their disqualification. Requires feature level 9.
     pub disqualified: Vec<Disqualification>,
 }
 
@@ -69,7 +69,7 @@ pub struct Contest {
     pub reason_required: bool,
     /// Polling day, if known. Used by R28.
     pub poll_day: Option<Day>,
-    /// The ballot.
+    /// The options on the ballot.
     pub options: Options,
     /// Rules that do not apply in some regions.
     pub exemptions: Vec<Exemption>,

@@ -57,8 +57,7 @@ fn count(json: &mut String, number: u32) {
     json.extend(char::from_digit(number % 10, 10));
 }
 
-/// Writes a JSON object of counts. Each element of `members` is the JSON text to write before a count, and the count
-/// itself.
+/// Writes a JSON object of counts. Each pair in `members` is a literal prefix, such as `,"male":`, and a count.
 fn counts<const N: usize>(json: &mut String, members: [(&str, u32); N]) {
     for (before, number) in members {
         json.push_str(before);

@@ -14,11 +14,11 @@ pub const DISQUALIFIED_MAX: usize = 100;
 /// The recipient of an option's votes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Recipient {
-    /// The option itself.
+    /// The option keeps its own votes.
     Option,
     /// The candidate's party. The value is the position of the party's own option on the ballot.
     Party(usize),
-    /// The votes have no recipient and do not count.
+    /// The votes go to no option, so they are not counted.
     Void,
 }
 

@@ -15,7 +15,7 @@ pub const NAME_BYTES_MAX: usize = 200;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct EarlierResult {
-    /// The region, by today's code.
+    /// The region's current code, which may differ from its code in the earlier election.
     pub region: RegionCode,
     pub name: String,
     /// The contestants, in display order. An empty list removes the result.
@@ -27,7 +27,7 @@ pub struct EarlierResult {
 pub struct Contestant {
     pub name: String,
     pub votes: u32,
-    /// The ballot number of this contestant's counterpart in the current election, used for the comparison.
+    /// The ballot number of the party or candidate in the current election that this contestant is compared with.
     pub number_now: Option<u32>,
 }
 

@@ -39,7 +39,7 @@ impl EpochCause {
     }
 }
 
-/// The origin of an epoch.
+/// Records the disaster recovery that started an epoch, and where the epoch's data came from.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct EpochRecord {
     pub cause: EpochCause,
@@ -54,10 +54,10 @@ pub struct EpochRecord {
     /// Index of the last entry kept.
     pub index: u64,
     pub term: u64,
-    /// Last log index that `node` knew to be committed. Later entries, up to `index`, were kept as well.
+    /// Last log index that `node` knew to be committed. The recovery also kept the entries after it, up to `index`.
     pub committed: u64,
-    /// State hash at `index`, before anything was changed.
+    /// State hash at `index`, before the recovery changed the state.
     pub hash: u128,
-    /// The missing Raft voters that the recovery abandoned; empty for a restored backup.
+    /// The missing Raft voters that the recovery gave up on. Empty if the cluster was restored from a backup.
     pub given_up: Vec<NodeId>,
 }

@@ -1,4 +1,4 @@
-//! Rule numbers, severities and flags. Of all the types that the rules use, only these are stored in rows.
+//! Rule numbers, severities and flags. These types are stored in rows; the other types of the rules are not.
 
 use alloc::vec::Vec;
 use core::fmt;
@@ -10,7 +10,7 @@ use crate::form::Field;
 pub struct RuleId(u8);
 
 impl RuleId {
-    /// A rule by its number; `None` outside 1 to 63.
+    /// Returns the rule with this number, or `None` if the number is not between 1 and 63.
     pub const fn new(number: u8) -> Option<Self> {
         if number >= 1 && number <= 63 { Some(Self(number)) } else { None }
     }
@@ -19,7 +19,7 @@ impl RuleId {
         self.0
     }
 
-    /// Reads `R07`.
+    /// Parses a rule ID such as `R07`.
     pub fn parse(text: &str) -> Option<Self> {
         let digits = text.strip_prefix('R').filter(|digits| digits.len() == 2)?;
         if !digits.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -74,7 +74,7 @@ impl FromIterator<RuleId> for RuleSet {
 /// The consequence of a broken rule, from mild to severe. The numbers stored for the variants must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum Severity {
-    /// The form is counted and flagged (TANDAI).
+    /// The form is counted and flagged. In Indonesian: TANDAI.
     Note,
     /// The form is refused until it is fixed or confirmed (KONFIRMASI).
     Confirm,
@@ -113,6 +113,6 @@ impl Severity {
 pub struct Flag {
     pub rule: RuleId,
     pub severity: Severity,
-    /// The boxes, in ascending order, each once.
+    /// The form's boxes that the broken rule concerns, in ascending order, without duplicates.
     pub fields: Vec<Field>,
 }

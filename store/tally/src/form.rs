@@ -7,20 +7,20 @@ use alloc::vec::Vec;
 /// A line of the form that counts people: men, women and their sum, as written on paper.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct People {
-    /// Laki-laki (L).
+    /// Men, "Laki-laki (L)" on the form.
     pub male: u32,
-    /// Perempuan (P).
+    /// Women (perempuan, P).
     pub female: u32,
-    /// Jumlah (J), as written, not computed.
+    /// Jumlah (J): the sum as written on the form. It is not computed from `male` and `female`.
     pub total: u32,
 }
 
 /// Part I.B: voters who voted.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Turnout {
-    /// I.B.1, on the permanent voter list (DPT).
+    /// Row I.B.1 of the form: voters on the permanent voter list (DPT).
     pub dpt: People,
-    /// I.B.2, moved voters (`DPTb`).
+    /// I.B.2, voters who moved here from another station (`DPTb`).
     pub dptb: People,
     /// I.B.3, special voters with an identity card (DPK).
     pub dpk: People,
@@ -31,13 +31,13 @@ pub struct Turnout {
 /// Part II: ballot papers.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Ballots {
-    /// II.1, received, spares included.
+    /// II.1, ballot papers received, including spares.
     pub received: u32,
-    /// II.2, used.
+    /// Box II.2: ballot papers used.
     pub used: u32,
-    /// II.3, returned: spoilt or marked by mistake.
+    /// II.3, returned because they were spoilt or marked by mistake.
     pub returned: u32,
-    /// II.4, unused, spares included.
+    /// Box II.4: unused ballot papers, including spare ones.
     pub unused: u32,
 }
 
@@ -52,7 +52,7 @@ pub struct Form {
     pub ballots: Option<Ballots>,
     /// III, voters with disabilities who voted.
     pub disabled: Option<People>,
-    /// IV, votes of each option, in the order of the contest's options.
+    /// Section IV: the votes of each option, in the order of the contest's options.
     pub votes: Vec<u32>,
     /// V.A, valid votes.
     pub valid: Option<u32>,
@@ -78,7 +78,7 @@ impl Form {
             || self.total.is_none()
     }
 
-    /// The first box of each unknown part of the form, in the order in which the parts appear on paper.
+    /// Yields the first box of each part that is missing from the form, in the order of the paper form.
     pub fn parts_missing(&self) -> impl Iterator<Item = Field> + use<> {
         [
             (self.registered.is_none(), Field(0)),
@@ -93,8 +93,8 @@ impl Form {
         .filter_map(|(missing, field)| missing.then_some(field))
     }
 
-    /// The known lines of the form that count people. Each line is paired with the `Field` of its box for men. The
-    /// boxes for women and for the total have the next two field numbers.
+    /// The form's lines that count people, omitting lines without values. Each line comes with the `Field` of its box
+    /// for men. The next two field numbers are the boxes for women and for the total.
     pub fn people_rows(&self) -> impl Iterator<Item = (Field, People)> + use<> {
         [
             (Field(0), self.registered),
@@ -141,7 +141,7 @@ pub struct Field(pub u16);
 impl Field {
     /// The number of the first vote box. The votes of option `i` are in field `VOTES + i`.
     pub const VOTES: u16 = 256;
-    /// JSON pointers of the fixed boxes, in the order of their numbers.
+    /// JSON pointers of all boxes except the options' votes, ordered by field number.
     pub const FIXED: [&'static str; 25] = [
         "/registered/male",
         "/registered/female",
@@ -185,7 +185,7 @@ impl Field {
     pub const BALLOTS_UNUSED: Self = Self(18);
     /// `/valid`.
     pub const VALID: Self = Self(22);
-    /// `/invalid`.
+    /// The box for invalid votes. Its JSON pointer is `/invalid`.
     pub const INVALID: Self = Self(23);
     /// `/total`.
     pub const TOTAL: Self = Self(24);

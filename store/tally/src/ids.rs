@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use core::cmp::Ordering;
 use core::fmt;
 
-/// Number of an account, given out by the log and never used twice. Zero is the system itself.
+/// An account's number. It is assigned through the Raft log and never reused. Zero stands for the system itself.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct AccountId(pub u64);
 

@@ -4,8 +4,8 @@
 //! crate uses no clock, randomness, hash order, float or I/O. It fails only on a bug or on damaged rows. The caller
 //! implements [`state::State`] and calls [`decide()`] for each item.
 //!
-//! A missing ledger is treated as `Ledger::default()`. Before [`command::Command::Found`] is applied, the feature level
-//! is 0, and every command except `Mark` and `Found` is refused with `LevelTooLow`.
+//! If the state has no `Ledger` row, `Ledger::default()` is used. Before [`command::Command::Found`] is applied, the
+//! feature level is 0, and every command except `Mark` and `Found` is refused with `LevelTooLow`.
 #![no_std]
 #![forbid(unsafe_code)]
 #![warn(clippy::as_conversions)]
@@ -68,15 +68,15 @@ pub const LEVEL_NEWEST: u32 = 9;
 pub struct Levels {
     /// The oldest supported level. Data at a lower level must first be upgraded with an earlier release.
     pub oldest: u32,
-    /// The newest level. Data above it needs a later release.
+    /// The newest supported feature level. Data at a higher level needs a later release.
     pub newest: u32,
 }
 
 impl Levels {
-    /// The levels of this build.
+    /// The feature levels that this build supports.
     pub const KNOWN: Self = Self { oldest: 1, newest: LEVEL_NEWEST };
 
-    /// Whether a level is supported. Level 0 (no cluster founded yet) always is.
+    /// Whether a feature level is supported. Level 0 means that no cluster is founded yet, and is always supported.
     pub const fn has(self, level: u32) -> bool {
         level == 0 || (self.oldest <= level && level <= self.newest)
     }

@@ -5,7 +5,7 @@ use crate::row::{Change, Ledger};
 use crate::station::Event;
 
 impl LogState {
-    /// Whether the change feed still contains the events of this log. They are removed when a rehearsal ends.
+    /// Whether the change feed still contains this log's events. The end of a rehearsal removes them from the feed.
     pub fn has_feed_of(&self, ledger: &Ledger) -> bool {
         self.name.rehearsal == ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index)
             && !ledger.master_data.clearing()
@@ -17,7 +17,7 @@ impl LogState {
         self.has_feed_of(ledger) && (self.cluster, self.epoch) == (ledger.cluster, ledger.epoch)
     }
 
-    /// Whether this log belongs to the ledger and holds every event of the change feed.
+    /// Whether this log has the ledger's cluster, epoch and rehearsal, and holds every event of the change feed.
     pub fn is_current(&self, ledger: &Ledger) -> bool {
         self.complete && self.belongs_to(ledger)
     }

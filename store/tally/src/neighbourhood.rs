@@ -9,13 +9,13 @@ use crate::form::Form;
 use crate::ids::FormDigest;
 use crate::region::StationCode;
 
-/// If a form has more options than this, its summary omits the votes. The village's row must stay small, because it is
-/// rewritten for every form.
+/// If a form has more options than this, its `NeighbourForm` summary omits the votes. All summaries of a village share
+/// one row. That row must stay small, because it is rewritten for every form.
 pub const COMPARED_OPTIONS_MAX: usize = 16;
 
-/// R26 compares only forms with at least this many known boxes, including those for votes.
+/// Rule R26 (duplicate forms) compares only forms with at least this many known fields. Vote counts are fields too.
 const KNOWN_FIELDS_MIN: usize = 4;
-/// R26 compares only forms with more votes than this. Smaller forms can be equal by chance.
+/// Rule R26 (duplicate forms) skips forms with this many votes or fewer, because they can be equal by chance.
 const COMPARED_TOTAL_MIN: u32 = 50;
 
 /// The summary of one form.
@@ -25,7 +25,7 @@ pub struct NeighbourForm {
     pub station: u16,
     /// First 8 bytes of the form's digest. `None` if the form has too few boxes or votes for R26 to compare it.
     pub likeness: Option<u64>,
-    /// Votes by option. Empty if the contest has too many options.
+    /// Votes by option. Empty if the contest has more than `COMPARED_OPTIONS_MAX` options.
     pub votes: Vec<u32>,
 }
 

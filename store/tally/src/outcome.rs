@@ -13,7 +13,7 @@ use crate::station::{Receipt, TallyState};
 /// The answer to one item of a proposal.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Answer {
-    /// The outcome, decided now or when the key was first used.
+    /// The item's outcome. For a retry, this is the outcome stored when the idempotency key was first used.
     pub outcome: Outcome,
     /// Whether the idempotency key was used before, so that `outcome` is the stored one.
     pub replay: bool,
@@ -21,7 +21,7 @@ pub struct Answer {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Outcome {
-    /// A step on a form succeeded: for example a report, a review, a hold or a certification.
+    /// An operation on a form succeeded, such as a report, a review, a hold or a certification.
     Tallied {
         receipt: Receipt,
         /// State of the form now.
@@ -42,7 +42,7 @@ pub enum Outcome {
     },
     SessionOpened {
         account: AccountId,
-        /// When the session expires, in log time.
+        /// When the session expires, by the leader's timestamps in the Raft log.
         expires_at: LogTime,
     },
     /// Success without details, for commands such as `Mark`, `CloseSession` and `Found`.
@@ -88,25 +88,26 @@ pub enum Refusal {
     },
     /// The form is impossible: a missing part, a number out of bounds, or a wrong number of options.
     InvalidForm(Vec<FormProblem>),
-    /// A rule with severity `confirm` is broken and not confirmed, or a required reason or photo is missing.
+    /// The form breaks a rule of severity `confirm`, and the officer has not confirmed that. Also returned if a
+    /// required reason or photo is missing.
     ConfirmationRequired {
         /// All flags of the form.
         flags: Vec<Flag>,
-        /// Whether a required reason is missing. False while a broken rule is unconfirmed.
+        /// Whether a required reason is missing. Always false until the user has confirmed the broken rules.
         reason_missing: bool,
-        /// Whether a required photo is missing. False while a broken rule is unconfirmed.
+        /// Whether a required photo is missing. Always false until the submitter has confirmed every broken rule.
         photo_missing: bool,
     },
     /// Master data is malformed or contradicts stored data.
     DefinitionConflict(DefinitionProblem),
     /// The command needs a higher feature level than the active one.
     LevelTooLow {
-        /// The active level.
+        /// The active feature level.
         level: u32,
     },
     /// The requested feature level is not exactly one above the active level.
     LevelOutOfOrder {
-        /// The active level.
+        /// The active feature level.
         level: u32,
     },
     AlreadyFounded,
@@ -116,7 +117,7 @@ pub enum Refusal {
     ComplaintUnknown,
     ComplaintAnswered,
     InvalidComplaint(ComplaintProblem),
-    /// The master data, or a rehearsal, does not allow the command.
+    /// The command conflicts with the master data or with a rehearsal.
     Obstructed(Obstacle),
 }
 
@@ -124,10 +125,10 @@ pub enum Refusal {
 pub enum ComplaintProblem {
     /// The text is missing, too long, or holds control characters.
     Text,
-    /// The form has no such box.
+    /// The complaint refers to a field that the form does not have.
     Field,
-    /// The complaint gives a number that exceeds the box limit for that station, or gives a number without naming a
-    /// box.
+    /// The complaint's number exceeds the maximum for a box at this kind of station, or the complaint gives a number
+    /// but no box.
     Count,
 }
 
@@ -152,7 +153,7 @@ pub enum DefinitionProblem {
     ParentUnknown {
         position: u32,
     },
-    /// Item `position` is malformed: name too long or empty, wrong kind for its code, bad user name.
+    /// Item `position` has an empty or overlong name, a kind that does not match its code, or an invalid user name.
     Malformed {
         position: u32,
     },

@@ -5,8 +5,8 @@ use crate::ids::{AccountId, LogTime, SessionId};
 /// The sender of a command. Its rights are checked when the entry is applied, against the stored accounts and sessions.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Principal {
-    /// The system itself. It creates the first account, advances log time and allocates node numbers. No user request
-    /// can act as the system.
+    /// The system itself. It creates the first account, advances the replicated clock (`LogTime`) and allocates node
+    /// numbers. No user request can act as the system.
     System,
     /// An operator at the ops listener (loopback or a client certificate of this cluster).
     Operator,

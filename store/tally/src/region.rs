@@ -7,7 +7,7 @@
 use alloc::string::String;
 use core::fmt;
 
-/// Depth of a region in the tree. The numbers are stored and frozen.
+/// Depth of a region in the tree. The variants' numbers are stored on disk, so they must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 #[repr(u8)]
 pub enum Level {
@@ -83,7 +83,7 @@ pub struct RegionCode {
 impl RegionCode {
     pub const NATION: Self = Self { level: Level::Nation, number: 0 };
 
-    /// Reads `0`, or 2, 4, 6 or 10 digits.
+    /// Parses a code of 2, 4, 6 or 10 digits, or `0` for the nation.
     pub fn parse(text: &str) -> Option<Self> {
         if !text.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
@@ -144,7 +144,7 @@ impl RegionCode {
         other.ancestry().any(|region| region == self)
     }
 
-    /// First and last station that can lie in the region.
+    /// The lowest and highest possible station codes in the region.
     pub fn station_range(self) -> Option<(StationCode, StationCode)> {
         let (mut first, mut last) = (self, self);
         while let (Some((lowest, _)), Some((_, highest))) = (first.children(), last.children()) {
@@ -182,12 +182,12 @@ impl StationCode {
         Self::new(text.parse().ok()?)
     }
 
-    /// A code from its digits as a number; `None` when there are more than 13.
+    /// Creates a code from its numeric value. Returns `None` if `number` has more than 13 digits.
     pub fn new(number: u64) -> Option<Self> {
         (number < 10_000_000_000_000).then_some(Self(number))
     }
 
-    /// The digits as a number.
+    /// The whole station code as an integer.
     pub const fn number(self) -> u64 {
         self.0
     }
@@ -221,7 +221,7 @@ pub struct Region {
     pub code: RegionCode,
     /// Its name in Indonesian.
     pub name: String,
-    /// The number of its stations that are not withdrawn, regardless of contest.
+    /// The number of stations in the region, excluding withdrawn ones. It does not depend on the contest.
     pub stations: u64,
     /// The number of registered voters at the region's stations. Stations with an unknown count add nothing.
     pub registered: u64,
@@ -229,6 +229,6 @@ pub struct Region {
     pub stations_registered: u64,
     /// The log index of the last change to this row.
     pub index: u64,
-    /// The region that replaced it, if it is dissolved.
+    /// If this region is dissolved, the region that replaced it.
     pub successor: Option<RegionCode>,
 }

@@ -1,4 +1,4 @@
-//! The rows of the state and their keys. A decision reads and changes nothing but these rows.
+//! The rows of the state and their keys. Applying a command reads and changes only these rows.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -23,7 +23,7 @@ use crate::storage::StorageChoice;
 /// Key of a row. The variants are in the same order as their key prefixes on disk.
 #[derive(Clone, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum RowKey {
-    /// The ledger, the one row that every decision reads.
+    /// The single row with the cluster's identity, feature level and counters. Every decision reads it.
     Ledger,
     Region(RegionCode),
     Station(StationCode),
@@ -53,27 +53,27 @@ pub enum RowKey {
     Audit(u64, u16, u32),
     /// The record of how an epoch began. The first epoch has none.
     Epoch(u64),
-    /// A complaint about the form of a station, by number from 1.
+    /// A complaint about a station's form. Each form's complaints are numbered from 1.
     Complaint(ContestId, StationCode, u32),
     /// Complaint counts. The station comes first, so that a region's counts are adjacent.
     Complaints(StationCode, ContestId),
-    /// The release that a node runs; from level 2 on.
+    /// The release that a node runs; from feature level 2 on.
     Node(NodeId),
-    /// The seats of an election; from level 3 on.
+    /// The seats of an election. Exists from feature level 3 on.
     SeatPlan(ContestId),
-    /// A change of master data, by log index and item; from level 4 on.
+    /// A change of master data, keyed by log index and item. From feature level 4 on.
     Amendment(Subject, u64, u16),
-    /// The form of a withdrawn station; from level 4 on.
+    /// The form of a withdrawn station. Exists from feature level 4 on.
     SetAside(ContestId, StationCode),
-    /// An earlier election's result in a region; from level 5 on.
+    /// An earlier election's result in a region. This key exists from feature level 5 on.
     EarlierResult(ContestId, RegionCode),
-    /// The transparency log. This key, `LogNode` and `Signatures` exist from level 7 on.
+    /// The transparency log. This key, `LogNode` and `Signatures` exist from feature level 7 on.
     Log,
     /// A hash of the transparency log's tree, by tile level and position.
     LogNode(u8, u64),
     /// The checkpoints, keys and witnesses of the transparency log.
     Signatures,
-    /// Where attachments are stored; from level 9 on.
+    /// The setting for where attachments are stored. This key exists from feature level 9 on.
     Storage,
 }
 
@@ -93,7 +93,7 @@ pub enum Row {
     Station(Station),
     Contest(Arc<Contest>),
     Account(Account),
-    /// The account that has the name.
+    /// The ID of the account that owns the user name in the row's key.
     Username(AccountId),
     Session(Session),
     Tally(Tally),
@@ -125,11 +125,11 @@ pub enum Row {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeRelease {
     pub release: String,
-    /// The log time at which the node first started with this release.
+    /// When the node first started with this release, by the leader's clock.
     pub since: LogTime,
 }
 
-/// The singleton row of the state: identity, feature level, log time and counters.
+/// The state's singleton row: the cluster's identity, feature level, last entry's timestamp and counters.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Ledger {
     /// Identifier of the cluster; zero until founded.
@@ -137,9 +137,9 @@ pub struct Ledger {
     pub name: String,
     /// The current epoch, from 1; zero until the cluster is founded.
     pub epoch: u64,
-    /// Active feature level, from 1.
+    /// The active feature level. Levels start at 1.
     pub level: u32,
-    /// Log time of the last entry.
+    /// Timestamp of the last log entry, as assigned by the leader.
     pub log_time: LogTime,
     /// Number of revisions accepted so far, which is also the next `leaf_index`.
     pub leaves: u64,
@@ -165,7 +165,7 @@ pub struct Change {
 }
 
 impl Change {
-    /// The position and content of a row of the change feed; `None` for any other row.
+    /// If the row belongs to the change feed, returns its feed position and its change. Otherwise returns `None`.
     pub const fn in_feed(key: &RowKey, row: &Row) -> Option<(FeedPosition, Self)> {
         if let (&RowKey::Change(index, item), &Row::Change(change)) = (key, row) {
             Some((FeedPosition { index, item }, change))
@@ -175,7 +175,7 @@ impl Change {
     }
 }
 
-/// The stored answer to a request. Small, because at least a million are kept.
+/// The stored answer to a request. The record is kept small, because the state holds at least a million of them.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RequestRecord {
     /// Fingerprint of the request that used the key.
@@ -189,7 +189,7 @@ pub struct RequestRecord {
 /// outcomes are short, so they are stored whole.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RememberedAnswer {
-    /// An event; the receipt is rebuilt from it.
+    /// Points to an event in the form's history. The receipt is rebuilt from that event.
     Event(Change),
     /// Any other outcome, refusals included.
     Outcome(Outcome),

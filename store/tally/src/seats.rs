@@ -10,7 +10,7 @@ use crate::ids::ContestId;
 
 /// The feature level from which a [`SeatPlan`] can be stored.
 pub const SEATS_LEVEL: u32 = 3;
-/// Maximum number of seats in one constituency. The law allows 12.
+/// Most seats that Rakit accepts for one constituency. This is well above the legal maximum of 12.
 pub const SEATS_MAX: u32 = 100;
 /// 100 %, in hundredths of a percent.
 pub const WHOLE_BASIS_POINTS: u32 = 10_000;
@@ -55,7 +55,7 @@ pub struct Quotient {
     pub party: usize,
     /// Its votes in the constituency.
     pub votes: u64,
-    /// An odd number.
+    /// The Sainte-Lague divisor: 1, 3, 5 and so on.
     pub divisor: u32,
 }
 
@@ -70,8 +70,8 @@ impl Quotient {
 pub struct Allocation {
     /// The quotients that win a seat, largest first.
     pub winners: Vec<Quotient>,
-    /// The largest quotients that win no seat. They are all equal, so they tie for any seats that `winners` leaves
-    /// unfilled.
+    /// The largest quotients that win no seat. They are all equal. If `winners` does not fill every seat, these
+    /// quotients are tied for the remaining seats.
     pub runners_up: Vec<Quotient>,
 }
 

@@ -46,8 +46,8 @@ impl Shares {
         }
     }
 
-    /// A region's turnout and share of invalid votes. `None` if any form is incomplete, because the sums do not record
-    /// which part that form lacks.
+    /// A region's turnout and share of invalid votes. Returns `None` if any form is incomplete, because the sums do not
+    /// record which parts are missing.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
         let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
         (sums.partial == 0).then_some(Self {

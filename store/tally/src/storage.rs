@@ -6,7 +6,7 @@ use alloc::string::String;
 pub const BUCKET_LEVEL: u32 = 9;
 pub const BUCKET_URL_BYTES_MAX: usize = 256;
 
-/// Where attachments are stored, including the states of a move between nodes and bucket.
+/// Whether attachments are on the nodes, in the bucket, or being moved from one to the other.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub enum Storage {
     /// Every Raft voter stores every attachment.
@@ -36,8 +36,8 @@ pub struct StorageChoice {
 }
 
 impl StorageChoice {
-    /// Whether the storage may change to `next`. A move between nodes and bucket can be reversed at any time. It can
-    /// end only at the destination that it is currently moving to.
+    /// Whether the storage may change to `next`. A move between the nodes and the bucket can be reversed at any time.
+    /// `MovingToBucket` can finish only as `Bucket`, and `MovingToNodes` only as `Nodes`.
     pub fn allows(&self, next: Storage, url: &str) -> bool {
         let follows = match next {
             Storage::MovingToBucket => return !url.is_empty() && url.len() <= BUCKET_URL_BYTES_MAX,

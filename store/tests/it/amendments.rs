@@ -41,7 +41,7 @@ fn unkeyed(commands: impl IntoIterator<Item = Command>) -> Vec<Item> {
     commands.into_iter().map(|command| Item { request: None, command }).collect()
 }
 
-/// The country at level 4, with an election of three constituencies.
+/// Proposals that set up the sample country at feature level 4, with an election of three constituencies.
 fn country() -> Vec<Proposal> {
     let raises = (2..=4).map(|level| Command::RaiseLevel { level });
     let entry =
@@ -193,7 +193,7 @@ fn every_obstacle() -> Vec<Answer> {
         .into()
 }
 
-/// One row of each kind that feature level 4 extends (four kinds) or adds.
+/// Sample rows for feature level 4: the four row kinds that it extends, then the kinds that it adds.
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     for (index, entry) in (1..).zip(country()) {

@@ -1,4 +1,4 @@
-//! Attachments in memory, on a real disk, and on a disk that fails at each step in turn.
+//! Tests of attachment storage: in memory, on a real disk, and with a disk failure injected at each step.
 
 use sha2::{Digest as _, Sha256};
 use store::attachments::{AttachmentRecord, Condition, TRAILER_BYTES, Totals};
@@ -97,14 +97,14 @@ fn check_lifecycle<D: Disk>(disk: &D) {
     assert!(!files.set_metadata(AttachmentId([0; 32]), &scanned).unwrap());
     assert!(files.remove(ids[1]).unwrap());
     assert!(!files.remove(ids[1]).unwrap());
-    // After a clean stop, the next start need not recount.
+    // A clean stop saves the total count and size, so the next start need not recount the files.
     files.save_totals().unwrap();
     let kept = files.totals();
     let files = AttachmentFiles::open(disk.clone()).unwrap();
     assert_eq!((files.totals(), kept.exact), (kept, true));
     assert!(!files.recount_next_shard().unwrap());
     assert_eq!(files.record(ids[2]).unwrap().unwrap().about, scanned);
-    // After an unclean stop, the next start must recount.
+    // After an unclean stop, the next start must recount the attachment files.
     put(&files, &content(9, 10), 5).unwrap();
     let files = AttachmentFiles::open(disk.clone()).unwrap();
     assert!(!files.totals().exact);
@@ -228,7 +228,7 @@ fn attachment_operations_are_atomic_across_crashes() {
         assert!(condition == Condition::Whole || (condition == Condition::Absent && !done), "{condition:?}");
         assert_eq!(files.check(other_id).unwrap(), Condition::Whole);
     });
-    // The steps are: creating four directories, three writes, a sync, updating the totals, and the rename.
+    // The steps are: creating four directories, three writes, a sync, updating the `TOTALS` file, and the rename.
     assert!(stops >= 10, "{stops} stops");
     let remove = |files: &AttachmentFiles<FailingDisk>| files.remove(other_id).map(drop);
     stop_at_every_step(old, remove, |files, done| {
@@ -269,18 +269,18 @@ fn attachment_operations_are_atomic_across_crashes() {
 fn disk_operations_do_not_grow_with_attachment_count() {
     let disk = StepDisk::new(MemoryDisk::new());
     let files = AttachmentFiles::open(disk.clone()).unwrap();
-    // The first write creates the shared directories.
+    // Do not measure the first write, because it also creates the shared directories.
     put(&files, &content(0, 5), 1).unwrap();
     let costs: Vec<u64> = (1..400)
         .map(|number| {
-            // `content` repeats after 256 values of `number`, so vary the length to keep each attachment unique.
+            // Vary the length to keep each attachment unique: `content` alone repeats after 256 values of `number`.
             let before = disk.steps.operations();
             let id = put(&files, &content(number, 300 + number), 1).unwrap().id;
             files.open_checked(id).unwrap().unwrap().read(0, 300).unwrap();
             disk.steps.operations() - before
         })
         .collect();
-    // A write takes one step less if its directory exists already.
+    // A write needs one disk operation fewer if its directory already exists.
     let (least, most) = (costs.iter().min().unwrap(), costs.iter().max().unwrap());
     assert!(most - least <= 1 && *most < 15, "{least} to {most} steps");
 }

@@ -245,7 +245,7 @@ fn recovery_replays_the_whole_log_of_a_surviving_node() {
     check_recovery(&disk("old"), &disk("new"), &IDENTITY, 4);
     // Recover from a node that stopped before the first flush of its state.
     check_recovery(&disk("young"), &disk("of young"), &IDENTITY, 0);
-    // Recovery from an edge works as it does from any other node.
+    // Recovery from an edge node works like recovery from any other node.
     check_recovery(&disk("edge"), &disk("of edge"), &Identity { edge: true, ..IDENTITY }, 4);
 }
 

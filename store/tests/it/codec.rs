@@ -178,8 +178,8 @@ fn epoch() -> EpochRecord {
     }
 }
 
-/// One row of each kind. Applying a few commands gives most of them. An account, its session, audit records and an
-/// epoch record are added.
+/// Builds one row of each kind. Most rows come from applying a few commands. The account, its session, the audit
+/// records and the epoch record are added directly.
 fn every_row() -> Vec<(RowKey, Row)> {
     let mut model = Model::default();
     let mut asked = reports(1);
@@ -346,7 +346,7 @@ proptest! {
 
 #[test]
 fn oversized_length_is_refused_before_allocation() {
-    // A list of answers with a declared length of 2^60.
+    // The encoded list claims to have 2^60 elements.
     let mut body = vec![253];
     body.extend_from_slice(&(1_u64 << 60).to_le_bytes());
     assert!(decode_answers(&framed(0x21, &body)).is_err());

@@ -1,4 +1,4 @@
-//! Complaints on disk: their released bytes, and the query for a region.
+//! Tests of stored complaints: their encoding matches golden bytes, and open ones can be listed by region.
 
 use store::engine::Engine;
 use store::{Dirty, Machine};

@@ -1,6 +1,6 @@
 //! Damages every kind of file in a data directory: a flipped bit, truncation, removal.
 //!
-//! Each time, either the node reports the damaged file when it opens or reads it, or no data was lost.
+//! In each case, the node must either lose no data or report the damage when it opens or reads the file.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,7 +12,7 @@ use crate::fixture::{IDENTITY, append, entries, flushed, founding, reports, tran
 
 #[derive(Clone, Copy, Debug)]
 enum Damage {
-    /// A bit is flipped at this position, in thousandths of the length.
+    /// One bit is flipped. The value is its position, in thousandths of the file's length.
     Flip(usize),
     /// The file is truncated to this many thousandths of its length.
     Cut(usize),
@@ -24,7 +24,7 @@ enum Damage {
 enum OpenOutcome {
     /// The directory is refused, with this message.
     Refusal(String),
-    /// The directory opens, and reading it reports this fault.
+    /// The directory can be opened, but reading or verifying its data finds damage. The text names the damaged files.
     Finding(String),
     /// All data is intact.
     Whole,
@@ -33,8 +33,8 @@ enum OpenOutcome {
 const FLIPS: [usize; 4] = [0, 333, 640, 999];
 const CUTS: [usize; 2] = [0, 700];
 
-/// A data directory with every kind of file: SST files, write-ahead logs and manifests in both databases, a purged log,
-/// a state installed from a snapshot, and a snapshot.
+/// A data directory with every kind of file. Both databases have SST files, write-ahead logs and manifests. The Raft
+/// log has been purged, and the state was installed from a snapshot. The directory also holds a snapshot.
 struct Fixture {
     place: tempfile::TempDir,
     entries: Vec<LogEntry>,
@@ -192,8 +192,8 @@ fn may_be_harmless(kind: &str, damage: Damage) -> bool {
         // A crash can tear the last record of a RocksDB manifest. The node then falls back on the previous state or on
         // the log.
         "log/MANIFEST" | "state/MANIFEST" => matches!(damage, Damage::CutTail | Damage::Cut(700)),
-        // RocksDB never reads its `OPTIONS` and `IDENTITY` files. The state's write-ahead log is empty. A snapshot with
-        // a damaged manifest is removed when the store opens.
+        // Any damage to these files may be harmless. RocksDB never reads `OPTIONS` and `IDENTITY`, the state's
+        // write-ahead log is empty, and the store removes a snapshot with a damaged manifest when it opens.
         "log/OPTIONS" | "state/OPTIONS" | "log/IDENTITY" | "state/IDENTITY" | "state/wal"
         | "snapshot/wal" | "snapshot/MANIFEST" => true,
         _ => false,

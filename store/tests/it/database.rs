@@ -1,4 +1,5 @@
-//! Checks the build options that `RocksDB` reports. `.ci/cxx` must keep every option that the `RocksDB` crate selects.
+//! Checks the build options that `RocksDB` reports. The compiler wrapper `.ci/cxx` must keep every option that the
+//! `RocksDB` crate selects.
 
 use std::fs;
 

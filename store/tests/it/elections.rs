@@ -176,8 +176,8 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     machine.flush().unwrap();
     drop((log, machine));
 
-    // Restart, so that the contest's sums are not cached. Then overwrite their stored row to claim five forms. The
-    // `Catalog` still counts only two forms in the whole election.
+    // Restart, so that the contest's sums are not cached. Then corrupt the stored sums, so that they claim five forms.
+    // This contradicts the `Catalog`, which counts only two forms in the whole election.
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
     let (contest, nation) = (id("pdpr-1"), RegionCode::NATION);
     let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();
@@ -191,6 +191,6 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     let view = machine.view();
     let election = view.catalog().election(&id("pdpr")).unwrap();
     let sums = election.aggregate(nation, |contest| view.aggregate(contest, nation)).unwrap().unwrap();
-    // If the `Catalog` merely clamped the election's sum at zero, it would lose the other constituency's form.
+    // Six forms in `pdpr-1` and one in `pdpr-2`. Clamping the sum at zero instead of rebuilding it would give 6.
     assert_eq!(sums.reported, 6 + 1);
 }

@@ -1,4 +1,4 @@
-//! At each feature level, generated sequences of all command kinds must give the recorded answers and state hashes.
+//! Replays generated command sequences at each feature level. Answers and state hashes must match golden digests.
 
 use std::collections::BTreeSet;
 
@@ -42,7 +42,7 @@ fn replay(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<S
     let (mut digest, mut accepted) = (Sha256::new(), BTreeSet::new());
     for seed in 0..SEEDS {
         let (machine, proposals) = (machine_with(memory), generate(level, seed));
-        // Record the state hash after every twelfth entry. An apply batch always ends there, whatever the batch size
+        // Record the state hash after every 12 entries. No apply batch crosses that boundary, whatever the batch size
         // (`round`).
         for (proposals, entries) in proposals.chunks(12).zip(entries(1, &proposals).chunks(12)) {
             let answers = entries.chunks(round).flat_map(|part| machine.apply(part.to_vec()).unwrap());

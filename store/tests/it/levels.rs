@@ -32,7 +32,7 @@ fn refused<T>(result: Result<T, StoreError>) {
     );
 }
 
-/// A founded store whose feature level was raised to `LEVEL_NEXT`.
+/// Creates a store, founds the cluster in it, and raises its feature level to `LEVEL_NEXT`.
 fn raised() -> (MemoryDisk, OpenStore<MemoryDisk>) {
     let disk = MemoryDisk::new();
     let opened = create_on(&disk, &IDENTITY, newer()).unwrap();

@@ -140,8 +140,8 @@ impl Model {
 }
 
 fn history<D: Disk>(disk: &D, tail: usize, steps: &[Step]) {
-    // The in-memory tail holds almost nothing, a few entries, or all entries. A segment holds the data of a few
-    // flushes.
+    // `tail` selects how much the in-memory tail holds: almost nothing, a few entries, or all entries. Segments are
+    // small: each holds the data of a few flushes.
     let tail_bytes_max = [1, 300, 1_000_000][tail];
     let options = Options { tail_bytes_max, segment_bytes: Some(500), ..Options::default() };
     let mut log = create_on(disk, &IDENTITY, options.clone()).unwrap().0;
@@ -346,7 +346,7 @@ fn read_during_appends_misses_no_entry() {
 #[test]
 fn entries_purged_during_a_read_are_left_out() {
     let disk = StepDisk::new(MemoryDisk::new());
-    // Nearly everything is read from the database.
+    // Keep almost no entries in memory, so that reads go to the database.
     let options = Options { tail_bytes_max: 1, ..driven() };
     let (log, _machine) = create_on(&disk, &IDENTITY, options).unwrap();
     log.append((0..10).map(|index| entry(index, 1, 10)).collect(), Box::new(drop)).unwrap();

@@ -1,4 +1,4 @@
-//! On both engines, the machine gives the same answers and rows as the model.
+//! Tests that the state machine gives the same answers and rows as the reference model, on both storage engines.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -84,7 +84,7 @@ fn check_rows<E: Engine>(machine: &Machine<E>, model: &Model) {
     }
 }
 
-/// Applies the entries in batches, whose sizes `rounds` gives.
+/// Applies the entries in batches. The batch sizes cycle through `rounds`.
 fn apply_in_rounds<E: Engine>(machine: &Machine<E>, all: &[LogEntry], rounds: &[usize]) -> Vec<Vec<Answer>> {
     let mut answers = Vec::new();
     let mut rest = all;
@@ -266,7 +266,7 @@ fn membership_and_recorded_state_hashes_survive_restart() {
         LogEntry { id: LogId { term: 3, index: 5 }, payload: Payload::Membership(frame.clone()) };
     let blank = |index| LogEntry { id: LogId { term: 3, index }, payload: Payload::Blank };
     let mut round = vec![membership];
-    // Every third entry is a `Command::Mark`. Each records one `HashPoint`, regardless of where the apply batches end.
+    // Every third entry is a `Command::Mark`. Each mark must record one `HashPoint`, however the entries are batched.
     round.extend((6..=LAST).map(|index| match index % 3 {
         0 => entries(index, &[mark(index)]).remove(0),
         _ => blank(index),

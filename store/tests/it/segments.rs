@@ -20,11 +20,11 @@ fn options() -> Options {
 }
 
 fn entries(indexes: std::ops::Range<u64>) -> Vec<LogEntry> {
-    // With an odd size, `entry` builds a membership entry, whose payload the store does not decode.
+    // The size is odd, so `entry` builds membership entries. The store does not decode their payload.
     indexes.map(|index| entry(index, 1, 281)).collect()
 }
 
-/// Flushes each entry by itself.
+/// Appends the entries, with a separate flush for each one.
 fn append(log: &Log<MemoryEngine>, indexes: std::ops::Range<u64>) {
     for entry in entries(indexes) {
         log.append(vec![entry], Box::new(drop)).unwrap();
@@ -66,7 +66,7 @@ fn torn_final_write_is_always_discarded() {
         let torn = before.copy();
         torn.write_whole(&last, &[&front[..place], &back[place..]].concat()).unwrap();
         assert_eq!(read_all(&torn).unwrap(), entries(0..ENTRIES), "at {place}");
-        // Write a shorter group of entries over the remains of the torn write.
+        // Reopen the log and append a shorter entry, which overwrites only part of the torn write.
         let (log, machine) = open_on(&torn, None, options()).unwrap();
         log.append(vec![entry(ENTRIES, 2, 0)], Box::new(drop)).unwrap();
         drop((log, machine));

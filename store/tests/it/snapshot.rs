@@ -13,8 +13,8 @@ fn wire(manifest: &Manifest) -> Manifest {
     Manifest::decode(&manifest.encode()).unwrap()
 }
 
-/// Set `closes` if this kind of disk detects when a replaced database has no readers left. Only then is the replaced
-/// database removed without a restart.
+/// `closes` must be true if this kind of disk detects when a replaced database has no readers left. Only such a disk
+/// removes the replaced database without a restart.
 fn round_trip<D: Disk>(source: &Machine<D::Engine>, disk: &D, closes: bool) {
     apply(source, 1, &founding());
     apply(source, 5, &reports(4));

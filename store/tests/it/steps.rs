@@ -1,7 +1,7 @@
 //! A disk that simulates a crash before its n-th durable step, so that a test can try every n.
 //!
-//! Invariant: a step is a call that makes data durable. From the fatal step on, no write reaches the disk, whether
-//! synced or not.
+//! Invariant: a step is a call that makes data durable. After the crash, neither synced nor unsynced writes reach the
+//! disk.
 
 use std::any::Any;
 use std::io;
@@ -19,7 +19,7 @@ use store::engine::{
 /// How the crash is simulated when the step limit is reached.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CrashMode {
-    /// Every call fails from then on. The test then simulates a power loss.
+    /// Once the limit is reached, every call fails. The test then simulates a power loss.
     Errors,
     /// `kill -9` of this process.
     Kill,
@@ -35,7 +35,7 @@ pub(crate) struct Steps {
     gets: Arc<AtomicU64>,
     /// The number of directory listings and of calls to `read_at` and `write_at`.
     accesses: Arc<AtomicU64>,
-    /// Whether an unsynced write to a file is a step too.
+    /// Whether an unsynced file write also counts as a step, so that the simulated crash can happen there.
     stops_at_writes: bool,
     mode: CrashMode,
     before_scan: Arc<Mutex<Option<Hook>>>,
@@ -122,7 +122,7 @@ impl<D: Disk> StepDisk<D> {
         Self { inner, steps: Steps::new(u64::MAX, CrashMode::Errors) }
     }
 
-    /// Counts each unsynced write to a file as a step too, so that it can be the first call that fails.
+    /// Makes each unsynced file write count as a step too, so that such a write can be the first call to fail.
     pub(crate) fn stopping_at_writes(mut self) -> Self {
         self.steps.stops_at_writes = true;
         self

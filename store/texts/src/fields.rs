@@ -109,7 +109,7 @@ catalog! {
     gateway_report_wrong(): "Bukan laporan gerbang SMS.", "Not the report of an SMS gateway.";
     gateway_report_too_large(): "Terlalu banyak atau terlalu panjang.", "Too many or too long.";
 
-    // Complaints
+    // Errors in the fields of a complaint.
     complaint_kind_unknown(): "Harus wrong_number, unreadable_photo, wrong_station, atau other.",
         "Must be wrong_number, unreadable_photo, wrong_station or other.";
     complaint_revision_wrong(): "Harus revisi formulir yang dilihat, mulai 1.",
@@ -142,7 +142,7 @@ catalog! {
     not_a_checkpoint(): "Harus checkpoint dari /log/totals.", "Must be a checkpoint from /log/totals.";
     stale_not_allow(): "Harus allow.", "Must be allow.";
 
-    // Parameters, headers and the body
+    // Errors in a request's parameters, headers or body
     query_unreadable(): "Parameter tidak dapat dibaca.", "The parameters cannot be read.";
     parameter_missing(): "Parameter ini harus ada.", "This parameter is required.";
     parameter_repeated(): "Parameter ini hanya boleh sekali.", "This parameter may appear only once.";

@@ -64,7 +64,7 @@ pub struct Message {
     values: Vec<String>,
 }
 
-/// A text that cannot be translated: from the operating system, a library or an older release.
+/// Wraps a text that cannot be translated, such as one from the operating system, a library or an older release.
 pub fn verbatim(text: impl std::fmt::Display) -> Message {
     Message { template: &VERBATIM, values: vec![text.to_string()] }
 }

@@ -95,7 +95,7 @@ catalog! {
         "simpul {node} hidup tetapi tidak melaporkan lampirannya; periksa diskanya, atau hentikan",
         "node {node} runs but does not report its attachments; check its disk, or stop it";
 
-    // Feature levels
+    // Messages about feature levels
     release_unsupported(node, oldest, newest, level):
         "rilis simpul {node} mengenal tingkat {oldest} sampai {newest}, klaster di tingkat {level}; jalankan dahulu rilis simpul lain di sana",
         "node {node} runs a release that supports levels {oldest} to {newest}, the cluster is at {level}; start the release of the others there first";
@@ -107,7 +107,7 @@ catalog! {
         "simpul {nodes} tidak menjawab, jadi rilisnya tidak diketahui; nyalakan atau keluarkan dahulu",
         "no answer from node {nodes}: its release is unknown; start or remove it first";
 
-    // Writes that a node proposes itself
+    // Errors of writes that a node proposes itself
     write_no_leader(): "tidak ada pemimpin pada waktunya", "no leader within the deadline";
     write_overloaded(): "terlalu banyak penulisan sedang berjalan", "too many writes are in flight";
     write_disk_full(): "diska mayoritas pemilik suara hampir penuh", "a majority of the voters is low on disk space";

@@ -22,7 +22,7 @@ catalog! {
     request_late(): "Permintaan tidak selesai pada waktunya. Ulangi dengan kunci yang sama.",
         "The request did not finish in time. Retry with the same key.";
 
-    // Accounts and limits
+    // Refusals that concern accounts and limits
     account_unknown(): "Akun ini tidak ada.", "This account does not exist.";
     username_taken(): "Nama akun ini sudah dipakai. Pakai nama lain, atau atur ulang akun itu.",
         "This user name is taken. Use another, or reset that account.";

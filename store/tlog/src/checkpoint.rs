@@ -17,7 +17,7 @@ pub struct Checkpoint {
     /// The name of the log, which is the first line of the text.
     pub origin: String,
     pub head: TreeHead,
-    /// Further lines, none of them empty. Signatures cover them.
+    /// The checkpoint's optional extra lines. They are never empty, and they are part of the signed text.
     pub extensions: Vec<String>,
 }
 

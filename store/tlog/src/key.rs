@@ -18,7 +18,7 @@ use crate::note::{Note, Signature, is_key_name};
 /// The role of a key, which determines what its signature covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum KeyRole {
-    /// A log key signs only the note's text.
+    /// The log's own key. It signs only the note's text.
     Log,
     /// A witness key signs the note's text and the time at which the witness verified that text.
     Witness,
@@ -43,7 +43,7 @@ pub enum Verification {
     Invalid,
     /// The key signed the text.
     Valid {
-        /// The latest time in a witness's signatures, in seconds since 1970. `None` for a log's key.
+        /// For a witness's key, the newest timestamp among its signatures, in Unix seconds. `None` for a log's key.
         time_s: Option<u64>,
     },
 }
@@ -150,7 +150,8 @@ impl SigningKey {
         &self.verifier
     }
 
-    /// Signs the text of a note. Only a witness's signature contains `now_s`, in seconds since 1970.
+    /// Signs the text of a note. `now_s` is the time in seconds since 1970. A witness key includes it in the signature,
+    /// and a log key ignores it.
     pub fn sign(&self, text: &str, now_s: u64) -> Signature {
         let time_s = (self.verifier.role == KeyRole::Witness).then_some(now_s);
         let mut bytes: Vec<u8> = time_s.into_iter().flat_map(u64::to_be_bytes).collect();

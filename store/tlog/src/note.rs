@@ -23,7 +23,7 @@ pub enum NoteError {
     /// It exceeds [`NOTE_BYTES_MAX`] or [`SIGNATURES_MAX`].
     #[error("the note is too large or has too many signatures")]
     TooLarge,
-    /// It has a control character other than a line feed.
+    /// The note contains a control character other than a line feed.
     #[error("the note has a control character; an editor may have changed its line ends")]
     ControlCharacter,
     /// The empty line, the signatures or the last line feed are missing.

@@ -39,8 +39,8 @@ pub fn consistency_ranges(old_size: u64, size: u64) -> Option<Vec<Range<u64>>> {
     let Some(last) = old_size.checked_sub(1) else { return Some(Vec::new()) };
     (old_size <= size).then(|| {
         let (shared, mut ranges) = descend(size, last, |subtree| subtree.end == old_size);
-        // If `shared` begins at leaf 0, it is the whole old tree. The verifier already has that root, so the proof
-        // omits it.
+        // If `shared` begins at leaf 0, it is the whole old tree. The proof omits it, because the verifier already has
+        // the old tree's root.
         if shared.start > 0 {
             ranges.insert(0, shared);
         }
@@ -57,7 +57,7 @@ pub fn includes(head: &TreeHead, index: u64, leaf: &Hash, proof: &[Hash]) -> boo
     ranges.len() == proof.len() && ranges.iter().zip(proof).fold(*leaf, step) == head.root
 }
 
-/// Whether the proof shows that `new` has the leaves of `old`, unchanged and in the same places.
+/// Whether the proof shows that the tree `new` starts with all leaves of the tree `old`, unchanged and in order.
 pub fn extends(new: &TreeHead, old: &TreeHead, proof: &[Hash]) -> bool {
     if consistency_ranges(old.size, new.size).is_none_or(|ranges| ranges.len() != proof.len()) {
         return false;

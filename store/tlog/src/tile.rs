@@ -97,9 +97,9 @@ pub fn entries(mut bundle: &[u8], width: u16) -> Option<Vec<&[u8]>> {
     bundle.is_empty().then_some(entries)
 }
 
-/// The hash of a subtree in a tree of `size` leaves. The subtree is the whole tree or a range from [`crate::proof`].
-/// `read` returns the bytes of a tile. `None` if a tile is missing or has the wrong length, or if the range is not a
-/// subtree.
+/// Computes the hash of the subtree over `leaves`, in a tree of `size` leaves. The range must be the whole tree or come
+/// from [`crate::proof`]. Tiles are loaded through `read`. Returns `None` if the range is not a subtree, or if a tile
+/// is missing or has the wrong length.
 pub fn subtree_hash<B: AsRef<[u8]>>(
     size: u64,
     leaves: Range<u64>,

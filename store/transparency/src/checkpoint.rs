@@ -18,7 +18,7 @@ use crate::keys::KeyList;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Previous {
     pub origin: String,
-    /// The tree size and root of the earlier log's entries that the new log kept.
+    /// The size and root hash of the part of the earlier log that the new log kept.
     pub head: TreeHead,
 }
 
@@ -30,7 +30,7 @@ pub struct Statement {
     pub head: TreeHead,
     /// The tree holds exactly the events up to this Raft log index.
     pub index: u64,
-    /// The log time at that index.
+    /// The timestamp that the leader gave the Raft entry at `index`.
     pub at: LogTime,
     /// The hash of the key list.
     pub keys: Hash,

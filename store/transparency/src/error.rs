@@ -13,7 +13,7 @@ pub enum ProofError {
     /// The checkpoint and the keys belong to different logs.
     #[error("the checkpoint is of the log {found}, but the keys are of {expected}")]
     OtherOrigin {
-        /// The origin of the keys.
+        /// The origin (log name) that the keys belong to.
         expected: String,
         /// The origin of the checkpoint.
         found: String,

@@ -33,7 +33,7 @@ impl KeyList {
         Some(Self { quorum: signatures.quorum(), keys: keys.collect() }).filter(Self::is_sound)
     }
 
-    /// Parses the file, as `Display` writes it.
+    /// Parses a key list in the format that `Display` writes.
     pub fn parse(text: &str) -> Option<Self> {
         let mut lines = text.lines().skip(1);
         let quorum = lines.next()?.strip_prefix("quorum ")?.parse().ok()?;

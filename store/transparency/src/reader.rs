@@ -31,12 +31,12 @@ pub enum Lookup<T> {
     Found(T),
     /// The event exists, but no checkpoint covers it yet.
     Pending,
-    /// There is nothing to prove.
+    /// No proof is possible: the event, its change feed entry or the transparency log does not exist.
     Absent,
 }
 
-/// The form that was current at an event. If the event has no form, returns the form of the latest earlier event that
-/// has one.
+/// Returns the form that was current at an event. Not every event stores a form, so this searches the history backwards
+/// from that event.
 pub(crate) fn form_at<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<Form, Q::Error> {
     for sequence in (1..=change.event).rev() {
         if let Some(form) =
@@ -108,7 +108,7 @@ pub fn tile<Q: StateQueries + ?Sized>(state: &Q, tile: Tile) -> Result<Option<Ve
         }),
         TileKind::Hashes(level) => {
             let key = |position| RowKey::LogNode(u8::try_from(level).unwrap_or(u8::MAX), position);
-            // `exists` has checked that the tile begins inside the log.
+            // The multiplication cannot overflow: `exists` has checked that the tile begins inside the log.
             let first = key(tile.index * WIDTH);
             let rows = state.range(&first, &key(u64::MAX), tile.width.into())?;
             let hash = |(_, row)| if let Row::LogNode(node) = row { Some(node.hash) } else { None };
@@ -117,7 +117,7 @@ pub fn tile<Q: StateQueries + ?Sized>(state: &Q, tile: Tile) -> Result<Option<Ve
     }
 }
 
-/// The forms of an entry bundle; `None` if the log does not reach that far.
+/// The encoded forms of the log entries in the tile `entries`; `None` if the log does not reach that far.
 pub fn forms<Q: StateQueries + ?Sized>(state: &Q, entries: Tile) -> Result<Option<Vec<u8>>, Q::Error> {
     if !exists(state, entries)? {
         return Ok(None);
@@ -133,7 +133,7 @@ pub fn forms<Q: StateQueries + ?Sized>(state: &Q, entries: Tile) -> Result<Optio
     })
 }
 
-/// The hashes of subtrees in the log's first `size` leaves. `read` returns a tile, as [`tile`] does.
+/// Returns one subtree hash per range, in the tree of the first `size` leaves. `read` loads a tile, like [`tile`].
 pub fn subtree_hashes<E, B: AsRef<[u8]> + Clone>(
     size: u64,
     ranges: Vec<Range<u64>>,
@@ -168,8 +168,8 @@ fn entries_before<Q: StateQueries + ?Sized>(
     Ok(low * WIDTH + to_u64(within))
 }
 
-/// Whether `state` agrees with the statement: at the statement's Raft index, the transparency log had the same origin
-/// and tree. Does not check the keys or the totals.
+/// Whether the transparency log in `state` matches a checkpoint's `statement`. Compares the origin, and the tree as of
+/// the statement's Raft index. Does not check the keys or the totals.
 pub fn has_history<Q: StateQueries + ?Sized>(state: &Q, statement: &Statement) -> Result<bool, Q::Error> {
     let Some(log) = state.log()?.filter(|log| log.name.origin() == statement.origin) else {
         return Ok(false);
@@ -220,7 +220,7 @@ pub fn receipt<Q: StateQueries + ?Sized>(
     proof_under(state, event, note)
 }
 
-/// The inclusion proof of a stored event in the newest checkpoint.
+/// Returns the proof that the newest checkpoint includes a stored event.
 pub fn event_receipt<Q: StateQueries + ?Sized>(
     state: &Q,
     event: &Event,

@@ -1,4 +1,4 @@
-//! The proof that one entry is in the log, as a file of C2SP `tlog-proof`.
+//! The proof that one entry is in the log. The file format is C2SP `tlog-proof`.
 
 use std::fmt;
 
@@ -42,7 +42,8 @@ impl ReceiptProof {
         })
     }
 
-    /// Checks that the checkpoint's tree has the entry. [`crate::keys::KeyList::verify`] checks the signatures.
+    /// Checks that the entry is in the checkpoint's Merkle tree. Check the signatures separately, with
+    /// [`crate::keys::KeyList::verify`].
     pub fn verify(&self) -> Result<Statement, ProofError> {
         let statement = Statement::unverified(&self.note)?;
         if !includes(&statement.head, self.position, &leaf_hash(&self.entry.encode()), &self.path) {

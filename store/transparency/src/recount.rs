@@ -69,7 +69,7 @@ struct LastForm {
     bytes: Box<[u8]>,
     digest: FormDigest,
     event: u32,
-    /// `None` after a withdrawal.
+    /// `None` if the form has been withdrawn.
     state: Option<TallyState>,
 }
 
@@ -133,7 +133,7 @@ impl Recount {
         self.frontier.size()
     }
 
-    /// The Raft log index of the last entry.
+    /// The Raft log index of the last transparency log entry that was counted.
     pub const fn index(&self) -> u64 {
         self.index
     }
@@ -177,7 +177,7 @@ impl Recount {
         form.state?.counted().then(|| forms::decode(&form.bytes))?
     }
 
-    /// Each contest and station that has a form, in order.
+    /// The (contest, station) pairs that have a form, in order.
     pub fn stations(&self) -> impl Iterator<Item = (ContestId, StationCode)> {
         self.forms.iter().flat_map(|(contest, forms)| {
             forms.iter().filter(|(_, form)| form.state.is_some()).map(|(station, _)| (*contest, *station))

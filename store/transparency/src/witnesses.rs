@@ -1,4 +1,4 @@
-//! What the registered witnesses have cosigned.
+//! Tracks how far the registered witnesses have cosigned the transparency log.
 
 use tally::ids::LogTime;
 use tally::log::Signatures;
@@ -8,12 +8,12 @@ use tlog::note::Note;
 /// A witness counts as agreeing if its checkpoint is at most ten minutes older than the newest cosigned checkpoint.
 const BEHIND_MS_MAX: u64 = 600_000;
 
-/// How many witnesses agree on the log, and up to which log time.
+/// How many witnesses agree on the transparency log, and how far they have cosigned it.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Agreement {
     /// The number of registered witnesses.
     pub registered: usize,
-    /// The number of witnesses that have cosigned the log up to `until`.
+    /// The number of witnesses that have cosigned the log at least up to the time in `until`.
     pub agreeing: usize,
     /// The log time up to which all agreeing witnesses have cosigned; `None` if no witness agrees.
     pub until: Option<LogTime>,
@@ -21,8 +21,8 @@ pub struct Agreement {
     pub size: u64,
 }
 
-/// Computes how far the up-to-date witnesses have cosigned the log. A lagging witness is left out, so it does not lower
-/// `until`.
+/// Computes how much of the log the witnesses have cosigned. Ignores witnesses that lag by more than `BEHIND_MS_MAX`,
+/// so that they do not hold back `Agreement::until`.
 pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Error> {
     let (signatures, current) = (state.signatures()?, state.log()?.is_some());
     let cosigned =
@@ -42,7 +42,7 @@ pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Er
 /// text.
 pub fn with_cosignatures(mut note: Note, signatures: &Signatures) -> Note {
     for cosigned in signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()) {
-        // In a cosigned note that the API has stored, the last signature line is the witness's.
+        // The API stores each cosigned note with the witness's signature as the last line.
         let theirs = Note::parse(&cosigned.note).ok().filter(|theirs| theirs.text == note.text);
         note.signatures.extend(theirs.and_then(|mut theirs| theirs.signatures.pop()));
     }
@@ -63,7 +63,7 @@ pub fn covering(signatures: &Signatures, index: u64, name: Option<&str>) -> Opti
     // nothing.
     let signed = notes.filter(|(_, note)| note.signatures.len() > signatures.quorum());
     let (_, mut note) = signed.max_by_key(|(index, _)| (alike(*index), *index))?;
-    // Remove the witness's line, because `with_cosignatures` adds it again.
+    // The last signature is the witness's own. Remove it, because `with_cosignatures` adds it again.
     note.signatures.pop();
     Some(with_cosignatures(note, signatures))
 }

@@ -128,7 +128,7 @@ async fn play(processes: &mut Processes, stations: u64) -> (Value, f64) {
         })
         .await;
     }
-    // Kill the demo: its last step reads the whole feed, which would disturb the measurement. Its nodes keep running.
+    // Kill the demo process but not its nodes. Its last step would read the whole feed and disturb the measurement.
     drop(processes.children[0].kill());
     (read_json(&dir.join("cluster.json")).expect("cluster.json"), began.elapsed().as_secs_f64())
 }

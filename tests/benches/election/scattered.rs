@@ -35,8 +35,8 @@ pub(super) struct Write {
     body: String,
 }
 
-/// Reads the forms of the village's first station and builds one write from each. Returns the definition of a new
-/// station for the village, and the writes.
+/// Builds one write for each form of the village's first station. Returns a definition for a new station in the
+/// village, together with the writes.
 async fn of_village(site: &Site<'_>, stations: &[String], kind: Kind) -> (Value, Vec<Write>) {
     let first = &stations[0];
     let mut codes = (first.parse::<u64>().expect("a code")..u64::MAX).map(|code| format!("{code:013}"));
@@ -62,7 +62,7 @@ pub(super) async fn prepare(site: &Site<'_>, admin: &Officer, kind: Kind, count:
         places = site.below(places).await.concat();
     }
     places.sort_by_cached_key(|_| Uuid::new_v4());
-    // Expect only `BALLOTS - 1` forms from each village, because Jakarta and the stations abroad have fewer ballots.
+    // Pick enough villages even if each has only `BALLOTS - 1` forms: Jakarta and stations abroad have fewer ballots.
     places.truncate(count / (BALLOTS - 1));
     let villages = site.below(places).await;
     let read = villages.iter().map(|stations| of_village(site, stations, kind));
@@ -91,8 +91,8 @@ async fn put(officer: &Officer, Write { path, revision, body }: &Write) -> Resul
     if answer.status == status { Ok(1) } else { Err(format!("{} {}", answer.status, answer.text)) }
 }
 
-/// Sends the forms on schedule. Returns their latencies, and the maximum age that the signed totals reached during the
-/// run, in seconds.
+/// Sends the forms on schedule, and samples the age of the signed vote totals meanwhile. Returns the forms' latencies
+/// and the highest sampled age, in seconds.
 pub(super) async fn send_all(
     officers: &[Officer],
     site: &Site<'_>,
@@ -112,8 +112,8 @@ pub(super) async fn send_all(
     let age_ms = RefCell::new(0);
     let sampling = async {
         loop {
-            // Totals signed before the run were up to date when the run began, so measure their age from the start of
-            // the run.
+            // Measure the age of the signed totals from the start of the run at the earliest. Totals that were signed
+            // before the run were still up to date when it began.
             let time = site.totals_time().await.unwrap_or(0).max(began_ms);
             age_ms.replace_with(|age_ms| now_ms().saturating_sub(time).max(*age_ms));
             tokio::time::sleep(SAMPLE_INTERVAL).await;

@@ -58,7 +58,7 @@ impl Site<'_> {
         .await;
     }
 
-    /// The log time of the signed totals, in milliseconds.
+    /// The timestamp in the signed checkpoint at `/log/totals`, in milliseconds.
     pub(super) async fn totals_time(&self) -> Option<u64> {
         self.get("/log/totals").await?.lines().find_map(|line| line.strip_prefix("time ")?.parse().ok())
     }

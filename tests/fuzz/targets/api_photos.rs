@@ -7,8 +7,9 @@ libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     }
 });
 
-/// Whether to skip a large picture. Re-encoding it takes 5 s for each megapixel under the sanitizer, and reaches no new
-/// code. Pictures above the upload limit of 40 megapixels are not skipped, because they must be refused at once.
+/// Whether to skip a picture as too slow. Under the sanitizer, re-encoding takes 5 s per megapixel, and a large picture
+/// reaches no new code. Pictures above the upload limit of 40 megapixels are not skipped, because they must be refused
+/// at once.
 fn is_slow(data: &[u8]) -> bool {
     let reader = image::ImageReader::new(std::io::Cursor::new(data)).with_guessed_format();
     let size = reader.ok().and_then(|reader| reader.into_dimensions().ok());

@@ -1,5 +1,5 @@
-//! A backup is either up to date or reported as stale. Backups tolerate a `lost+found` directory and a damaged
-//! manifest.
+//! Tests that a backup is either up to date or reported as stale, and that backups tolerate a `lost+found` directory
+//! and a damaged manifest.
 
 use std::fs;
 use std::path::Path;

@@ -101,7 +101,7 @@ async fn drill(cluster: Cluster) {
     damage_is_named(&cluster, &kept).await;
     restored(&cluster, &officer, &kept, &verified, &receipts).await;
     let officer = cluster.admin(0).await;
-    // The survivor must have this session, because the officer uses it after the recovery.
+    // Wait until every node has this session. The officer uses it on the surviving node after the recovery.
     cluster.equal_state().await;
     for station in &stations()[150..155] {
         receipts.push(report(&officer, station).await);
@@ -109,7 +109,7 @@ async fn drill(cluster: Cluster) {
     majority_lost(&cluster, &officer, receipts).await;
 }
 
-/// Takes a backup while forms arrive, then an incremental one after a simulated interruption.
+/// Takes a backup while forms arrive. Then makes that backup look interrupted, and takes an incremental backup.
 async fn backed_up_under_load(cluster: &Cluster) -> (PathBuf, Value, Vec<Receipt>) {
     let (done, stop) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
     let officer = cluster.admin(1).await;
@@ -158,7 +158,8 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
         flip(&file);
         let name = file.strip_prefix(kept).unwrap();
         let found = verify(kept).await;
-        // Skip objects that only the first backup uses: damage to them does not affect the newest backup.
+        // An object that only the first backup uses does not affect the newest backup, so damage to it passes
+        // verification. Run the checks below only for the other files.
         let belongs = found.code != 0 || !name.starts_with("objects");
         if belongs {
             let refused = restore(kept, &target, 20_000).await.expect_code(1);
@@ -172,7 +173,7 @@ async fn damage_is_named(cluster: &Cluster, kept: &Path) {
     verify(kept).await.expect_code(0);
 }
 
-/// Checks that the restored cluster at `ops` has the level and the content of the backup.
+/// Checks that the restored cluster at `ops` has the original feature level and the backup's content.
 async fn same_content(cluster: &Cluster, ops: &str, verified: &Value, made: &Value) {
     let second = cluster.folder().join("backups-of-restored");
     backup(&second, ["--ops", ops]).await;

@@ -39,8 +39,8 @@ async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
         format!("station,votes.1,votes.1-1,votes.2,votes.2-1,votes.3,psu\n{BANDUNG},20,30,30,80,40,ya\n");
     let rows = cluster.write("psu.csv", &rows);
     run(&cluster, &format!("import tallies {rows} --contest pdpr-3201 --corrections"), 0).await;
-    // One constituency splits 7 seats as 2, 4 and 1 (votes: 50, 110, 40). The other splits 9 seats as 5, 3 and 1
-    // (votes: 110, 75, 15).
+    // The result is the sum of two constituencies. In one, the parties win 2, 4 and 1 seats with 50, 110 and 40 votes.
+    // In the other, they win 5, 3 and 1 seats with 110, 75 and 15 votes.
     assert_eq!(seats(&cluster).await, [7, 7, 2]);
     let disqualify = "contests disqualify pdpr --number 2 --region 0 --reason LADK";
     assert!(run(&cluster, disqualify, 5).await.stderr.contains("level"));
@@ -50,8 +50,8 @@ async fn seat_estimate_changes_after_a_revote_and_a_disqualification() {
     cluster.restart(2).await;
     cluster.raise_level_fully().await;
     assert_eq!(run(&cluster, disqualify, 0).await.json()["changed"], 2);
-    // Without party 2, one constituency splits its seats as 4 and 3 (votes: 50, 40), and the other as 8 and 1 (votes:
-    // 110, 15).
+    // Party 2 is disqualified, so parties 1 and 3 share the seats. They win 4 and 3 seats in one constituency (50 and
+    // 40 votes), and 8 and 1 seats in the other (110 and 15 votes).
     assert_eq!(seats(&cluster).await, [12, 0, 4]);
     assert_eq!(read(&cluster, "seats/pdpr/0").await["votes_needed"], 9);
     let totals = read(&cluster, "results/pdpr/0").await["totals"].take();

@@ -14,7 +14,7 @@ use tests::browser;
 use tests::cluster::Cluster;
 use tests::files::project;
 
-/// Villages and their station counts. The first village has five ballots.
+/// Village codes, each with its number of stations. Voters in the first village get five different ballots.
 const VILLAGES: [(&str, u32); 3] = [("3273021001", 3), ("3277011001", 1), ("3201011001", 2)];
 const BANDUNG: &str = "3273021001001";
 const BOGOR: &str = "3201011001001";

@@ -86,8 +86,7 @@ async fn seats_are_estimated_only_while_enabled() {
     cluster.raise_level(3).await;
     estimate().await.expect_status(404);
     import(&[]).await.expect_code(0);
-    // One constituency splits 7 seats as 4 and 3 (votes: 120, 80). The other splits 9 seats as 5 and 4 (votes: 110,
-    // 75).
+    // In one constituency, 120 and 80 votes win 4 and 3 seats. In the other, 110 and 75 votes win 5 and 4 seats.
     assert_eq!(seats().await, [9, 7, 0]);
     cluster.shows(0, "/pdpr/0", "/kursi/pdpr/0").await;
     cluster.shows(0, "/kursi/pdpr/0", "10,71<small>75 : 7").await;

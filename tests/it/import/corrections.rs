@@ -127,8 +127,8 @@ async fn reimport_refuses_rows_whose_form_was_corrected_or_withdrawn() {
     let again = load(&cluster, "tallies", &first, &[]).await.expect_code(1).json();
     assert_eq!((&again["unchanged"], &again["refused"]), (&json!(1), &json!(2)), "{again}");
     assert!(again["rejects"].to_string().contains("differs from the stored revision 2"), "{again}");
-    // This file's form is already stored, so importing it writes nothing. Once the stored form is corrected, the same
-    // file is refused.
+    // The form in `second` is already stored, so importing it writes nothing. After the stored form is corrected,
+    // importing `second` again is refused.
     let second = format!("{HEADER}3101011001001;41;5;1\n");
     assert_eq!(load(&cluster, "tallies", &second, &[]).await.expect_code(0).json()["unchanged"], 1);
     load(&cluster, "tallies", &second.replace(";41;", ";44;"), &["--corrections"]).await.expect_code(0);

@@ -1,4 +1,4 @@
-//! Tables of regions, stations and accounts.
+//! Tests the import of region, station and account tables.
 
 use kit::country::{VILLAGES, regions_csv};
 use serde_json::json;

@@ -223,8 +223,8 @@ async fn verifier_needs_trusted_keys_to_report_a_site_as_verified() {
     assert_eq!(keyless(&["--json"]).await.expect_code(0).json()["verified"], false);
     keyless(&["--strict"]).await.expect_code(3);
 
-    // The sample site swaps the ballot numbers of two candidates. The output must therefore not claim that the proof
-    // lists the votes in ballot order.
+    // On the sample site, an amendment swapped two candidates' ballot numbers. The proof's votes are therefore not in
+    // ballot order, and the output must not claim that they are.
     let file = cluster.folder().join("bukti.txt");
     write_file(&file, &cluster.public(0, &format!("/log/totals/ppwp/{}", STATIONS[0])).await.text);
     let receipt =

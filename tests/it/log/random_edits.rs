@@ -10,7 +10,7 @@ use super::sample_site::{SampleSite, gzip};
 const SEED: u64 = 0x2024_0214;
 const EDITS: usize = 100;
 
-/// Xorshift.
+/// A xorshift pseudo-random number generator.
 struct Random(u64);
 
 impl Random {

@@ -31,8 +31,8 @@ pub(super) struct SampleSite {
     pub(super) earlier_page: String,
 }
 
-/// Swaps the ballot numbers of the first two presidential options. Adds a mayoral contest whose options do not all fit
-/// in a page's columns.
+/// Swaps the ballot numbers of the first two presidential options. Also adds a mayoral contest that has more options
+/// than a page has columns.
 async fn amend_ballots(cluster: &Cluster) {
     let (mut swapped, file) = (contests_json(), cluster.folder().join("kontes.json"));
     swapped["contests"][0]["options"][0]["order"] = json!(2);
@@ -129,7 +129,7 @@ impl SampleSite {
         self.edit(LIST, |list| list["contests"].as_array_mut().unwrap().retain(|contest| contest["id"] != id))
     }
 
-    /// The national page with a million more votes for one option.
+    /// Returns a copy of the national page in which one option has a million extra votes.
     pub(super) fn inflated(&self) -> Vec<u8> {
         let mut page: Value = serde_json::from_str(&self.read(NATION)).unwrap();
         add(&mut page["totals"]["votes"]["100026"], 1_000_000);

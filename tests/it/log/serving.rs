@@ -1,4 +1,4 @@
-//! Nodes keep signing when one fails, and the routes of the log refuse what they cannot serve.
+//! Nodes keep signing the transparency log when one node fails. The log's HTTP routes refuse invalid requests.
 
 use kit::country::{CONTEST, stations};
 use tests::cluster::Cluster;
@@ -81,9 +81,9 @@ async fn restarted_node_reuses_saved_totals_and_replaces_wrong_ones() {
     // `read` is how often the node's log must report reading a saved tree, and `rejected` how often it must report
     // rejecting one. Both counts are cumulative over the restarts.
     for (bytes, read, rejected) in [(first, 1, 0), (cut, 1, 0), (mislabelled, 2, 1)] {
-        // `mislabelled` is an old tree with a newer log index. Stop the node cleanly before writing that tree. After a
-        // kill, the node replays the Raft log and may reach an older checkpoint that matches the tree, and would then
-        // not reject it.
+        // `mislabelled` is an old tree with a newer log index. Stop the node cleanly before writing that tree. A killed
+        // node would replay the Raft log and might reach an older checkpoint that matches the tree. It would then
+        // accept the tree.
         if rejected == 0 {
             cluster.kill(0).await;
         } else {

@@ -1,4 +1,4 @@
-//! `rakit verify` and the log's files in `rakit publish`, with honest and with changed files.
+//! Tests `rakit verify` and the log files that `rakit publish` writes, both intact and tampered with.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -178,7 +178,7 @@ async fn ending_a_rehearsal_replaces_the_published_log() {
     assert_eq!(rehearsed["rehearsal"], true);
 
     cluster.rakit_json(&["rehearsal", "end", "--yes", "--reason", "selesai"]).await.expect_code(0);
-    // Write as many log entries as the rehearsal did, so that every new log tile has the same path as a tile from the
+    // Write three forms, as during the rehearsal above. Each new log tile then reuses the path of a tile from the
     // rehearsal.
     write(&cluster.admin(0).await, &stations[10..13], 0).await;
     tests::wait::until("totals of the real count", async || {

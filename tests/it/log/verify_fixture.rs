@@ -27,7 +27,7 @@ pub(super) async fn totals_of(cluster: &Cluster, entries: usize) -> String {
     note
 }
 
-/// Publishes down to the villages. Returns the path of the published version.
+/// Publishes the pages of all regions down to village level. Returns the path of the published version.
 pub(super) async fn publish(cluster: &Cluster, dir: &Path) -> PathBuf {
     cluster.rakit_json(&["publish", "--dir", text(dir), "--depth", "village"]).await.expect_code(0);
     fs::canonicalize(dir.join("current")).unwrap()
@@ -47,7 +47,7 @@ fn replace(file: &Path, bytes: Option<&[u8]>) {
 }
 
 impl Tampered {
-    /// Replaces or adds a file, or removes it.
+    /// Writes `content` to the file, which need not exist yet. Removes the file if `content` is `None`.
     pub(super) fn file(file: PathBuf, content: Option<&[u8]>) -> Self {
         let original = fs::read(&file).ok();
         replace(&file, content);

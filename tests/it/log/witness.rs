@@ -42,7 +42,8 @@ impl Witness {
         self.once(words).await.expect_code(0).json()
     }
 
-    /// Expects a fault of this kind. The witness must leave its state file unchanged and save signed notes as evidence.
+    /// Runs the witness once. It must report a fault of this `kind`, leave its state file unchanged, and save signed
+    /// notes as evidence.
     async fn finds(&self, kind: &str, words: &[&str]) -> Value {
         let before = fs::read(&self.0).unwrap();
         let report = self.once(words).await.expect_code(3).json();
@@ -75,7 +76,7 @@ async fn listed(cluster: &Cluster, what: &str, wanted: impl Fn(&Value) -> bool) 
     .await;
 }
 
-/// Checks receipts with a cosignature. Before the call, the witness must have cosigned all entries and stopped.
+/// Checks cosigned receipts. The caller must first let the witness cosign all entries, and then stop it.
 async fn receipt_carries_the_cosignature(cluster: &Cluster, key: &str) {
     cluster.equal_state().await;
     let (file, keys) = (cluster.folder().join("receipt"), cluster.folder().join("keys"));
@@ -153,9 +154,9 @@ async fn witness_keeps_cosigning_after_a_node_key_is_replaced() {
     }
 }
 
-/// The site first serves a forged page that is newer than the site's signed totals. Then it serves the correct page and
-/// newer totals. The witness must remember the forged page, and report it once the signed totals have caught up with
-/// it.
+/// First the site serves a forged page that is newer than its signed vote totals. Then it serves the correct page and
+/// newer totals. The witness must remember the forged page, and report it once the signed totals are at least as new as
+/// that page.
 async fn page_ahead_of_the_totals_is_kept_for_the_next_round(cluster: &Cluster, version: &Path) {
     let older = fs::read(cluster.folder().join("old/current/log/totals")).unwrap();
     let totals = Tampered::bytes(version.join("log/totals"), |bytes| *bytes = older);

@@ -35,8 +35,8 @@ async fn scraped_cluster() -> (Cluster, usize, Vec<String>) {
             metrics.push(own);
         }
         if figure(&metrics[leader], "rakit_raft_is_leader")? < 1.0 {
-            // A slow flush caused a leadership change. Transfer leadership back: the checks expect the node that took
-            // the writes to be the leader.
+            // The leader has changed, which a slow flush can cause. The checks expect the node that took the writes to
+            // be the leader, so transfer leadership back to it.
             cluster.rakit(&["node", "transfer", &cluster.nodes()[leader].id.to_string()]).await;
             return None;
         }

@@ -23,7 +23,7 @@ fn address(url: &str) -> &str {
     url.trim_start_matches("http://").trim_end_matches('/')
 }
 
-/// Replaces `shipped` with `own` in `text`. Panics if `shipped` does not occur.
+/// Replaces every occurrence of the string `shipped` in `text` with the string `own`. Panics if there is none.
 fn put(text: &mut String, shipped: &str, own: &str) {
     assert!(text.contains(shipped), "{shipped} in {text}");
     *text = text.replace(shipped, own);
@@ -36,7 +36,7 @@ impl Prometheus {
         std::fs::create_dir(&at).unwrap();
         let authority = cluster.authority_path().parent().unwrap().to_str().unwrap().to_owned();
         let scraper = at.join("scraper");
-        // Issue the client certificate with the command that a comment in `prometheus.yml` gives.
+        // Issue the client certificate with the same command that is documented in `prometheus.yml`.
         let words = ["ca", "operator", "--dir", &authority, "--name", "prometheus", "--role", "viewer"];
         let words = words.into_iter().chain(["--out", scraper.to_str().unwrap()]);
         rakit(words).await.expect_code(0);
@@ -148,7 +148,7 @@ async fn prometheus_scrapes_remotely_with_the_configured_certificate() {
     }
     let cluster = Cluster::single().await;
     cluster.kill(0).await;
-    // A listener that is not limited to loopback requires client certificates.
+    // Bind the ops listener to all interfaces. It then requires client certificates, unlike on loopback.
     let (public, target) = (&cluster.nodes()[0].public, address(&cluster.nodes()[0].ops).to_owned());
     let log = std::fs::File::create(cluster.folder().join("elsewhere.log")).unwrap();
     let mut command = Command::new(path_of("rakit"));

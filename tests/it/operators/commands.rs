@@ -1,4 +1,4 @@
-//! How commands find their cluster, and what they do there.
+//! Tests how `rakit` commands find the cluster and authenticate, and how they list and prune backups.
 
 use kit::country::{VILLAGES, regions_csv};
 use serde_json::Value;
@@ -36,7 +36,7 @@ async fn commands_need_no_connection_options_after_init() {
     assert_eq!(line["fields"]["filter"], "info,api=debug");
     place.rakit("log --filter api=loud").await.expect_code(2);
 
-    // Give the profiler work to see: each command signs in, so the node hashes a password.
+    // Keep the node busy during the profile: each command signs in, so the node hashes a password.
     let work = async {
         loop {
             place.ok("accounts list").await;

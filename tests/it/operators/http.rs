@@ -1,4 +1,4 @@
-//! What proxies and common clients expect of HTTP.
+//! Tests HTTP behaviour that proxies and common clients rely on.
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;

@@ -1,4 +1,4 @@
-//! A node's refusals reach the operator in the language of the locale.
+//! When a node refuses a request, the command prints the reason in the language of the operator's locale.
 
 use kit::country::stations;
 use kit::form;

@@ -1,4 +1,4 @@
-//! Startup waits out temporary problems; `config check` finds permanent ones.
+//! Tests that startup waits for temporary problems to clear, and that `config check` finds permanent ones.
 
 use std::fs;
 use std::net::TcpListener;
@@ -100,7 +100,7 @@ async fn config_check_detects_wrong_addresses_and_incomplete_certificate_chains(
 #[tokio::test]
 async fn file_system_without_hard_links_is_refused() {
     let place = Workplace::init(1).await;
-    // The mqueue file system supports files but no links, and every kernel has it.
+    // The test uses an mqueue mount, because mqueue supports files but no hard links, and every kernel has it.
     let inside = async |line: &str| {
         let script =
             format!("mount -t mqueue none q; LANG=en_US.UTF-8 {} {line}", path_of("rakit").display());

@@ -42,7 +42,7 @@ async fn forms_are_accepted_during_an_object_store_outage() {
     let mut photos = vec![named_photo(&officer, 0).await, upload_photo(&officer, 1).await];
 
     store.signal(Signal::STOP).unwrap();
-    // While the store hangs, a form with a photo is accepted only by the node that stored the photo. The other nodes
+    // While the object store hangs, only the node that uploaded a photo accepts a form with that photo. The other nodes
     // cannot check the photo.
     let mut body = form::body(&form::of_votes([100, 60, 40], 5));
     body["attachments"] = json!([name(&photos[1])]);
@@ -60,7 +60,7 @@ async fn forms_are_accepted_during_an_object_store_outage() {
 
     store.restart(true).await.unwrap();
     wait::until("a download", async || (world.download(public, &photos[0]).await == 200).then_some(())).await;
-    // A full SeaweedFS does not refuse a write but leaves it unanswered, so the cause is a timeout.
+    // A full SeaweedFS leaves writes unanswered instead of refusing them, so the expected error is a timeout.
     accepts_only_forms(&world, &officer, 12, "no answer within").await;
 
     store.restart(false).await.unwrap();

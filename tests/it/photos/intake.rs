@@ -1,4 +1,4 @@
-//! Uploads go on while many phones are slow, and while one of two scanners fails.
+//! Tests that uploads still succeed while many other uploads stall, or while one of two virus scanners fails.
 
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, stream};

@@ -1,4 +1,4 @@
-//! New virus signatures find malware in photos that are already stored.
+//! Tests that a rescan with new virus signatures finds malware in photos that are already stored.
 
 use kit::country::{CONTEST, stations};
 use tests::pictures::pdf;
@@ -16,7 +16,7 @@ async fn one_rescan_of_the_bucket_withdraws_a_photo_at_every_node() {
     withdraws_infected_photos(&World::in_bucket(3, &store, &[]).await, 1).await;
 }
 
-/// Checks that a rescan withdraws an infected file. `passes` is the number of nodes that must rescan their storage.
+/// Checks that a rescan withdraws an infected file. `passes` is the expected number of nodes that run the rescan.
 async fn withdraws_infected_photos(world: &World, passes: usize) {
     let officer = world.cluster.admin(0).await;
     let bytes = pdf("/Lang (penanda-yang-kelak-dikenal)", &[]);

@@ -25,7 +25,7 @@ use tests::cluster::Cluster;
 use tests::pictures::{photo, sha256};
 use tests::wait;
 
-/// Scan timeout. It is short because some tests wait for it.
+/// Timeout of a virus scan. It is short because some tests wait until it expires.
 const SCAN_MS: u64 = 5_000;
 
 struct World {

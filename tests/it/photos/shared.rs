@@ -65,7 +65,7 @@ async fn keeps_the_contract(world: &World, files_each: usize) {
     }
     assert_download_headers(world, &path).await;
 
-    // The same photo yields the same attachment. A form cannot refer to a photo that was never uploaded.
+    // Uploading the same photo again yields the same hash. A form with an unknown photo hash is refused.
     let again = other.upload("image/jpeg", came).await.expect_status(201).json();
     assert_eq!(again["sha256"], uploaded["sha256"]);
     let mut body = form::body(&form::of_votes([90, 60, 40], 5));

@@ -90,7 +90,7 @@ fn addresses(cluster: &Cluster) -> [Vec<String>; 2] {
     ]
 }
 
-/// Pairs each node address in the shipped files with that node's address in this cluster.
+/// Pairs each node address in the shipped proxy configurations with the matching address in this test cluster.
 pub(crate) fn addresses_in_place(cluster: &Cluster) -> Vec<(&'static str, String)> {
     const SHIPPED: [[&str; NODES]; 2] = [
         ["127.0.0.1:8080", "127.0.0.1:8090", "127.0.0.1:8100"],
@@ -128,7 +128,7 @@ impl ProxySetup {
         self.folder.path().join(name).display().to_string()
     }
 
-    /// Copies a shipped file into the folder, replacing addresses and folders.
+    /// Copies a file from `docs/deploy` into the test's folder, and applies the (from, to) replacements in `changes`.
     pub(crate) fn file(&self, name: &str, changes: &[(&str, String)]) -> PathBuf {
         let shipped = project("docs/deploy").join(name);
         let mut text =

@@ -1,6 +1,6 @@
-//! `docs/deploy/nginx.conf` caches public pages and passes officers' TLS connections through.
+//! Tests that `docs/deploy/nginx.conf` caches public pages and passes officers' TLS connections through.
 //!
-//! The test also changes where nginx writes temporary files, so that Debian's folders stay untouched.
+//! The test makes nginx write its temporary files elsewhere, so that Debian's folders stay untouched.
 
 use super::{
     OWN, Proxy, ProxySetup, addresses_in_place, installed, nodes, nodes_without_log, on_ipv6_loopback,

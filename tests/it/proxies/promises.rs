@@ -1,4 +1,4 @@
-//! One check for each promise in `docs/deploy/README.md`.
+//! One check for each guarantee that `docs/deploy/README.md` gives about the proxies.
 //!
 //! Invariant: each check observes only the proxy, from outside, as a visitor does.
 
@@ -25,8 +25,8 @@ const CONCURRENT: usize = 50;
 /// `READERS` clients read pages while a node is killed. Each must get `ANSWERS_AFTER` answers after the kill.
 const READERS: usize = 2;
 const ANSWERS_AFTER: usize = 40;
-/// A cached page reaches this age only while all nodes are down, because it exceeds the 15 s of
-/// `stale-while-revalidate`.
+/// An age in seconds that is beyond the 15 s of `stale-while-revalidate`. A cached page gets this old only while all
+/// nodes are down.
 const OUTLIVED_S: u64 = 18;
 /// Browsers' `Accept-Encoding` values that include Brotli.
 const ENCODINGS: [&str; 4] =
@@ -44,7 +44,8 @@ pub(super) async fn page_is_fetched_once(http: &Client, proxy: &Proxy) {
         let answer = send(request.header("Accept-Encoding", words)).await.expect("an answer");
         asked.insert(answer.expect_status(200).header("request-id").to_owned());
     }
-    // Allow two extra fetches: one because proxy clocks count whole seconds, and one to revalidate the stale copy.
+    // Allow one fetch per second, plus two. One extra fetch is for proxy clocks, which count whole seconds. The other
+    // revalidates the stale copy.
     let most = began.elapsed().as_secs() + 2;
     let asked = u64::try_from(asked.len()).expect("fewer than requests");
     assert!(asked <= most, "{asked} answers of nodes for {REQUESTS} requests, at most {most} expected");

@@ -21,7 +21,7 @@ use super::{installed, nodes, page};
 
 const OFFICERS: usize = 6;
 const STATIONS_EACH: usize = 40;
-/// The node that is taken out of service: its position in the cluster's list, and its node ID.
+/// Position in the cluster's list of the node that is taken out of service. `NUMBER` is that node's ID.
 const NODE: usize = 2;
 const NUMBER: &str = "3";
 
@@ -88,8 +88,8 @@ async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
     }
     let cluster = nodes().await;
     cluster.terminate(NODE).await;
-    // The node binds its port late, so the proxy may be assigned the same port range in the meantime. The proxy uses
-    // the first ports of a range, so give the node the last port.
+    // Until the node has bound its port, `ports::free` may give the same range of ten ports to the proxy. The proxy
+    // uses only the first ports of its range, so the node takes the last one.
     let hidden = format!("127.0.0.1:{}", kit::ports::free(1).unwrap() + 9);
     let mut node = cluster.nodes()[NODE].clone();
     node.environment.push(("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), hidden.clone()));
@@ -112,8 +112,8 @@ async fn writes_need_at_most_one_retry_when_a_node_leaves_the_proxy_pool() {
         node_command(&cluster, &["resume", NUMBER]).await;
 
         until_used(true).await;
-        // Make node 1 the leader first. Aborting the relay cuts only inbound connections, so it cannot isolate a
-        // leader.
+        // Make node 1 the leader before cutting off node 3. Aborting the TCP relay cuts only node 3's inbound
+        // connections, which would not isolate it if it were the leader.
         node_command(&cluster, &["transfer", "1"]).await;
         link.abort();
         drop(link.await);

@@ -162,7 +162,7 @@ async fn published_files_match_the_nodes_pages() {
             "access-control-allow-origin",
         ] {
             let own = file.header(header);
-            // Nodes omit some of these headers when the answer is not HTML. In that case nginx may still send them.
+            // Compare a header only if the node sent it. Nodes omit some for non-HTML responses, but nginx may not.
             assert!(own == page.header(header) || page.header(header).is_empty(), "{path}: {header}: {own}");
         }
         let tag = file.header("etag").to_owned();
@@ -172,7 +172,7 @@ async fn published_files_match_the_nodes_pages() {
     let page = unpacked(http, &nginx.url("/ppwp/31")).await;
     assert_eq!(page, nginx.get(http, "/ppwp/31").await.text.into_bytes());
 
-    // Dynamic requests go to the nodes, and get an error message when all are down.
+    // Searches and other dynamic requests go to the nodes. If all nodes are down, they get an error message.
     wait::until("a search result", async || {
         let found = nginx.get(http, "/cari?q=3101011001").await.expect_status(200);
         found.text.contains("/ppwp/3101011001").then_some(())

@@ -90,8 +90,8 @@ async fn every_link_resolves_and_all_pages_add_up() {
 /// Reports the remaining stations one by one.
 async fn write(officer: &Officer, has_read: &Cell<bool>, done: &Cell<bool>) {
     for (place, station) in (100..).zip(stations()) {
-        // Halfway through, pause until the reader has finished one round. This is needed because nodes give writes
-        // priority over reads.
+        // Nodes give writes priority over reads, so the writes could end before `read` completes a round. Pause halfway
+        // until it has completed one.
         if place == 220 {
             wait::until("a round of reads", async || has_read.get().then_some(())).await;
         }

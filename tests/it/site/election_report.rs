@@ -123,7 +123,7 @@ const WORDS: [(&str, &[&str]); 8] = [
     ("CandidateContest.VoteVariation", &["majority", "n-of-m", "other", "plurality", "proportional"]),
 ];
 
-/// Fields whose names look like references, but which are not references.
+/// Fields that are not references, although their names suggest it.
 const NO_REFERENCES: [&str; 2] = ["@id", "VendorApplicationId"];
 const WHOLE_NUMBERS: [&str; 12] = [
     "BallotsCast",
@@ -140,7 +140,7 @@ const WHOLE_NUMBERS: [&str; 12] = [
     "VotersRegistered",
 ];
 
-/// Lists a report's violations of the standard.
+/// Lists a report's violations of NIST SP 1500-100.
 pub(super) fn complaints(report: &Value) -> Vec<String> {
     let mut validator = Validator::default();
     validator.ids(report);

@@ -16,7 +16,7 @@ const VILLAGES: usize = 10_000;
 const SEED: u64 = 20_240_214;
 /// A search is a hit only if the expected region is among the top `FIRST` results.
 const FIRST: usize = 5;
-/// Minimum hit rate, in percent.
+/// Minimum percentage of searches that must find the expected region.
 const FOUND_MIN: usize = 95;
 /// Concurrent clients.
 const ASKERS: usize = 4;

@@ -75,7 +75,8 @@ impl Nation {
         forms
     }
 
-    /// Reports all forms and waits until they are shown. With a scanner, also reports and corrects a form with a photo.
+    /// Submits all forms and waits until the site shows them. If the test has a virus scanner, it also submits a form
+    /// with a photo and then corrects that form.
     async fn counted(&self) {
         let officer = self.cluster.admin(0).await;
         let index = report(&officer, &self.forms()).await;
@@ -205,7 +206,7 @@ async fn public_pages_render_in_webkit() {
         .await;
     assert_eq!(pressed, "descending", "the table is sorted by what was pressed");
     webkit.open(&format!("{base}/kios")).await;
-    // WebKit applies an SVG symbol's CSS to every `use` of it, so the CSS for bar patterns must not match symbols.
+    // The CSS for bar patterns must not match SVG symbols. WebKit would apply it to every `use` of the symbol.
     let stroke =
         webkit.value("return getComputedStyle(document.querySelector('.defs symbol path')).stroke").await;
     assert_eq!(stroke, "none", "icons take their colour from where they are used");

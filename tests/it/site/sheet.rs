@@ -14,7 +14,8 @@ pub(super) struct Line {
     pub(super) code: String,
     /// The version of these numbers, if the page gives one.
     pub(super) version: Option<u64>,
-    /// Votes by option, then the other totals (JSON only), then progress (regions only).
+    /// First the votes for each option. A line from JSON continues with `valid`, `invalid`, `total`, `registered` and
+    /// `turnout`. A region's line ends with the station counts that show its progress.
     pub(super) numbers: Vec<u64>,
 }
 
@@ -78,7 +79,7 @@ impl Sheet {
     /// The numbers that the HTML page shows.
     pub(super) fn as_on_the_page(&self) -> Vec<u64> {
         let (votes, rest) = self.own.numbers.split_at(OPTIONS.len());
-        // `rest` holds five totals, then the number of stations, then the number of stations that have reported.
+        // `rest[5]` is the number of stations, and `rest[6]` is the number of stations that have reported.
         [votes, &[rest[6], rest[5]]].concat()
     }
 }
@@ -115,11 +116,11 @@ fn line(data: &Value, code: &Value, version: Option<u64>) -> Line {
     Line { code: code.as_str().expect("a code").to_owned(), version, numbers }
 }
 
-/// Records the numbers seen for each region or station, by version.
+/// The numbers observed so far for each region or station, by version.
 #[derive(Default)]
 pub(super) struct Versions {
     seen: BTreeMap<(String, u64), Vec<u64>>,
-    /// How often a region or station was seen again at the same version.
+    /// Number of observations that repeated an earlier one: same region or station, and same version.
     pub(super) again: usize,
 }
 

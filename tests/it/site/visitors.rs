@@ -43,8 +43,8 @@ async fn visitor_can_follow_the_tour_that_the_demo_prints() {
     let settings = json!({"officers": officers, "authority": demo.file["ca"], "output": demo.output});
     browser::play_with("tour", &settings, async |_| None).await;
     demo.stop().await;
-    // The totals include the form that the visitor entered during the tour. The resumed demo must not treat that as a
-    // mismatch.
+    // The visitor entered a form during the tour, so the vote totals include a form that the demo did not send. The
+    // resumed demo must not report that as a mismatch.
     let resumed = Demo::played(folder.path(), &[]).await;
     assert!(std::fs::read_to_string(&resumed.output).unwrap().contains("forms that are not the demo's: 1\n"));
     resumed.stop().await;

@@ -96,7 +96,7 @@ impl WebKit {
 impl Drop for WebKit {
     fn drop(&mut self) {
         if let Some(group) = i32::try_from(self.driver.id()).ok().and_then(Pid::from_raw) {
-            // Fails only if the whole group has exited.
+            // Ignore the error: the kill fails only if every process in the group has already exited.
             kill_process_group(group, Signal::KILL).ok();
         }
         drop(self.driver.wait());

@@ -1,4 +1,4 @@
-//! Short runs of `rakit-chaos sms`; `make chaos` sends 100,000 messages.
+//! Short runs of `rakit-chaos sms`. For the long run with 100,000 messages, use `make chaos`.
 
 use kit::command::CommandOutput;
 use tests::program::chaos;

@@ -1,4 +1,4 @@
-//! Forms by SMS, with the real gateway, `gammu-smsd` and Kannel.
+//! Tests forms sent by SMS, using the real programs: `rakit sms`, `gammu-smsd` and Kannel.
 
 mod faults;
 mod gateway;

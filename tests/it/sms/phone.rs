@@ -54,8 +54,8 @@ async fn entry_app_fetches_the_receipt_of_an_sms_form_when_back_online() {
 #[tokio::test]
 async fn account_reimport_adds_sms_codes_to_the_printed_sheets() {
     let cluster = cluster(Vec::new(), Some(7)).await;
-    // These accounts fill more than one page of the account list. Their names sort between the usernames in the CSV
-    // file below.
+    // Create more accounts than fit on one page of the account list. Their names (`m0`, `m1`, ...) sort between the
+    // usernames that are imported below.
     let other = |number| json!({"username": format!("m{number}"), "code_digest": "ab".repeat(32), "role": "officer", "scope": "32"});
     define(&cluster, &(0..1_100).map(other).collect::<Vec<_>>()).await;
     let (station, village) = (&stations()[0], VILLAGES[0].0);

@@ -111,8 +111,8 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("chaos", &["api-contract", "cluster", "kit", "store", "tally", "tlog", "transparency"]),
 ];
 
-/// Each library, and the crates that may depend on it. A library's dependents all lie in one folder, unless a comment
-/// explains the exception.
+/// Pairs of an external library and the crates that may depend on it. The crates of one pair are all in the same
+/// folder, unless a comment explains why not.
 const FENCES: &[(&str, &[&str])] = &[
     ("rust-rocksdb", &["store"]),
     ("bincode", &["store"]),

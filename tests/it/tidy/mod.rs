@@ -15,7 +15,7 @@ use std::process::Command;
 
 /// The root of the workspace.
 fn root() -> PathBuf {
-    // Read at run time, not at build time, because checkouts may share a target directory.
+    // Read the variable at run time, not at build time: several checkouts may share one target directory.
     let own = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo tells where the package lies");
     Path::new(&own).parent().expect("tests/ lies in the workspace").to_path_buf()
 }
@@ -49,7 +49,7 @@ fn project_files() -> Vec<SourceFile> {
     let mut files: Vec<SourceFile> = String::from_utf8(listing.stdout)
         .expect("paths are UTF-8")
         .split_terminator('\0')
-        // Git still lists a deleted file until the deletion is committed.
+        // Skip files that cannot be read: Git may still list a file that was deleted from the working tree.
         .filter_map(|path| {
             Some(SourceFile { bytes: std::fs::read(root.join(path)).ok()?, path: path.to_owned() })
         })

@@ -4,7 +4,7 @@ use super::{SourceFile, no_complaints, project_files};
 
 const LINES_MAX: usize = 400;
 
-/// Files that exceed the line limit, each with its own limit. Never raise one: split the file, then delete its entry.
+/// Files that exceed the line limit, each with its own limit. Never raise a limit: split the file and unlist it.
 const LONGER_FILES: &[(&str, usize)] = &[];
 
 /// Rust files that may contain non-ASCII characters, for typography in text that users read.
@@ -67,7 +67,7 @@ fn rust_is_ascii() {
 
 #[test]
 fn no_file_has_a_marker_of_unfinished_work() {
-    // The patterns are joined at run time, so that this file does not match them.
+    // Each marker is split in two and joined at run time, so that this test does not flag its own source.
     let words =
         [["FIX", "ME"], ["TO", "DO:"], ["TO", "DO("], ["X", "XX"], ["todo", "!("], ["unimplemented", "!("]]
             .map(|parts| parts.concat());

@@ -17,8 +17,8 @@ use crate::write_file;
 /// The path of `clamd` in Debian.
 const PROGRAM: &str = "/usr/sbin/clamd";
 
-/// The EICAR test string, which the first signature matches. It is stored in two halves so that scanners do not flag
-/// this file.
+/// The EICAR test string, which the test `clamd` detects by default. It is stored in two halves so that virus scanners
+/// do not flag this source file.
 pub fn eicar() -> Vec<u8> {
     [r"X5O!P%@AP[4\PZX54(P^)7CC)7}$EI", "CAR-STANDARD-ANTIVIRUS-TEST-FILE!$H+H*"].concat().into_bytes()
 }
@@ -110,8 +110,8 @@ impl Clamd {
     pub fn has_client(&self) -> bool {
         let socket = self.socket().display().to_string();
         let table = fs::read_to_string("/proc/net/unix").unwrap_or_default();
-        // The table has one line for the listening socket. Each connection adds a line with the same path, even before
-        // it is accepted.
+        // `/proc/net/unix` has one line for the listening socket. Each connection adds a line with the same path, even
+        // before the connection is accepted.
         table.lines().filter(|line| line.ends_with(&socket)).count() > 1
     }
 

@@ -23,7 +23,7 @@ pub struct CommandOutput {
 }
 
 impl CommandOutput {
-    /// Whether it succeeded.
+    /// Whether the command exited with code 0.
     pub const fn done(&self) -> bool {
         self.code == 0
     }

@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 
 use crate::node::Node;
 
-/// The number of keep-alive connections to each node, and the number of source addresses that they share.
+/// Each node gets `CONNECTIONS` keep-alive connections, which come from `ADDRESSES` source addresses.
 const CONNECTIONS: u8 = 48;
 const ADDRESSES: u8 = 8;
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -86,7 +86,7 @@ impl Flood {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (stop, stopped) = oneshot::channel();
         std::thread::Builder::new().name("flood".into()).spawn(move || {
-            // Ignore a failure: at normal priority the flood only makes the test harder.
+            // Lower the priority. If that fails, the flood runs at normal priority, which only makes the test harder.
             rustix::process::setpriority_process(None, 19).ok();
             for reader in readers {
                 runtime.spawn(reader);

@@ -48,7 +48,7 @@ pub struct Node {
 pub struct Guest {
     /// Whether it is a read-only edge node.
     pub edge: bool,
-    /// Its advertised peer address, if different from the listen address.
+    /// The node's advertised peer address, if different from the listen address.
     pub advertised: Option<String>,
 }
 
@@ -63,8 +63,8 @@ pub async fn init(
     init_at(program, place, size, hosts, None).await
 }
 
-/// [`init`] at a feature level; `None` is the program's default. Releases up to 0.3.0 have no `--level`, and always
-/// start at level 1.
+/// Like [`init`], but starts the cluster at the given feature level. `None` selects the program's default. Releases up
+/// to 0.3.0 have no `--level`, and always start at feature level 1.
 pub async fn init_at(
     program: &Path,
     (dir, name): (&Path, &str),
@@ -174,7 +174,7 @@ server_key = "tls/server-key.pem"
         self.dir.join("rakit.toml")
     }
 
-    /// The command line that starts it, beginning with the program.
+    /// The command line that starts this node. The first element is the program.
     pub fn command(&self) -> [String; 4] {
         let text = |path: &Path| path.display().to_string();
         [text(&self.program), "serve".to_owned(), "--config".to_owned(), text(&self.settings())]

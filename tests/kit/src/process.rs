@@ -38,7 +38,7 @@ impl Process {
         self.0.try_wait().ok().flatten()
     }
 
-    /// Whether a signal has stopped all its threads.
+    /// Whether a signal has stopped all threads of the process.
     pub fn is_stopped(&self) -> bool {
         let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         matches!(waitid(WaitId::Pid(Pid::from_child(&self.0)), options), Ok(Some(_)))

@@ -22,7 +22,7 @@ pub const SECRET: &str = "rahasia-bucket-uji";
 /// The bucket and key prefix that nodes are configured with.
 pub const URL: &str = "s3://foto/2029";
 
-/// SeaweedFS's port flags, ordered by the port number that each is given.
+/// SeaweedFS's port flags. They get consecutive port numbers, in this order.
 const PORTS: [&str; 4] = ["master.port", "volume.port", "filer.port", "s3.port"];
 
 /// A running SeaweedFS. Stops on drop.
@@ -64,7 +64,7 @@ impl Seaweed {
         self.process = Some(Process::spawn(&mut command, &log)?);
         let ready = poll(PATIENCE, async || {
             self.http.get(format!("{}/status", self.endpoint())).send().await.ok()?;
-            // Write twice: the first write creates the bucket, and the second blocks until the master has run for 15 s.
+            // Startup needs two writes. The first creates the bucket; the second blocks until the master is 15 s old.
             let put = async || self.put("ready", "text/plain", b"1".to_vec()).await;
             (is_full || (put().await && put().await)).then_some(())
         });

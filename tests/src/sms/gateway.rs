@@ -63,12 +63,12 @@ impl Gateway {
         response.expect("a response").expect_status(200).json()["answer"].as_str().map(str::to_owned)
     }
 
-    /// The standard error of this gateway and of earlier ones.
+    /// Everything that this gateway process and the cluster's earlier gateway processes wrote to standard error.
     pub fn log(&self) -> String {
         fs::read_to_string(&self.log).unwrap()
     }
 
-    /// Sends it a signal, and returns its exit code.
+    /// Sends the gateway a signal, waits until it exits, and returns its exit code.
     pub async fn end(mut self, signal: Signal) -> Option<i32> {
         process::signal(self.child.id().expect("it runs").try_into().unwrap(), signal);
         wait::until("the gateway's end", async || self.child.try_wait().unwrap()).await.code()

@@ -62,7 +62,7 @@ impl Modem {
         fs::rename(draft, self.folder.join(format!("phone/sms/1/{number}"))).unwrap();
     }
 
-    /// The texts that the phone has sent to a number such as `+62812...`, oldest first.
+    /// The SMS texts that this modem has sent to `recipient` (such as `+62812...`), oldest first.
     pub fn sent(&self, recipient: &str) -> Vec<String> {
         let files = fs::read_dir(self.folder.join("spool/sent")).unwrap().map(|entry| entry.unwrap().path());
         let mut files: Vec<PathBuf> =

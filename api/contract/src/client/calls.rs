@@ -95,7 +95,7 @@ impl<T: Transport> Client<T> {
         self.step(OfficerCall::HoldTally, named, if_revision, key, reason).await
     }
 
-    /// Puts a held form back into the sums.
+    /// Releases a form that is on hold, so that it counts in the sums again.
     pub async fn release(
         &self,
         named: (&str, &str),
@@ -106,7 +106,7 @@ impl<T: Transport> Client<T> {
         self.step(OfficerCall::ReleaseTally, named, if_revision, key, reason).await
     }
 
-    /// Approves a large correction.
+    /// Approves a correction that is large enough to need approval (rule R27).
     pub async fn approve(
         &self,
         named: (&str, &str),
@@ -148,7 +148,7 @@ impl<T: Transport> Client<T> {
         self.call(&call.with_bytes(media_type.name(), bytes, UPLOAD_ATTEMPT_MS)).await
     }
 
-    /// Sends many forms, each with its own result.
+    /// Submits a batch of forms. The response has a separate result for each form.
     pub async fn batch(&self, key: Uuid, body: &BatchBody) -> Answer<BatchResults> {
         self.call(&Call::of(OfficerCall::SubmitBatch, &[]).with_json(body)?.with_key(key)?).await
     }
@@ -237,7 +237,6 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OpsCall::AllocateNode, &[])).await
     }
 
-    /// Invites a new node.
     pub async fn invite(&self, body: &InvitationBody) -> Answer<Invitation> {
         self.call(&Call::of(OpsCall::Invite, &[]).with_json(body)?).await
     }
@@ -246,7 +245,7 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OpsCall::GetInvitation, &[id])).await
     }
 
-    /// Answers the request of an invited node.
+    /// Answers an invited node's request to join.
     pub async fn answer_invitation(&self, id: &str, answer: &JoinAnswer) -> Answer<Invitation> {
         let call = Call::of(OpsCall::AnswerInvitation, &[id]);
         self.call(&call.with_json(answer)?).await
@@ -300,7 +299,7 @@ impl<T: Transport> Client<T> {
         self.call_without_result(&Call::of(OpsCall::RemoveWitness, &[&encoded(name)])).await
     }
 
-    /// Replaces the addressed voter's key for the transparency log.
+    /// Asks the voter that receives this request to replace its signing key for the transparency log.
     pub async fn replace_log_key(&self) -> Answer<()> {
         self.call_without_result(&Call::of(OpsCall::ReplaceLogKey, &[])).await
     }
@@ -329,7 +328,7 @@ impl<T: Transport> Client<T> {
         self.call(&Call::of(OfficerCall::StartRescan, &[])).await
     }
 
-    /// Progress and findings of the rescan.
+    /// Progress and findings of the node's virus rescan of attachments.
     pub async fn rescanned(&self) -> Answer<Rescanned> {
         self.call(&Call::of(OfficerCall::GetRescan, &[])).await
     }

@@ -230,7 +230,8 @@ impl<T: Transport> Client<T> {
         call.decode(&response).map(Some)
     }
 
-    /// Retries a call until a node responds with a status other than 500, 502, 503 or 504. A refusal is an error.
+    /// Retries a call while nodes respond with 500, 502, 503 or 504. Any other 4xx or 5xx status is returned as an
+    /// error.
     pub async fn send(&self, call: &Call) -> Result<(Response<Bytes>, u32), ClientError> {
         let (response, attempts) = self.send_for_any(call).await?;
         let (status, body) = (response.status(), response.body());
@@ -249,8 +250,8 @@ impl<T: Transport> Client<T> {
         let draining = self.draining_until_ms.iter().map(|until_ms| until_ms.load(Ordering::Relaxed));
         let mut endpoints = Endpoints::new(&self.settings, self.preferred.load(Ordering::Relaxed), draining);
         let mut attempts = 0_u32;
-        // These variables hold the error to report if the deadline passes. A node's error response (`answer`) is
-        // preferred, as it is more informative than a timeout.
+        // The next three variables record errors, one of which is reported if the deadline passes. A node's error
+        // response (`answer`) takes priority, because it is more informative than a timeout.
         let (mut last, mut answer, mut permanent) = ("nothing was sent".to_owned(), None, None);
         loop {
             let now_ms = transport.now_ms();

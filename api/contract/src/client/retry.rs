@@ -46,7 +46,7 @@ impl Endpoints {
             let wait_ms = state.not_before_ms.saturating_sub(now_ms);
             Some((position, wait_ms, state.draining_until_ms.saturating_sub(now_ms)))
         });
-        // If all nodes are draining, pick the one that began draining first: it will be the first to restart.
+        // If all nodes are draining, pick the node that began draining earliest, because it will restart first.
         let next = soonest.min_by_key(|(_, wait_ms, draining_ms)| (*wait_ms, *draining_ms));
         next.map(|(position, wait_ms, _)| (position, wait_ms))
     }

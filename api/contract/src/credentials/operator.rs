@@ -9,7 +9,7 @@ use http::Method;
 pub enum OperatorRole {
     /// Reads health, metrics and status.
     Viewer,
-    /// May also take backups, which contain password hashes.
+    /// Adds the right to take backups. Backups contain password hashes.
     Backup,
     /// May call every operation.
     Admin,

@@ -16,12 +16,12 @@ const PASSWORD_CHARACTERS_MIN: usize = 12;
 /// An account as its administrator sees it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct AccountEntry {
-    /// Its name.
+    /// The account's name.
     pub username: String,
-    /// Its role.
+    /// The account's role.
     #[schema(value_type = sets::Role)]
     pub role: String,
-    /// Its scope.
+    /// The account's scope: the code of a region or a station.
     pub scope: String,
     /// Whether the account may sign in.
     pub active: bool,
@@ -30,7 +30,7 @@ pub struct AccountEntry {
     /// State of the account's one-time code: `none`, `unused` or `used`.
     #[schema(value_type = sets::CodeState)]
     pub code: String,
-    /// Whether it has a second factor.
+    /// Whether the account has a second factor.
     pub second_factor: bool,
     /// Account number. The account's SMS code starts with this number.
     #[serde(default)]
@@ -52,12 +52,12 @@ body! {
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct NewAccountBody {
-        /// Its name.
+        /// The new account's name.
         pub username: String => username(),
         /// Its role.
         #[schema(value_type = sets::Role)]
         pub role: String => role(),
-        /// Its scope.
+        /// Where the account may act: a region code or a station code. `0` means everywhere.
         pub scope: String => scope(),
     }
 
@@ -94,7 +94,7 @@ body! {
 /// Response with a new one-time code.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct CodeIssued {
-    /// The account.
+    /// The account that the code was issued for.
     pub account: AccountEntry,
     /// The code. It is shown only once: a replayed response omits it. To get a new code, reset the account.
     #[schema(required)]
@@ -119,7 +119,7 @@ pub struct SessionEntry {
     /// Its role.
     #[schema(value_type = sets::Role)]
     pub role: String,
-    /// Its scope.
+    /// The account's scope.
     pub scope: String,
     /// Client address at sign-in, if known.
     #[schema(required)]

@@ -42,7 +42,7 @@ pub enum AmendmentEntry {
     },
     /// Closes a contest and keeps its forms.
     RetireContest {
-        /// Its identifier.
+        /// The contest's identifier.
         contest: String,
         /// A new contest that replaces the retired one. It starts without forms.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -89,14 +89,14 @@ pub enum AmendmentEntry {
     },
     /// Closes a region that has no stations.
     DissolveRegion {
-        /// Its code.
+        /// The region's code.
         region: String,
         /// The region that replaces the dissolved one. Both must have the same level.
         successor: String,
     },
     /// Opens a dissolved region again.
     RestoreRegion {
-        /// Its code.
+        /// The code of the dissolved region.
         region: String,
     },
     /// Begins a rehearsal. The cluster must have no forms.
@@ -116,9 +116,9 @@ pub struct AmendmentHistory {
 /// One change in a history.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct AmendmentLine {
-    /// Log index.
+    /// The Raft log index of the change.
     pub index: u64,
-    /// Log time.
+    /// When the change was made, by the leader's clock (RFC 3339).
     pub at: String,
     /// Reason; null if a region or station import made the change.
     #[schema(required)]
@@ -159,7 +159,7 @@ impl Closure {
         }
     }
 
-    /// A region that was dissolved into `successor`.
+    /// Builds the value for a region that was dissolved into `successor`.
     pub fn of_region(successor: RegionCode) -> Self {
         Self { cause: sets::DISSOLVED.to_owned(), successor: Some(successor.to_string()) }
     }

@@ -1,4 +1,4 @@
-//! Attachments on the wire.
+//! Wire types for attachments.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -13,9 +13,9 @@ pub struct Uploaded {
     /// Its media type.
     #[schema(value_type = sets::MediaType)]
     pub media_type: String,
-    /// Its size in bytes.
+    /// The file's size in bytes.
     pub size: u64,
-    /// `clean`.
+    /// Result of the virus scan. It is always `clean`.
     #[schema(value_type = sets::ScanResult)]
     pub scan: String,
 }
@@ -28,15 +28,15 @@ pub struct Rescanned {
     pub state: String,
     /// The node.
     pub node: u64,
-    /// When it began.
+    /// When the rescan began.
     #[schema(required)]
     pub began_at: Option<String>,
-    /// When it ended.
+    /// When the rescan ended.
     #[schema(required)]
     pub ended_at: Option<String>,
     /// Files scanned.
     pub scanned: u64,
-    /// Their bytes.
+    /// Total size of the scanned files, in bytes.
     pub bytes: u64,
     /// Infected files. They are not served.
     pub infected: u64,
@@ -57,7 +57,7 @@ pub struct LostAttachments {
     pub lost: Vec<LostAttachment>,
     /// Nodes that did not answer. They may have copies.
     pub unanswered: Vec<u64>,
-    /// The value of `next` for the next page; null after the last.
+    /// Cursor for the next page, to be sent as the `next` parameter. Null on the last page.
     #[schema(required)]
     pub next: Option<String>,
 }

@@ -17,12 +17,12 @@ pub struct AuditPage {
     pub next: Option<String>,
 }
 
-/// One record.
+/// One record of the audit log.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct AuditLine {
     /// Log index.
     pub index: u64,
-    /// Log time.
+    /// Time of the record, as the leader stamped it in the Raft log.
     pub at: String,
     /// `system`, `operator`, `public`, or the name of an account.
     pub actor: String,

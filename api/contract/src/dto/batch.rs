@@ -39,9 +39,9 @@ body! {
     pub struct BatchItem {
         /// Its idempotency key, a UUID.
         pub key: String,
-        /// The contest.
+        /// The contest that the form belongs to.
         pub contest: String => text(),
-        /// The station.
+        /// Code of the station.
         pub station: String => text(),
         /// The form revision that the caller last saw; 0 if the form is new.
         pub if_revision: u32 => count(u32::MAX),
@@ -50,7 +50,7 @@ body! {
         /// IDs of broken rules. By listing a rule, the officer confirms that the paper form itself breaks it.
         #[serde(default)]
         pub confirm: Vec<String>,
-        /// Reason.
+        /// The reason for this submission, as free text.
         #[serde(default)]
         pub reason: Option<String>,
         /// SHA-256 of photos, hexadecimal.
@@ -66,7 +66,8 @@ body! {
     }
 
     fn build(item) -> Option<ItemTarget> {
-        // `BatchBody` reads the key. The other fields are read as a `TallyBody` once the contest is known.
+        // `BatchBody` parses the `key` field. The remaining fields are parsed later, as a `TallyBody`, once the contest
+        // is known.
         Some(ItemTarget { contest: contest?, station: station?, if_revision: if_revision? })
     }
 }
@@ -95,7 +96,7 @@ pub struct BatchResult {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::FormState>)]
     pub state: Option<String>,
-    /// Broken rules.
+    /// The validation rules that the form breaks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub flags: Option<Vec<Flag>>,
     /// True if this result is replayed for a repeated idempotency key, and the station's current form differs from the
@@ -145,7 +146,7 @@ fn keys(list: &BodyField<'_>) -> Option<Vec<RequestKey>> {
     Some(items.filter_map(|item| item.get("key").code(parse_key, texts::item_key_wrong())).collect())
 }
 
-/// Reads a key: a UUID in its usual form with hyphens.
+/// Parses an idempotency key. It must be a UUID in the usual form with hyphens.
 pub fn parse_key(text: &str) -> Option<RequestKey> {
     if text.len() != 36 {
         return None;

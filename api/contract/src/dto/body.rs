@@ -84,8 +84,8 @@ pub fn parse(bytes: &[u8]) -> Result<Value, Problem> {
     }
 }
 
-/// Canonical JSON: keys in byte order, no white space. Equal bodies give equal text, except for fractions and numbers
-/// beyond 64 bits, which no endpoint accepts.
+/// Canonical JSON: keys in byte order, no white space. Equal bodies give equal text, unless they contain fractions or
+/// numbers beyond 64 bits. No endpoint accepts such numbers.
 pub fn canonical(value: &Value) -> String {
     let mut sorted = value.clone();
     sorted.sort_all_objects();

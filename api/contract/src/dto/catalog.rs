@@ -43,7 +43,7 @@ pub struct BallotChoice {
 /// Response of `/catalog/{place}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct CatalogPage {
-    /// By identifier.
+    /// Contests, sorted by identifier.
     pub contests: Vec<CatalogEntry>,
     /// Next-page cursor; null at the end.
     #[schema(required)]
@@ -112,7 +112,7 @@ impl CatalogEntry {
 
 /// One ballot of a place, as web pages show it.
 pub struct Ballot<'c> {
-    /// The contest. If the place has several contests of one election, this is the election's summary contest.
+    /// The ballot's contest. If the place has several contests in one election, this is the election's summary contest.
     pub contest: &'c contest::Contest,
     pub election: Option<&'c Election>,
     /// The name on tabs and menus.

@@ -1,4 +1,4 @@
-//! The change feed on the wire.
+//! The response types of the change feed.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -20,12 +20,12 @@ pub struct Changes {
     pub demo: Option<String>,
 }
 
-/// One event.
+/// One event of the change feed.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Change {
-    /// Log index.
+    /// The log index of the write that caused this event.
     pub index: u64,
-    /// Log time.
+    /// Time of the event, as the leader stamped it in the Raft log.
     pub at: String,
     /// The contest.
     pub contest: String,
@@ -38,7 +38,7 @@ pub struct Change {
     pub kind: String,
     /// The form at this event's revision.
     pub form: Form,
-    /// Its digest, hexadecimal.
+    /// The form's digest, hexadecimal.
     pub digest: String,
     /// Whether the form is held (not counted) after this event. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

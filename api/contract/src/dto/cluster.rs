@@ -14,7 +14,7 @@ use crate::error::{Cause, Problem};
 /// Response of `GET /cluster`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Cluster {
-    /// Identifier.
+    /// The cluster's identifier.
     pub cluster: String,
     /// Name.
     pub name: String,
@@ -35,7 +35,7 @@ pub struct Cluster {
     /// Last rollout progress this node received.
     #[schema(required)]
     pub rollout: Option<Rollout>,
-    /// Term.
+    /// The Raft term, as known to the node that answers.
     pub term: u64,
     /// Leader, if known.
     #[schema(required)]
@@ -68,7 +68,7 @@ pub struct Equality {
     /// Newest index at which a majority of the voters have the same state.
     #[schema(required)]
     pub agreed: Option<u64>,
-    /// Log index at which the voters' states differ and no majority agrees.
+    /// A log index at which the voters' states differ, and no majority of the voters has the same state.
     #[schema(required)]
     pub split: Option<u64>,
     /// The log index that this node had applied when a scrub last found no damage.
@@ -91,16 +91,16 @@ pub struct CertificateLife {
 /// Range of feature levels that a release supports.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct KnownLevels {
-    /// The oldest.
+    /// The oldest supported feature level.
     pub oldest: u32,
-    /// The newest.
+    /// The newest supported feature level.
     pub newest: u32,
 }
 
-/// A member.
+/// A member of the cluster.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Member {
-    /// Its number.
+    /// The member's node ID.
     pub id: u64,
     /// Incarnation: the random ID of the member's Raft log, 32 hexadecimal digits.
     pub incarnation: String,
@@ -108,7 +108,7 @@ pub struct Member {
     pub role: NodeRole,
     /// Whether it responded recently.
     pub reachable: bool,
-    /// Its last known log index.
+    /// The member's last known log index.
     #[schema(required)]
     pub index: Option<u64>,
     /// Number of log entries by which it lags.
@@ -160,7 +160,7 @@ body! {
 /// Response of `POST /cluster/node-numbers`.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct NodeNumber {
-    /// The number; never reused.
+    /// The node number. A number is never reused.
     pub id: u64,
 }
 
@@ -219,7 +219,7 @@ pub struct StateHash {
 pub struct HashPoints {
     /// The node.
     pub node: u64,
-    /// Its current state hash.
+    /// The node's current state hash.
     pub now: StateHash,
     /// Retained hashes, oldest first.
     pub points: Vec<StateHash>,

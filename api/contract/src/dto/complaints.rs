@@ -39,7 +39,7 @@ body! {
         /// JSON pointer of the box with the wrong number, if any.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub field: Option<String> => optional().text(),
-        /// The number on the paper or photo; requires `field`.
+        /// The number that the complainant reads on the paper form or its photo. Requires `field`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub read: Option<u32> => optional().count(COUNT_MAX),
         /// What is wrong, in one line of at most 500 bytes. Required if `kind` is `other`.
@@ -65,7 +65,7 @@ body! {
 }
 
 body! {
-    /// Body of an answer.
+    /// Body of a request that answers a complaint.
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct ComplaintAnswerBody {
@@ -96,11 +96,11 @@ pub struct ComplaintTaken {
     /// `open`, `accepted`, `declined` or `duplicate`.
     #[schema(value_type = sets::ComplaintState)]
     pub state: String,
-    /// Log index.
+    /// Log index of this write.
     pub index: u64,
-    /// Term.
+    /// The Raft term of this write.
     pub term: u64,
-    /// Log time.
+    /// When the write was made, according to the leader's timestamp in the log.
     pub at: String,
     /// The node that proposed this write to Raft.
     pub node: u64,
@@ -139,7 +139,7 @@ pub struct WaitingComplaint {
     pub complaint: ComplaintEntry,
 }
 
-/// One complaint.
+/// A complaint about a form.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ComplaintEntry {
     /// The contest.
@@ -159,7 +159,7 @@ pub struct ComplaintEntry {
     pub read: Option<u32>,
     /// In the reporter's words; may be empty.
     pub text: String,
-    /// Log time.
+    /// When the complaint was filed: the timestamp of its Raft log entry.
     pub at: String,
     /// Log index.
     pub index: u64,
@@ -168,33 +168,33 @@ pub struct ComplaintEntry {
     pub answer: Option<ComplaintAnswered>,
 }
 
-/// A complaint's answer.
+/// The answer that was given to a complaint.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ComplaintAnswered {
     /// `accepted`, `declined` or `duplicate`.
     #[schema(value_type = sets::ComplaintVerdict)]
     pub verdict: String,
-    /// Reason.
+    /// The reason for the verdict.
     pub text: String,
     /// Role of the deciding account.
     #[schema(value_type = sets::AnsweringRole)]
     pub role: String,
-    /// Log time.
+    /// When the answer was given: the timestamp of its Raft log entry.
     pub at: String,
-    /// Log index.
+    /// Log index of the answer.
     pub index: u64,
 }
 
 /// A parsed complaint body whose contest is not resolved yet.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct ComplaintRequest {
-    /// The contest as sent.
+    /// The contest's identifier, as the client sent it.
     pub contest: String,
     /// Revision the reporter saw.
     pub revision: u32,
-    /// JSON pointer of the box, if one is named.
+    /// JSON pointer to the form field that the complaint is about, if the reporter named one.
     field: Option<String>,
-    /// The remaining fields.
+    /// The rest of the complaint.
     complaint: NewComplaint,
 }
 

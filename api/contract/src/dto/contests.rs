@@ -22,7 +22,7 @@ body! {
     pub struct Contests {
         /// All contests, by id.
         pub contests: Vec<Contest> => nullable().list(definition),
-        /// Disqualified options of these contests; omitted if there are none. An upload that lists any is refused.
+        /// Disqualified options of these contests; omitted if there are none. In an upload, this list must be empty.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         pub disqualified: Vec<DisqualifiedOption>,
     }
@@ -109,14 +109,14 @@ body! {
     pub struct ContestOption {
         /// Identifier.
         pub id: String => text(),
-        /// Name.
+        /// The option's name.
         pub name: String => text(),
         /// Ballot number.
         pub order: u32 => count(u32::MAX),
         /// Neutral colour, `#RRGGBB`.
         #[schema(required)]
         pub color: Option<String> => optional().text(),
-        /// Party or parties.
+        /// The party or parties that this option belongs to.
         #[schema(required)]
         pub party: Option<String> => optional().text(),
     }
@@ -131,7 +131,7 @@ body! {
 pub struct DisqualifiedOption {
     /// Its contest.
     pub contest: String,
-    /// Its identifier.
+    /// The option's identifier.
     pub option: String,
     /// The public reason.
     pub reason: String,

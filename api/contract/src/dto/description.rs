@@ -75,7 +75,7 @@ macro_rules! body {
 }
 pub(super) use body;
 
-/// Parses a value with the given rule. The pointers of errors begin with `pointer`.
+/// Parses a value with the given rule. `pointer` is the prefix of the JSON pointer in each error.
 pub(super) fn parse<T>(
     value: &Value,
     pointer: &str,
@@ -177,7 +177,7 @@ impl<'a> BodyField<'a> {
         if self.required { self.or_refuse(self.value, texts::key_missing()) } else { self.value }
     }
 
-    /// Applies a function as a rule, such as the `read` function of a nested body.
+    /// Validates this field with a custom function, such as the `read` function of a nested body.
     pub(super) fn with<T>(&self, rule: impl FnOnce(&Self) -> T) -> T {
         rule(self)
     }
@@ -213,7 +213,7 @@ impl<'a> BodyField<'a> {
         self.or_refuse(self.value()?.as_str(), texts::not_a_text())
     }
 
-    /// Any string, as a copy.
+    /// Accepts any string and returns an owned copy.
     pub(super) fn text(&self) -> Option<String> {
         self.str().map(str::to_owned)
     }
@@ -238,7 +238,7 @@ impl<'a> BodyField<'a> {
         self.parsed(|text| values.into_iter().find(|value| name(*value) == text), detail)
     }
 
-    /// Like [`parsed`](Self::parsed), but also reports `detail` as the error when the value is not a string.
+    /// Like [`parsed`](Self::parsed), but a value that is not a string gets the error `detail` too.
     pub(super) fn code<T>(&self, parse: impl FnOnce(&str) -> Option<T>, detail: Message) -> Option<T> {
         self.or_refuse(self.value.and_then(Value::as_str).and_then(parse), detail)
     }

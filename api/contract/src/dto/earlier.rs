@@ -26,7 +26,7 @@ body! {
     }
 
     fn build(body, stored: Option<ContestId>) -> Option<(ContestId, Vec<EarlierResult>)> {
-        // The caller looks up `contest` in the state, and passes the result as `stored`.
+        // `stored` is the result of the caller's lookup of `contest` in the state. `None` means that it is not loaded.
         let contest = body.get("contest").or_refuse(contest.and(stored), texts::contest_not_loaded())?;
         Some((contest, regions))
     }
@@ -55,10 +55,10 @@ body! {
     pub struct EarlierContestant {
         /// Its name.
         pub name: String => with(one_line),
-        /// Its votes.
+        /// The contestant's votes in the earlier election.
         pub votes: u32 => count(u32::MAX),
-        /// Ballot number of the current party or candidate that this contestant is compared with. By default, it is
-        /// matched by name.
+        /// Ballot number of the current party or candidate to compare this contestant with. If omitted, the contestant
+        /// is matched by name.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub number_now: Option<u32> => optional().count(u32::MAX),
     }

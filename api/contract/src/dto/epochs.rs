@@ -33,7 +33,7 @@ pub struct Epoch {
     pub from_node: u64,
     /// Index of the last log entry carried over into this epoch.
     pub from_index: u64,
-    /// Its term.
+    /// Raft term of the entry at `from_index`.
     pub from_term: u64,
     /// Last index that the source node knew to be committed.
     pub from_committed: u64,

@@ -10,7 +10,7 @@ use super::messages;
 use super::sets;
 pub use super::subject::{Subject, pointer};
 
-/// One broken rule, with an explanation.
+/// A rule that a form breaks, with an explanation.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Flag {
     /// The rule, such as `R07`.

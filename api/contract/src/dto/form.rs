@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 use super::description::{BodyField, body};
 
-/// Largest count in any box of any form. Rule R03 later applies the limit for the station's kind.
+/// Largest count in any field of any form. Rule R03 later applies the limit for the station's kind.
 pub const COUNT_MAX: u32 = 99_999;
 
 body! {
@@ -27,7 +27,7 @@ body! {
         pub male: u32 => count(COUNT_MAX),
         /// Women.
         pub female: u32 => count(COUNT_MAX),
-        /// Sum, as written.
+        /// Sum of men and women, as written on the form.
         pub total: u32 => count(COUNT_MAX),
     }
 
@@ -45,7 +45,7 @@ body! {
         pub dpt: People => with(People::read),
         /// Voters who transferred from other stations (DPTb).
         pub dptb: People => with(People::read),
-        /// Not on the voter list; voted with an ID card.
+        /// Voters who are not on the voter list and voted with an ID card (DPK).
         pub dpk: People => with(People::read),
         /// Total of `dpt`, `dptb` and `dpk`.
         pub total: People => with(People::read),
@@ -61,13 +61,13 @@ body! {
     #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct Ballots {
-        /// Received.
+        /// Number of ballot papers that the station received.
         pub received: u32 => count(COUNT_MAX),
-        /// Used.
+        /// Number of ballot papers used.
         pub used: u32 => count(COUNT_MAX),
-        /// Returned.
+        /// Ballot papers returned as spoilt or marked by mistake.
         pub returned: u32 => count(COUNT_MAX),
-        /// Unused.
+        /// Unused ballot papers.
         pub unused: u32 => count(COUNT_MAX),
     }
 
@@ -149,22 +149,22 @@ body! {
         /// I.B, voters who voted.
         #[schema(required)]
         pub turnout: Option<Turnout> => nullable().with(Turnout::read),
-        /// II, ballot papers.
+        /// Part II: ballot papers.
         #[schema(required)]
         pub ballots: Option<Ballots> => nullable().with(Ballots::read),
-        /// III, voters with disabilities who voted.
+        /// Section III of the form: voters with disabilities who voted.
         #[schema(required)]
         pub disabled: Option<People> => nullable().with(People::read),
-        /// IV, votes by option.
+        /// Part IV of the paper form: votes by option.
         #[schema(value_type = std::collections::BTreeMap<String, u32>)]
         pub votes: Votes => with(|votes| counts(votes, contest)),
-        /// V.A, valid votes.
+        /// Section V.A of the form: valid votes.
         #[schema(required)]
         pub valid: Option<u32> => nullable().count(COUNT_MAX),
         /// V.B, invalid votes.
         #[schema(required)]
         pub invalid: Option<u32> => nullable().count(COUNT_MAX),
-        /// V.C, valid and invalid votes.
+        /// Section V.C of the form: the total of valid and invalid votes.
         #[schema(required)]
         pub total: Option<u32> => nullable().count(COUNT_MAX),
     }

@@ -11,7 +11,7 @@ use super::sets;
 /// Response of `/tallies/{contest}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Forms {
-    /// The contest, or the election.
+    /// ID of the queried contest or election.
     pub contest: String,
     /// The queried region.
     pub region: String,
@@ -43,7 +43,7 @@ pub struct FormEntry {
     /// The highest region level at which the form was certified, if any.
     #[schema(required, value_type = Option<sets::CertificationLevel>)]
     pub certified_level: Option<String>,
-    /// Log time of the form's last change; null if there is no form.
+    /// When the form last changed, by the timestamp of the Raft log entry; null if there is no form.
     #[schema(required)]
     pub updated_at: Option<String>,
     /// Whether the caller wrote or already reviewed this revision, and so may not review it. Omitted if false.

@@ -31,7 +31,7 @@ body! {
 /// Response of `POST /cluster/invitations` and `GET /cluster/invitations/{id}`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Invitation {
-    /// Its name.
+    /// Identifier of the invitation.
     pub id: String,
     /// The new node's request, once sent.
     #[schema(required)]
@@ -57,7 +57,7 @@ body! {
         pub peer_address: String => with(bounded),
         /// URL for officers; empty for a read-only node.
         pub officer_url: String => with(empty_or_bounded),
-        /// URL for the public.
+        /// URL of the new node's public listener.
         pub public_url: String => with(bounded),
     }
 
@@ -73,7 +73,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct JoinAnswer {
-        /// Its number.
+        /// The new node's id.
         pub id: u64 => positive(texts::not_positive()),
         /// Whether the new node is an edge (a read-only node).
         pub edge: bool => optional().flag().unwrap_or_default(),
@@ -105,7 +105,7 @@ pub enum JoinStep {
 impl JoinStep {
     pub const HEADER: &str = "rakit-join";
 
-    /// Value of the header.
+    /// This step's value in the `rakit-join` header.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Asking => "asking",

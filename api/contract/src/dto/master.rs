@@ -23,7 +23,7 @@ body! {
         /// Regions, parents before children.
         #[serde(default)]
         pub regions: Vec<RegionEntry> => optional().list(RegionEntry::read),
-        /// Stations of regions defined here or earlier.
+        /// Stations. Each station's region must already exist or be listed in `regions`.
         #[serde(default)]
         pub stations: Vec<StationEntry> => optional().list(StationEntry::read),
     }
@@ -43,7 +43,7 @@ body! {
     pub struct RegionEntry {
         /// Code.
         pub code: String => parsed(RegionCode::parse, texts::region_code_wrong()),
-        /// Name.
+        /// The region's name.
         pub name: String => name(NAME_BYTES_MAX, texts::length_wrong(NAME_BYTES_MAX)),
     }
 
@@ -105,15 +105,15 @@ body! {
     /// An account to define.
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
-    // Its OpenAPI schema name must differ from that of the entry in `GET /accounts`.
+    // Renamed in OpenAPI, so that the schema name does not clash with the entry type of `GET /accounts`.
     #[schema(as = AccountDefinition)]
     pub struct AccountEntry {
         /// Its name.
         pub username: String => username(),
-        /// Its password, in plain text.
+        /// The account's password, in plain text.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub password: Option<String>,
-        /// Its argon2id hash in PHC form, instead of the password.
+        /// The password's argon2id hash in PHC form. Send it instead of `password`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub password_hash: Option<String>,
         /// Digest of a one-time code, instead of a password. It is the hexadecimal SHA-256 of the account name, a zero
@@ -129,7 +129,7 @@ body! {
         /// keeps its credential and is listed under `kept` in the response.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub reset: Option<bool> => optional().flag().unwrap_or_default(),
-        /// Whether it may sign in. If omitted, an existing account keeps its setting and a new one is enabled.
+        /// Whether the account may sign in. If omitted, an existing account keeps its setting and a new one is enabled.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub active: Option<bool> => optional().flag(),
     }
@@ -149,7 +149,7 @@ pub struct Defined {
     pub changed: u64,
     /// Rows unchanged.
     pub unchanged: u64,
-    /// Existing accounts whose `code_digest` was ignored.
+    /// Accounts that already existed, and whose `code_digest` in the request was ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<String>,
 }
@@ -184,7 +184,7 @@ pub enum Secret {
     CodeDigest([u8; 32]),
 }
 
-/// Reads the credential of an [`AccountEntry`], which must have exactly one.
+/// Reads the credential of an [`AccountEntry`]: exactly one of `password`, `password_hash` and `code_digest`.
 fn secret(entry: &BodyField<'_>) -> Option<Secret> {
     let fits = |password: &str| (1..=PASSWORD_BYTES_MAX).contains(&password.len());
     let [password, hash, digest] =

@@ -40,8 +40,8 @@ pub fn message(flag: &rules::Flag, subject: Subject<'_>) -> String {
         13 => ballot_sums(form),
         14 => turnout_above_register(form),
         15 => votes_above_ballots(form),
-        // The message omits the master data's number of voters, because that number may have changed since the form was
-        // checked.
+        // Quote only the form's number of registered voters. The number in the master data may have changed since the
+        // form was checked.
         16 => format!(
             "DPT di formulir {} tidak sama dengan DPT di daftar pemilih.",
             number(form.registered.map(|registered| registered.total))
@@ -78,7 +78,7 @@ fn sum(counts: &[Option<u32>]) -> u64 {
     counts.iter().flatten().copied().map(u64::from).sum()
 }
 
-/// The columns of a row with their labels.
+/// The three counts in a row of the form (men, women, total), each with its Indonesian label.
 const fn columns(people: People) -> [(&'static str, u32); 3] {
     [("laki-laki", people.male), ("perempuan", people.female), ("jumlah", people.total)]
 }

@@ -15,7 +15,7 @@ use crate::error::{Code, FieldError, Problem};
 /// Response to an accepted form.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Accepted {
-    /// The receipt.
+    /// The receipt for the accepted form.
     pub receipt: Receipt,
     /// Current form state.
     #[schema(value_type = sets::FormState)]
@@ -87,8 +87,8 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
             problem.extra.proposals = Some(proposals(subject));
             let missing = match (reason_missing, photo_missing) {
                 (true, true) => Some(texts::confirmation_needs_both()),
-                // No rule is broken, so there is nothing to confirm. The missing reason is the one that a correction
-                // requires.
+                // The form breaks no rule, so it needs no confirmation. It needs a reason only because it is a
+                // correction.
                 (true, false) if flags.is_empty() => Some(texts::correction_needs_reason()),
                 (true, false) => Some(texts::confirmation_needs_reason()),
                 (false, true) => Some(texts::confirmation_needs_photo()),
@@ -120,7 +120,7 @@ pub fn refused(refusal: &Refusal, subject: Subject<'_>) -> Problem {
     problem
 }
 
-/// Builds the field error for an invalid form, such as one with a count that can only be a copying mistake.
+/// Builds the field error for one problem of an invalid form, such as an impossibly large count.
 fn form_error(problem: FormProblem, subject: Subject<'_>) -> FieldError {
     let (pointer, detail) = match problem {
         FormProblem::CountTooLarge { field, count_max } => (

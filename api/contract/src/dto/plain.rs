@@ -156,7 +156,7 @@ impl<T> Member<T> {
         if let Self::Value(value) = self { Some(value) } else { None }
     }
 
-    /// Appends the member and a trailing comma to the JSON text of an object.
+    /// Appends `"key":value,` to the JSON object in `text`. Appends nothing if the value is `Missing`.
     fn write(&self, text: &mut String, key: &str, write: impl FnOnce(&mut String, &T)) {
         if matches!(self, Self::Missing) {
             return;
@@ -210,7 +210,7 @@ pub struct PlainBody<'a> {
     count_kind: Member<&'a str>,
 }
 
-/// The JSON fields that a batch item has but a `PUT` body lacks, as sent by the client.
+/// The extra JSON fields of a batch item, compared with a `PUT` body. The values are as the client sent them.
 #[derive(Clone, Copy, Debug)]
 pub struct PlainTarget<'a> {
     /// The item's idempotency key.

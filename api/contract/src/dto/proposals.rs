@@ -8,7 +8,7 @@ use tally::repair::{self, Repair, Slip};
 use super::flags::{Proposal, Subject, pointer};
 use super::text::grouped;
 
-/// All repairs of a form, the likeliest first.
+/// Proposes corrections for a form whose sums do not add up, the likeliest first.
 pub(crate) fn proposals(subject: Subject<'_>) -> Vec<Proposal> {
     let Subject { form, contest, station } = subject;
     let proposal = |repair: Repair| Proposal {

@@ -16,11 +16,11 @@ pub struct Receipt {
     pub station: String,
     /// Revision of the form.
     pub revision: u32,
-    /// Log index.
+    /// Index of this write in the Raft log.
     pub index: u64,
-    /// Term.
+    /// Raft term of the log entry at `index`.
     pub term: u64,
-    /// Log time.
+    /// Timestamp of the Raft log entry that holds this write.
     pub at: String,
     /// Digest of the form, hexadecimal.
     pub digest: String,

@@ -11,14 +11,14 @@ use super::sets;
 pub struct PathStep {
     /// Code of the region.
     pub code: String,
-    /// Its name.
+    /// Name of the region.
     pub name: String,
 }
 
 /// Response of `/regions/{region}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct RegionPage {
-    /// Code.
+    /// The region's code.
     pub code: String,
     /// Name.
     pub name: String,
@@ -42,11 +42,11 @@ pub struct RegionPage {
 /// A withdrawn station or a dissolved region.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ClosedChild {
-    /// Code.
+    /// The code of the station or region.
     pub code: String,
-    /// Name.
+    /// Name of the region or station.
     pub name: String,
-    /// Reason.
+    /// Why the station was withdrawn or the region was dissolved.
     pub closure: Closure,
 }
 
@@ -63,7 +63,7 @@ pub enum RegionChild {
 /// A child region.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct RegionLine {
-    /// Code.
+    /// The region's code.
     pub code: String,
     /// Name.
     pub name: String,
@@ -74,11 +74,11 @@ pub struct RegionLine {
 /// A station of a village.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct StationLine {
-    /// Code.
+    /// Code of the station.
     pub code: String,
     /// Number within the village.
     pub number: u16,
-    /// Name.
+    /// The station's name.
     pub name: String,
     /// `home`, `special`, `tpsln`, `ksk` or `pos`.
     #[schema(value_type = sets::StationKind)]

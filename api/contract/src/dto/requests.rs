@@ -9,7 +9,7 @@ use crate::error::ProblemCode;
 /// Response of `/requests/{key}`: a request's stored outcome.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct RequestFound {
-    /// Its account.
+    /// The account that sent the request.
     pub username: String,
     /// Its key.
     pub key: String,

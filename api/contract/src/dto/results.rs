@@ -24,7 +24,7 @@ pub struct Totals {
     pub valid: u64,
     /// Invalid votes.
     pub invalid: u64,
-    /// Valid and invalid votes.
+    /// Sum of the valid and invalid votes.
     pub total: u64,
     /// Registered voters, from the forms.
     pub registered: u64,
@@ -79,10 +79,10 @@ pub struct ResultRegion {
 pub struct AsOf {
     /// Index of the last log entry that changed this contest's results in this region; 0 before the first form.
     pub index: u64,
-    /// Log time of that index.
+    /// Time of the log entry at `index`, by the leader's clock.
     #[schema(required)]
     pub at: Option<String>,
-    /// Number of changes so far.
+    /// Number of times this region's results have changed.
     pub version: u64,
     /// Whether these numbers come from a rehearsal. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -103,7 +103,7 @@ pub struct ResultsPage {
     pub as_of: AsOf,
     /// Counting progress.
     pub progress: Progress,
-    /// The sums.
+    /// The totals of the whole region.
     pub totals: Totals,
     /// Direct children, by code.
     pub children: Vec<ResultChild>,
@@ -128,27 +128,27 @@ pub struct ResultRegionLine {
     pub code: String,
     /// Name.
     pub name: String,
-    /// Number of changes so far.
+    /// Number of changes to this region's results so far.
     pub version: u64,
     /// Counting progress.
     pub progress: Progress,
-    /// The sums.
+    /// The totals of this region's forms.
     pub totals: Totals,
 }
 
 /// A station of a village.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct ResultStationLine {
-    /// Code.
+    /// The station's code.
     pub code: String,
     /// Name.
     pub name: String,
-    /// State of its form, `absent` if none.
+    /// State of the station's form; `absent` if the station has no form.
     #[schema(value_type = sets::StationState)]
     pub state: String,
-    /// Revision of its form, 0 if none.
+    /// Revision of the station's form; 0 if the station has no form.
     pub revision: u32,
-    /// How many rules its form breaks.
+    /// Number of rules that the station's form breaks.
     pub flags: u64,
     /// Its totals; null if the form is absent or held.
     #[schema(required)]
@@ -168,7 +168,7 @@ impl ResultStationLine {
 }
 
 impl ResultChild {
-    /// The kind of a station's last irregular count.
+    /// The kind of the station's last irregular count, such as a recount or a revote. `None` for a region.
     pub fn count_kind(&self) -> Option<&str> {
         match self {
             Self::Region(_) => None,

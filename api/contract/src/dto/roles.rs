@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 pub enum NodeRole {
     /// Votes, and may lead.
     Voter,
-    /// Receives the log until it is promoted.
+    /// Receives the log, but does not vote until it is promoted.
     Learner,
     /// Receives the log, and only serves reads.
     Edge,
@@ -32,9 +32,9 @@ impl NodeRole {
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskState {
-    /// Everything.
+    /// The member accepts all writes.
     Plenty,
-    /// No new attachments.
+    /// The member accepts no new attachments.
     NoUploads,
     /// Once a majority of the voters is in this state, client writes fail.
     Scarce,

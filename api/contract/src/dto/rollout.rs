@@ -21,7 +21,7 @@ body! {
         pub current: Option<u64> => optional().node(),
         /// The rollout step that the `current` node is at.
         pub step: String => with(short_text),
-        /// Nodes still waiting.
+        /// Nodes that the rollout has yet to update.
         pub waiting: Vec<u64> => optional().with(nodes),
         /// Why the rollout is halted.
         #[schema(required)]

@@ -22,11 +22,11 @@ pub struct OptionResult {
     /// `party` or `candidate`.
     #[schema(value_type = sets::OptionKind)]
     pub kind: String,
-    /// Its key in `votes`.
+    /// The key of this party or candidate in `votes`.
     pub id: String,
     /// Ballot number: `2`, or `2.1` for the first candidate of party 2.
     pub number: String,
-    /// Name.
+    /// Name of the candidate or party.
     pub name: String,
     /// A candidate's party.
     #[schema(required)]
@@ -47,7 +47,7 @@ pub struct SearchResult {
     pub kind: String,
     /// Its code.
     pub code: String,
-    /// Its name.
+    /// Name of the region or station.
     pub name: String,
     /// Ancestors, from the nation down.
     pub path: Vec<PathStep>,

@@ -56,33 +56,34 @@ pub struct SeatsPage {
     pub votes_needed: u64,
     /// Sorted by ballot number.
     pub parties: Vec<PartySeats>,
-    /// By identifier.
+    /// The seat allocation of each constituency, sorted by constituency identifier.
     pub constituencies: Vec<SeatAllocation>,
     /// Constituencies whose seats are not in the estimate; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing: Vec<MissingSeats>,
 }
 
-/// A constituency that the estimate lacks.
+/// A constituency whose seats are not included in the seat estimate.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct MissingSeats {
     /// Its contest.
     pub contest: String,
     /// Its name.
     pub name: String,
-    /// For a closed constituency, its number of seats. Null for a new constituency whose seats have not been loaded.
+    /// The number of seats, if the constituency has been removed from the election. Null for a new constituency whose
+    /// seats have not been loaded.
     #[schema(required)]
     pub seats: Option<u32>,
 }
 
-/// A party in a council.
+/// A party's votes and estimated seats in a legislative council.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct PartySeats {
     /// The party's key in the election's `votes`.
     pub id: String,
     /// Ballot number.
     pub order: u32,
-    /// Name.
+    /// The party's name.
     pub name: String,
     /// Counted votes for the party and its candidates.
     pub votes: u64,
@@ -96,9 +97,9 @@ pub struct PartySeats {
 /// The calculation in one constituency.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct SeatAllocation {
-    /// Its contest.
+    /// ID of the constituency's contest.
     pub contest: String,
-    /// Its name.
+    /// Name of the constituency.
     pub name: String,
     /// Seats to fill.
     pub seats: u32,
@@ -114,9 +115,9 @@ pub struct SeatAllocation {
 pub struct SeatQuotient {
     /// Identifier of the party.
     pub party: String,
-    /// Its votes in the constituency.
+    /// The party's votes in the constituency.
     pub votes: u64,
-    /// 1, 3, 5 and so on.
+    /// The odd number that `votes` is divided by: 1, 3, 5 and so on.
     pub divisor: u32,
 }
 

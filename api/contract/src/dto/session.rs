@@ -15,7 +15,7 @@ body! {
     pub struct SignInBody {
         /// Name of the account.
         pub username: String => str().map(account_name),
-        /// Its password.
+        /// The account's password.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub password: Option<String> => optional().text(),
         /// Second factor, where the account has one.
@@ -51,9 +51,9 @@ pub struct SignedIn {
 /// An account as its owner sees it.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Account {
-    /// Its name.
+    /// The account's user name.
     pub username: String,
-    /// Its role.
+    /// The account's role.
     #[schema(value_type = sets::Role)]
     pub role: String,
     /// Its scope.
@@ -75,7 +75,7 @@ pub struct OwnStations {
 /// A station in an account's scope.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct OwnStation {
-    /// This station's contest. Present only if the request named a whole election instead of one contest.
+    /// The contest that this station takes part in. Present only if the request named a whole election.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contest: Option<String>,
     /// Code.
@@ -93,7 +93,7 @@ pub struct OwnStation {
     /// State of its form, `absent` if none.
     #[schema(value_type = sets::StationState)]
     pub state: String,
-    /// Revision of its form, 0 if none.
+    /// Revision of the station's form; 0 if the station has no form.
     pub revision: u32,
 }
 

@@ -9,7 +9,7 @@ use tally::{account, amendment, complaint, epoch, rules, station};
 
 use crate::media;
 
-/// Declares each set as a type that only provides a schema. The set's doc comment becomes the schema's description.
+/// Declares a schema-only type for each fixed set of strings. The set's doc comment becomes the schema's description.
 macro_rules! closed_sets {
     ($(#[doc = $description:literal] $name:ident = $words:expr;)*) => {$(
         #[doc = $description]
@@ -33,9 +33,9 @@ pub(super) const CERTIFICATION_LEVELS: [Level; 4] =
 
 /// The state of an unanswered complaint.
 pub(super) const COMPLAINT_OPEN: &str = "open";
-/// The closure cause of a region that is excluded from the count.
+/// The `ClosureCause` value for a dissolved region. Such a region is excluded from the count.
 pub(super) const DISSOLVED: &str = "dissolved";
-/// The kinds of places.
+/// The two kinds of place: a region and a station.
 pub(super) const REGION: &str = "region";
 pub(super) const STATION: &str = "station";
 /// The states of an account's one-time code.
@@ -55,7 +55,7 @@ closed_sets! {
     EventKind = station::EventKind::ALL.map(station::EventKind::name);
     /// The kind of a count.
     CountKind = count_kinds(|_| true);
-    /// The kind of a count that is not regular.
+    /// The kind of count that an event in a form's history can show: any kind except `regular`.
     EventCountKind = count_kinds(|kind| *kind != station::CountKind::Regular);
     /// The kind of an irregular count, such as a recount or a revote. Such a count produces a new paper form.
     IrregularCountKind = count_kinds(|kind| kind.is_irregular());
@@ -68,9 +68,9 @@ closed_sets! {
     RegionLevel = Level::ALL.map(Level::name);
     /// The kind of a station.
     StationKind = station::StationKind::ALL.map(station::StationKind::name);
-    /// Why a station or region is out of the count.
+    /// Why a station or region is excluded from the vote count.
     ClosureCause = amendment::Withdrawal::NAMES.into_iter().chain([DISSOLVED]);
-    /// An election that has many contests.
+    /// The identifier of an election that consists of many contests.
     ElectionId = KINDS.iter().map(|kind| kind.id);
     /// An election for council seats.
     CouncilElectionId = KINDS.iter().filter(|kind| kind.council.is_some()).map(|kind| kind.id);

@@ -137,7 +137,7 @@ pub struct GatewayReport {
 /// The last report of one gateway.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct GatewayEntry {
-    /// Its account.
+    /// The username of the gateway's account.
     pub username: String,
     /// When this node got the report, RFC 3339.
     pub reported_at: String,

@@ -46,7 +46,7 @@ pub struct Location {
 /// Response of `/stations/{station}/{contest}`.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct TallyPage {
-    /// The station.
+    /// The station's code.
     pub station: String,
     /// The contest.
     pub contest: String,
@@ -58,7 +58,7 @@ pub struct TallyPage {
     /// The form.
     #[schema(required)]
     pub form: Option<Form>,
-    /// Broken rules.
+    /// The validation rules that the form breaks.
     pub flags: Vec<Flag>,
     /// Its events, oldest first.
     pub history: Vec<HistoryEntry>,
@@ -91,9 +91,9 @@ pub struct TallyPage {
 /// One event of a form's history.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct HistoryEntry {
-    /// Resulting revision.
+    /// The form's revision after this event.
     pub revision: u32,
-    /// Log time.
+    /// When the event was recorded, according to the leader's clock.
     pub at: String,
     /// `report`, `correction`, `review`, `hold`, `release`, `certification`, `approval` or `photos` (photos added to a
     /// stored form). Changes to master data cause the events `withdrawal`, `restoration`, `move` and `reevaluation`.
@@ -102,7 +102,7 @@ pub struct HistoryEntry {
     /// The actor's role.
     #[schema(value_type = sets::Role)]
     pub role: String,
-    /// Reason.
+    /// The reason given for this event; null if there is none.
     #[schema(required)]
     pub reason: Option<String>,
     /// The form at that revision.
@@ -110,7 +110,7 @@ pub struct HistoryEntry {
     pub form: Option<Form>,
     /// The SHA-256 digest of the form, in hexadecimal.
     pub digest: String,
-    /// Log index.
+    /// Log index of the event.
     pub index: u64,
     /// Kind of an irregular count, such as `recount` or `revote`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -122,7 +122,7 @@ pub struct HistoryEntry {
     /// JSON pointers of the boxes in which two readings differ.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<String>,
-    /// The level of a certification.
+    /// For a certification, the region level at which the form was certified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<sets::CertificationLevel>)]
     pub level: Option<String>,

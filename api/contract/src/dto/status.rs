@@ -41,7 +41,7 @@ pub struct Status {
     pub common_url: Option<String>,
 }
 
-/// A member.
+/// A member of the cluster.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct Node {
     /// Its number.
@@ -50,13 +50,13 @@ pub struct Node {
     pub role: NodeRole,
     /// Whether it responded recently.
     pub reachable: bool,
-    /// Its last known log index.
+    /// The node's last known log index.
     #[schema(required)]
     pub index: Option<u64>,
     /// Number of log entries by which the node lags.
     #[schema(required)]
     pub lag: Option<u64>,
-    /// Release it runs.
+    /// The release that the node runs.
     #[schema(required)]
     pub release: Option<String>,
 }

@@ -21,7 +21,7 @@ body! {
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct StepBody {
-        /// Reason.
+        /// The reason for this step. It must not be blank.
         pub reason: String => not_blank(REASON_BYTES_MAX, texts::reason_wrong()),
         /// Level of a certification: `district`, `regency`, `province` or `nation`. Defaults to the level of the
         /// account's scope. Steps other than certification ignore this field.
@@ -51,7 +51,7 @@ body! {
 }
 
 body! {
-    /// Body that adds photos to a stored form.
+    /// Request body for adding photos to a stored form.
     #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct PhotosBody {
@@ -75,7 +75,7 @@ pub struct Reviewed {
     /// `reviewed`, `disputed`, or `held` while the form is on hold.
     #[schema(value_type = sets::ReviewState)]
     pub state: String,
-    /// JSON pointers of the boxes in which the readings differ.
+    /// JSON pointers to the form fields in which the two readings differ.
     pub differences: Vec<String>,
 }
 
@@ -83,11 +83,11 @@ pub struct Reviewed {
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct StepRequest {
     pub reason: String,
-    /// The level of a certification, if one is named.
+    /// The region level of a certification, if the request names one.
     pub level: Option<Level>,
 }
 
-/// Reads the outcome of a second reading.
+/// Converts the outcome of a review (a second reading of a form) into the API response.
 pub fn reviewed(outcome: &Outcome, subject: Subject<'_>) -> Result<Reviewed, Problem> {
     match outcome {
         Outcome::Tallied { receipt, state, differences, .. } => Ok(Reviewed {

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use super::description::body;
 use super::sets::closed_sets;
 
-/// The name of a storage in JSON.
+/// The JSON name of a storage mode for attachments.
 pub const fn storage_name(storage: Storage) -> &'static str {
     match storage {
         Storage::Nodes => "nodes",
@@ -28,8 +28,8 @@ body! {
     /// Body of `PUT /attachments/storage`.
     #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
     pub struct StorageBody {
-        /// `moving-to-bucket` or `moving-to-nodes` begins a move. `bucket` or `nodes` ends the move without checking
-        /// that it is complete.
+        /// `moving-to-bucket` and `moving-to-nodes` begin moving the attachments. `bucket` and `nodes` end the move,
+        /// without checking that all attachments have moved.
         #[schema(value_type = AttachmentStorage)]
         pub storage: String => one_of(ALL, storage_name, texts::storage_unknown()),
         /// Whether to claim the bucket even if it belongs to another cluster or epoch, or is a copy of this cluster's
@@ -46,14 +46,14 @@ body! {
 /// Response of `GET /attachments/storage`: the view of one node.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct StorageStatus {
-    /// The node.
+    /// The node that answers.
     pub node: u64,
     /// `nodes`, `moving-to-bucket`, `bucket` or `moving-to-nodes`.
     #[schema(value_type = AttachmentStorage)]
     pub storage: String,
     /// Log index at which `storage` was set.
     pub index: u64,
-    /// The cluster's bucket; null while the storage is `nodes`.
+    /// The URL of the cluster's bucket. Null while the field `storage` has the value `nodes`.
     #[schema(required)]
     pub url: Option<String>,
     /// The bucket in this node's settings.
@@ -63,7 +63,7 @@ pub struct StorageStatus {
     pub local: u64,
     /// Attachments that this node has moved since its start.
     pub moved: u64,
-    /// Whether this node has nothing left to move.
+    /// Whether this node has no attachments left to move.
     pub done: bool,
     /// Why this node cannot use the bucket.
     #[schema(required)]
@@ -77,14 +77,14 @@ pub struct StorageStatus {
 /// higher.
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct BucketScrub {
-    /// Complete passes.
+    /// Number of completed passes.
     pub passes: u64,
-    /// How far the running pass has come; null between passes.
+    /// Progress of the running scrub pass, in percent; null between passes.
     #[schema(required)]
     pub percent: Option<u8>,
     /// Number of intact attachments that forms reference.
     pub intact: u64,
-    /// Their bytes.
+    /// Total size of the intact attachments, in bytes.
     pub bytes: u64,
     /// Number of referenced attachments that have no copy at all.
     pub missing: u64,

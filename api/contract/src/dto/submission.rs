@@ -18,15 +18,15 @@ body! {
     pub struct TallyBody {
         /// The form.
         pub form: Form => with(|field| form::read(field, contest)),
-        /// The rules that the paper form itself breaks, as confirmed by the officer. `R31` means that the photos will
+        /// The officer confirms that the paper form itself breaks these rules. Listing `R31` means that the photos will
         /// be sent later.
         #[serde(default)]
         pub confirm: Vec<String> =>
             optional().list(|item| item.code(RuleId::parse, texts::not_a_rule("R07"))),
-        /// Reason.
+        /// The reason for this submission.
         #[serde(default)]
         pub reason: Option<String> => optional().text(),
-        /// SHA-256 of photos, hexadecimal.
+        /// The SHA-256 hash of each photo, in hexadecimal.
         #[serde(default)]
         pub attachments: Vec<String> => optional().attachments(),
         /// When the officer read the paper form.

@@ -25,10 +25,10 @@ pub struct Trend {
 /// The totals at one moment of the count.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
 pub struct TrendPoint {
-    /// Log time.
+    /// The time of this point, as the leader stamped it in the Raft log.
     pub at: String,
     /// Number of stations whose forms were included in the totals at this moment.
     pub counted: u64,
-    /// The votes that count, by option.
+    /// The votes included in the totals, by option.
     pub votes: BTreeMap<String, u64>,
 }

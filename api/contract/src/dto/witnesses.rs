@@ -19,7 +19,7 @@ pub struct WitnessEntry {
     pub name: String,
     /// Its verifier key.
     pub key: String,
-    /// The last checkpoint that it cosigned, as a signed note.
+    /// The last checkpoint that this witness cosigned, in the signed note format.
     #[schema(required)]
     pub checkpoint: Option<String>,
 }
@@ -34,6 +34,6 @@ impl From<&Witness> for WitnessEntry {
 /// Response of `GET /log/witnesses`.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Witnesses {
-    /// By name.
+    /// The witnesses, sorted by name.
     pub witnesses: Vec<WitnessEntry>,
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use texts::Message;
 use utoipa::ToSchema;
 
-/// A message for clients that choose their own language. Later releases add codes.
+/// A message as a code and values, so that a client can show it in its own language. Later releases may add new codes.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct Cause {
     /// Stable code, such as `level_too_low`.

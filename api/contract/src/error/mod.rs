@@ -32,7 +32,7 @@ pub struct FieldError {
     pub pointer: String,
     /// The error, in Indonesian.
     pub detail: String,
-    /// `detail` as a code with values.
+    /// The machine-readable form of `detail`: a message code and the values in the message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<Cause>,
 }
@@ -98,7 +98,7 @@ pub struct ProblemBody {
     pub title: String,
     /// The HTTP status.
     pub status: u16,
-    /// What happened here and what to do.
+    /// Explains what went wrong with this request, and what the client should do.
     pub detail: String,
     /// Request id.
     pub instance: String,
@@ -107,7 +107,7 @@ pub struct ProblemBody {
     pub code: String,
     /// Whether the same request may succeed later.
     pub retryable: bool,
-    /// Extension members.
+    /// Additional fields that depend on the kind of problem.
     #[serde(flatten)]
     pub extra: Extra,
 }
@@ -137,7 +137,7 @@ impl Problem {
         (self.detail, self.extra.cause) = (Some(message.indonesian()), Cause::of(message));
     }
 
-    /// A problem with one field error.
+    /// Builds a 400 problem that reports one invalid field.
     pub fn invalid_field(pointer: impl Into<String>, message: Message) -> Self {
         Self::invalid_fields(vec![FieldError::new(pointer, message)])
     }
@@ -194,8 +194,8 @@ impl Problem {
         response
     }
 
-    /// Converts a refusal to a problem. The messages about broken rules (flags) are left out; a caller that has the
-    /// form adds them.
+    /// Converts a refusal to a problem. Does not fill in `flags`, the list of broken rules. A caller that has the form
+    /// adds that list.
     pub fn of_refusal(refusal: &Refusal) -> Self {
         let code = Code::parse(refusal.code()).unwrap_or(Code::Internal);
         let mut problem = Self::new(code);
@@ -242,7 +242,7 @@ fn complaint_error(problem: ComplaintProblem) -> FieldError {
 }
 
 impl IntoResponse for Problem {
-    /// Returns the response without a body. The outermost layer knows the request id and writes the body.
+    /// Leaves the body empty. The outermost HTTP layer writes the body, because it knows the request id.
     fn into_response(self) -> axum_core::response::Response {
         let mut response = Response::new(Body::empty());
         *response.status_mut() = self.code.status();

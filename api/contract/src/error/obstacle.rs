@@ -1,4 +1,4 @@
-//! Messages for commands that are refused because of the master data.
+//! Error messages for commands that conflict with the master data (regions, stations and contests).
 
 use tally::amendment::{Obstacle, Withdrawal};
 

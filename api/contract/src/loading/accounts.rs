@@ -49,7 +49,7 @@ impl AccountRow {
     }
 }
 
-/// The accounts of a file, without duplicates.
+/// The accounts read from a file, without duplicates.
 #[derive(Debug, Default)]
 pub struct AccountList {
     /// In the order of the file.

@@ -10,7 +10,7 @@ use crate::ballot::ballot;
 pub struct BoxColumn {
     /// The column name for programs: the box's dot-separated path in a form's JSON.
     pub name: String,
-    /// The column heading for people, in Indonesian.
+    /// The human-readable column heading, in Indonesian.
     pub heading: String,
     /// The column's name in the data of the 2024 election.
     pub feed_name: String,

@@ -23,7 +23,7 @@ const ENTRIES_MAX: usize = 5_000;
 /// Maximum number of changes listed. Further changes are only counted.
 const CHANGES_MAX: usize = 1_000;
 
-/// A stored value that a file changes.
+/// A difference between a stored value and the value in the file being loaded.
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Change {
     /// The code or name of the row.
@@ -98,7 +98,7 @@ impl Comparison {
                 RegionChild::Station(line) => self.station(line),
             }
         }
-        // Importing an outdated file must not restore a withdrawn station or a dissolved region.
+        // Treat withdrawn stations and dissolved regions as existing, so that an outdated file does not restore them.
         for child in &page.closed_children {
             self.region(&child.code, &child.name);
             if StationCode::parse(&child.code).and_then(|code| self.register.stations.remove(&code)).is_some()

@@ -11,8 +11,8 @@ use table::{Column, Fault, Input, Shape, Table, cause};
 
 pub use comparison::{Change, Comparison};
 
-/// If a file has the wrong header, the error may suggest that the file is another kind of table. It suggests a kind
-/// only if the file has at least this many of that kind's columns, or all its required columns.
+/// The error for a wrong header may suggest which kind of table the file really is. To be suggested, a kind must have
+/// at least this many of its columns in the file, or all its required columns.
 const LIKENESS_COLUMNS_MIN: usize = 3;
 
 pub fn constituencies_shape() -> Shape {

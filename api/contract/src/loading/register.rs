@@ -48,7 +48,7 @@ pub fn stations_shape() -> Shape {
 pub(super) struct RegionRow {
     pub(super) line: u64,
     pub(super) name: String,
-    /// Whether `name` replaces the name of a stored region. False if the name comes from a station's row.
+    /// Whether an already stored region is renamed to `name`. False if `name` was taken from a station's row.
     pub(super) renames: bool,
 }
 
@@ -190,8 +190,8 @@ pub fn check_station_count(rows: impl Iterator<Item = Row>) -> Result<(), Fault>
 
 fn optional_name(row: &Row, column: &str) -> Result<Option<String>, Fault> {
     let text = row.cell(column);
-    // A cell with letters is always a name, even if it looks like a placeholder for "unknown": a village may be called
-    // NA.
+    // A cell that contains letters is always a name, never a placeholder for "unknown". For example, a village may be
+    // called NA.
     let absent = cell::is_unknown(text) && !text.contains(char::is_alphabetic);
     if absent { Ok(None) } else { row.name(column, NAME_BYTES_MAX).map(Some) }
 }

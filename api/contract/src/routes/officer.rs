@@ -1,4 +1,4 @@
-//! The routes of the `officer` listener that `public` does not have. The `ops` listener has five of them too.
+//! Routes that the `officer` listener serves and `public` does not. The `ops` listener also serves five of them.
 
 use super::examples;
 use super::route::{

@@ -26,7 +26,7 @@ pub enum Values {
     OneOf(fn() -> Vec<&'static str>),
     Uuid,
     Flag,
-    /// An integer from 0.
+    /// A non-negative integer.
     Number,
     /// An integer within these bounds, both included.
     Range(u64, u64),

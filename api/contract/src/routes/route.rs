@@ -1,4 +1,4 @@
-//! The types for a row of the table of routes, and the macro that defines rows.
+//! The types that describe one route in the route table, and the macro that defines routes.
 
 use http::Method;
 use utoipa::ToSchema;
@@ -30,13 +30,13 @@ impl Listener {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Access {
     Anonymous,
-    /// Credentials in the body. The handler checks them.
+    /// The caller sends credentials in the request body. The handler checks them.
     SignIn,
     /// An invitation's secret as bearer token. The handler checks it.
     Invitation,
     /// A session's bearer token. The handler checks role and scope.
     Token,
-    /// A loopback connection, a node's certificate, or an operator's certificate with at least this role.
+    /// The client needs a loopback connection, a node certificate, or an operator certificate with at least this role.
     Operator(OperatorRole),
 }
 
@@ -91,7 +91,7 @@ pub struct Body {
     pub example: &'static str,
 }
 
-/// A documented response. Every operation may also answer with a problem.
+/// A documented response of an operation. Every operation may also return an error response (a problem body).
 #[derive(Clone, Copy, Debug)]
 pub struct Reply {
     pub status: u16,

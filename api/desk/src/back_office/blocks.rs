@@ -38,7 +38,7 @@ pub(super) enum Block {
     Links(Vec<Link>),
     /// The page's main action: a link styled as a button.
     Button(Link),
-    /// A button that prints only its section.
+    /// A button that prints only the page section that contains it.
     Print,
     /// URLs of a form's photos.
     Pictures(Vec<String>),
@@ -78,12 +78,12 @@ pub(super) struct Row {
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(super) enum FormMethod {
-    /// By POST, with the session's CSRF token.
+    /// The form is sent by POST, with the session's CSRF token.
     #[default]
     Post,
     /// By POST, with a file upload.
     Multipart,
-    /// By GET, for read-only forms.
+    /// By GET, for forms that change nothing.
     Get,
 }
 
@@ -96,15 +96,14 @@ pub(super) struct Form {
     /// Whether its action is hard to undo.
     pub(super) is_dangerous: bool,
     pub(super) groups: Vec<Group>,
-    /// Selectable rows.
+    /// A table whose rows the user can select.
     pub(super) table: Option<Table>,
-    /// JSON that lists the sums which the page's script checks while the user types. Empty if there are no sums to
-    /// check.
+    /// A JSON list of sums, or empty if there are none. The page's script checks these sums while the user types.
     pub(super) sums: String,
     pub(super) button: String,
 }
 
-/// Fields under a common heading, which may be empty.
+/// Fields under a common heading. The heading may be empty.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Group {
     pub(super) heading: String,
@@ -117,7 +116,7 @@ pub(super) struct Field {
     pub(super) label: String,
     pub(super) value: String,
     pub(super) hint: String,
-    /// The validation error, if any.
+    /// The validation error; empty if there is none.
     pub(super) error: String,
     pub(super) kind: Kind,
     pub(super) required: bool,
@@ -257,7 +256,7 @@ impl Form {
         }
     }
 
-    /// A read-only GET form.
+    /// A form that is submitted with GET and changes no data.
     pub(super) fn query(action: impl Into<String>, fields: Vec<Field>) -> Self {
         Self {
             action: action.into(),

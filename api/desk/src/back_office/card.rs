@@ -41,8 +41,8 @@ pub(super) async fn issue(visitor: &Visitor, call: &Call) -> Result<Response, Fa
 async fn card(visitor: &Visitor, account: &AccountEntry, code: &str, sms_numbers: &[String]) -> Section {
     let (name, is_officer) = (&account.username, account.role == "officer");
     let address = format!("https://{}/{}/", visitor.host, if is_officer { "entri" } else { "meja" });
-    // Put the activation code in the link only if the link opens the entry app. The code is in the URL fragment, and
-    // the back office has no script to read that.
+    // Only links to the entry app carry the activation code. The code goes in the URL fragment, and the back office has
+    // no script that could read a fragment.
     let link = if is_officer { format!("{address}#akun={name}&kode={code}") } else { address.clone() };
     let scope = scope_name(&visitor.client, &account.scope).await;
     let pairs = [

@@ -74,7 +74,8 @@ pub(super) async fn page(
     Ok(frame.page(sections))
 }
 
-/// The reading that disputes the current revision. `None` if there is no dispute, or a third reading has settled it.
+/// The review whose values differ from the current revision. `None` if there is no such dispute, or if a third reading
+/// of the form has settled it.
 fn dispute(tally: &TallyPage) -> Option<&HistoryEntry> {
     let last = tally.history.iter().rev().find(|event| event.reading.is_some())?;
     let open = matches!(tally.state.as_str(), "disputed" | "held") && last.revision == tally.revision;

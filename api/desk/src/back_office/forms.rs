@@ -85,8 +85,8 @@ fn filter(visitor: &Visitor, contests: &Menu, place: &Place) -> Form {
     Form::query("/meja/formulir", fields)
 }
 
-/// Builds the table of forms. If `blind` is set, an unread form links straight to the page for its second reading, so
-/// that the reviewer does not see its counts first.
+/// Builds the table of forms. If `blind` is set, each unread form links directly to its second-reading page. The
+/// reviewer then does not see the form's counts before reading it.
 fn table(contests: &Menu, place: &Place, forms: Vec<FormEntry>, blind: bool) -> Table {
     let rows = forms.into_iter().map(|form| {
         let at = form.updated_at.as_deref().map_or(Value::Unknown, |at| when(at, &form.station).into());

@@ -34,7 +34,7 @@ pub fn with_security_headers(mut response: Response) -> Response {
     response
 }
 
-/// A line on top of a page.
+/// A one-line message at the top of a page.
 #[derive(Clone, Debug)]
 pub(super) struct Notice {
     pub(super) text: String,

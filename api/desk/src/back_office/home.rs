@@ -29,7 +29,7 @@ struct Queue {
     filter: &'static str,
     /// The back office page that lists the queue's forms.
     page: &'static str,
-    /// Reads the queue's length from the region's `Progress`. `None` if `Progress` has no counter for this queue.
+    /// Returns the number of forms in the queue, or `None` if the region's `Progress` does not count them.
     length: fn(&Progress) -> Option<u64>,
 }
 
@@ -141,8 +141,8 @@ impl PendingWork {
     ) -> Result<(), Failure> {
         let (queues, has_steps): (&[Queue], bool) = match visitor.account.role.as_str() {
             "reviewer" => (&[UNREAD, DISPUTED, HELD], true),
-            // If the account's scope is a province or the nation, omit the queue of reviewed forms. `Progress` has no
-            // counter for them, and a scan would be too slow.
+            // If the account's scope is a province or the nation, omit the `REVIEWED` queue. `Progress` does not count
+            // reviewed forms, and a scan of such a large region would be too slow.
             "certifier" | "super_admin" if visitor.account.scope.len() < Level::Regency.digits() => {
                 (&[UNAPPROVED, HELD], true)
             }
@@ -161,8 +161,8 @@ impl PendingWork {
                 (false, _, 0) => continue,
                 (false, _, all) => all.to_string(),
                 (true, Some(all), _) => grouped(all),
-                // The queue's length is unknown: the API's first page has no forms for this queue, but further pages
-                // may have some.
+                // The queue's length is unknown. The API's first page has no forms for this queue, but later pages may
+                // have some.
                 (true, None, 0) => "belum terhitung".to_owned(),
                 (true, None, first) => format!("{first}+"),
             };

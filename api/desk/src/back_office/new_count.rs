@@ -34,7 +34,7 @@ const KINDS: [CountKind; 5] = [
 /// the typed form, followed by the rule IDs.
 const CONFIRMATION: &str = "yakin";
 
-/// The page's state, apart from what was typed.
+/// The state of the page, except for the values that the user typed.
 struct Attempt {
     key: uuid::Uuid,
     revision: u32,
@@ -113,7 +113,7 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     frame::page_with_script(frame, &heading, vec![Section::new("", blocks)])
 }
 
-/// Extracts from the API's refusal the broken rules that the user must confirm.
+/// Returns the violated rules that the user must confirm, as listed in the API's refusal.
 fn to_confirm(error: &ClientError) -> Vec<&str> {
     let ClientError::Refused(problem) = error else { return Vec::new() };
     let flags = problem.extra.flags.iter().flatten();
@@ -133,7 +133,7 @@ pub(super) async fn send(
     let digest = hex(&Sha256::digest(form.to_string()));
     let confirmed = posted.text(CONFIRMATION).strip_prefix(&digest).unwrap_or_default();
     let mut confirm: Vec<String> = confirmed.split_whitespace().map(str::to_owned).collect();
-    // This page has no photo upload, so it declares that the required photos will follow.
+    // This page cannot upload photos. So the request promises that the required photos will be sent later.
     if details.contest.photo_required && !confirm.is_empty() {
         confirm.push(PHOTOS_FOLLOW.to_string());
     }

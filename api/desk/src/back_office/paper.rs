@@ -26,7 +26,7 @@ fn owned(lines: &[(&str, &str)]) -> Vec<(String, String)> {
     lines.iter().map(|(pointer, name)| ((*pointer).to_owned(), (*name).to_owned())).collect()
 }
 
-/// The value of the box at `pointer`.
+/// The number that the JSON pointer `pointer` selects in `form`.
 fn at(form: &Json, pointer: &str) -> Value {
     form.pointer(pointer).and_then(Json::as_u64).into()
 }
@@ -147,7 +147,7 @@ fn boxes(contest: &Contest) -> Vec<(String, String)> {
     people.chain(owned(&BALLOTS)).chain(owned(&SUMS)).chain(options(contest)).collect()
 }
 
-/// The labels of the boxes at these pointers.
+/// Returns the label of the form box that each JSON pointer refers to. Unknown pointers are returned unchanged.
 pub(super) fn names(contest: &Contest, pointers: &[String]) -> Vec<String> {
     let all = boxes(contest);
     let name = |pointer: &String| {
@@ -168,7 +168,7 @@ pub(super) fn mark(groups: &mut [Group], faults: &[(String, String)]) {
     }
 }
 
-/// Converts the API's validation errors into messages for the boxes.
+/// Converts the API's validation errors into a message for each faulty input box of the form.
 pub(super) fn box_faults(failure: &Failure, typed: impl Fn(&str) -> String) -> Vec<(String, String)> {
     let fault = |pointer: &String| {
         let pointer = pointer.strip_prefix("/form").filter(|rest| !rest.is_empty())?;

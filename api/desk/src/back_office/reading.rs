@@ -25,7 +25,7 @@ use super::{paper, sums};
 
 /// Maximum list pages that are scanned for the next form.
 const LIST_PAGES_MAX: usize = 8;
-/// The checkbox with which the reviewer confirms the typed numbers although their sums are wrong.
+/// Name of a checkbox. The reviewer ticks it to confirm typed numbers that do not add up.
 const CONFIRMATION: &str = "yakin";
 
 /// Whether the account can review a listed form. It cannot if it wrote or reviewed this revision, or if the form's
@@ -49,7 +49,7 @@ pub(super) async fn page(
     Ok(render(details, attempt, |_| String::new()))
 }
 
-/// The reading page's state, apart from the typed numbers.
+/// The state of the page on which a reviewer retypes a form. It excludes the numbers that the reviewer typed.
 struct Attempt {
     /// Idempotency key: a reading resubmitted with the same key and revision is stored once.
     key: uuid::Uuid,
@@ -97,8 +97,8 @@ fn render(details: FormDetails, attempt: Attempt, typed: impl Fn(&str) -> String
     frame::page_with_script(frame, &heading, sections)
 }
 
-/// The checkbox with which the reviewer confirms numbers whose sums are wrong. Its value is the digest of the typed
-/// form, so changed numbers need a new confirmation.
+/// The checkbox that a reviewer ticks to confirm the typed numbers even though they do not add up. Its value is the
+/// digest of the typed form, so the reviewer must confirm again after changing a number.
 fn confirmation(form: &serde_json::Value) -> Field {
     let label = "Sudah saya cocokkan: di formulir memang tertulis angka ini, walaupun jumlahnya tidak cocok";
     Field::new(CONFIRMATION, label, Kind::Check).optional().with_value(hex(&Sha256::digest(form.to_string())))

@@ -19,7 +19,7 @@ use crate::forgery::{cookie, foreign, proof_of, same};
 
 pub(super) const SESSION_COOKIE: &str = "__Host-rakit";
 
-/// Refuses a request that a page of another site sent.
+/// Refuses cross-site requests.
 pub(super) fn refuse_foreign(parts: &Parts) -> Result<(), Failure> {
     if foreign(&parts.headers, &parts.uri) { Err(Failure::forged()) } else { Ok(()) }
 }
@@ -107,7 +107,7 @@ impl FormPost {
         same(self.text("csrf"), &self.visitor.csrf)
     }
 
-    /// A field without the spaces around it; empty when there is none.
+    /// The trimmed value of a form field. Empty if the field is missing.
     pub(super) fn text(&self, name: &str) -> &str {
         self.typed(name).trim()
     }
@@ -127,7 +127,7 @@ impl FormPost {
         self.text("revisi").parse().map_err(|_| Failure::unreadable())
     }
 
-    /// The form's idempotency key.
+    /// The idempotency key of the submitted HTML form.
     pub(super) fn key(&self) -> Result<uuid::Uuid, Failure> {
         uuid::Uuid::try_parse(self.text("kunci")).map_err(|_| Failure::unreadable())
     }

@@ -72,7 +72,7 @@ pub(super) async fn sign_in(State(desk): State<BackOffice>, request: Request) ->
         return Ok(render_sign_in(&desk, Some(notice), &headers, uuid::Uuid::new_v4()));
     }
     let filled = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-    // Trim the password if an activation code is given, so that stray spaces do not count as a password.
+    // With an activation code, trim the password field, so that a field with only spaces counts as empty.
     let password = if text("kode").is_empty() { typed("sandi") } else { text("sandi") };
     let body = SignInBody {
         username: text("akun").to_owned(),

@@ -1,4 +1,4 @@
-//! The SMS codes that are shown with officers' new activation codes.
+//! The codes that identify officers when they report by SMS. Each is shown with the officer's new activation code.
 
 use api_contract::credentials::code;
 use api_contract::dto::accounts::AccountEntry;

@@ -21,7 +21,8 @@ pub(super) fn levels(visitor: &Visitor, certified: Option<&str>) -> Vec<(&'stati
     allowed.map(|level| (level.name(), level_words(level.name()))).collect()
 }
 
-/// Whether the officer confirmed that the form breaks a rule, but the photo that proves this has not arrived yet.
+/// Whether the form still awaits a required photo. The officer has confirmed that the form breaks a rule, and the photo
+/// must prove it.
 fn needs_awaited_photo(tally: &TallyPage) -> bool {
     tally.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW.to_string())
         && tally.flags.iter().any(|flag| flag.severity == Severity::Confirm.name())
@@ -29,8 +30,8 @@ fn needs_awaited_photo(tally: &TallyPage) -> bool {
 
 /// Whether a listed form lacks a required photo, without which it cannot be certified.
 pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEntry) -> Result<bool, Failure> {
-    // A form can lack a required photo only if it has both R31 (photos follow) and another broken rule. Whether it does
-    // depends on that other rule's severity. The list omits severities, so fetch the details of such a form.
+    // A photo can be required and missing only if the form lists R31 (photos follow) and another broken rule. That
+    // other rule's severity decides. The list has no severities, so such a form's details must be fetched.
     if form.rules.len() < 2 || !form.rules.contains(&PHOTOS_FOLLOW.to_string()) {
         return Ok(false);
     }
@@ -44,7 +45,7 @@ pub(super) async fn lacks_photo(visitor: &Visitor, contest: &str, form: &FormEnt
 pub(super) struct Rights {
     pub(super) reads: bool,
     approves: bool,
-    /// Whether a required photo is missing, without which the form cannot be certified.
+    /// Whether a required photo is missing. If so, the form cannot be certified.
     lacks_photo: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Checks that the totals on a typed form equal the sums of their parts, as a second reading requires.
+//! Checks a reviewer's second reading of a form: each total that the reviewer types must equal the sum of its parts.
 //!
 //! Invariant: the page's script and the server check the same list of sums. Neither uses the first reading.
 

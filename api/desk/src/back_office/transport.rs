@@ -24,7 +24,7 @@ use tower::ServiceExt as _;
 /// Timeout of one call including retries, in milliseconds.
 const CALL_MS_MAX: u64 = 8_000;
 
-/// The API's routes and the user's client address.
+/// Calls the API's routes within this process, and passes on the user's client address.
 pub(super) struct InProcessTransport {
     routes: Router,
     socket: Option<RemoteAddress>,

@@ -42,7 +42,7 @@ pub fn documents(data: &[u8]) {
                 .find(|(place, window)| *window == name && data.get(*place..).is_some_and(ends));
             assert!(plain.is_none_or(|(place, _)| data.get(place.wrapping_add(name.len())).is_some_and(
                 |next| {
-                    // The forbidden name may occur as the start of a longer name.
+                    // A match is allowed if it is only the prefix of a longer PDF name.
                     !next.is_ascii_whitespace() && !b"/<>[]()%{}".contains(next)
                 }
             )));

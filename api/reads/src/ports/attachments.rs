@@ -60,7 +60,7 @@ pub enum AttachmentError {
     Store(String),
 }
 
-/// Bytes that are read in chunks.
+/// A source of bytes that the caller reads in chunks.
 pub trait Content: Send + Sync {
     /// Reads up to `length` bytes from `offset`, at most 1 MiB. Empty at the end.
     fn read(&self, offset: u64, length: usize) -> BoxFuture<'_, Result<Bytes, AttachmentError>>;
@@ -124,7 +124,8 @@ pub trait Attachments: Send + Sync + 'static {
         &self,
         ids: Vec<AttachmentId>,
     ) -> BoxFuture<'_, Result<Vec<Option<AttachmentInfo>>, AttachmentError>>;
-    /// Lists about `limit` attachments stored on this node or in the bucket, in order, starting after the given ID.
+    /// Lists the attachments on this node or in the bucket, in ID order, starting after `after`. `limit` is
+    /// approximate.
     fn list(
         &self,
         after: Option<AttachmentId>,
@@ -140,6 +141,6 @@ pub trait Attachments: Send + Sync + 'static {
     fn status(&self) -> BoxFuture<'_, Result<StorageStatus, AttachmentError>>;
     /// Checks that this node can use its configured bucket.
     fn check_bucket(&self) -> BoxFuture<'_, Result<(), OperationError>>;
-    /// Begins or ends a move of attachments between the nodes and the bucket, for the whole cluster.
+    /// Sets where the whole cluster stores attachments. This begins or ends a migration to or from the bucket.
     fn choose(&self, storage: Storage, take_over: bool) -> BoxFuture<'_, Result<(), OperationError>>;
 }

@@ -23,7 +23,8 @@ pub trait Backups: Send + Sync + 'static {
     /// poll again. Unless `may_be_stale` is true, the call fails if no leader confirms that the state is current.
     fn offer(&self, may_be_stale: bool) -> BoxFuture<'_, Result<Option<OfferedBackup>, OperationError>>;
     fn offered(&self, id: &str) -> Option<OfferedBackup>;
-    /// Records that a client has stored an offered backup. False if the offer has expired.
+    /// Records that a client has finished storing the backup `id`. Returns false if the offer of that backup has
+    /// expired.
     fn note_stored(&self, id: &str) -> bool;
     /// Reads at most `length` bytes of a backup object from an offset, and returns them with the object's total size.
     /// `None` if the offer has expired or has no such object. Waits for the backup rate limit.
@@ -34,7 +35,7 @@ pub trait Backups: Send + Sync + 'static {
         offset: u64,
         length: usize,
     ) -> BoxFuture<'_, Result<Option<(Bytes, u64)>, OperationError>>;
-    /// Returns the number and the `EpochRecord` of every epoch except the first. The record describes how the epoch
-    /// began.
+    /// Returns each epoch's number, with the `EpochRecord` that describes how the epoch began. The first epoch is left
+    /// out.
     fn epochs(&self) -> Result<Vec<(u64, EpochRecord)>, OperationError>;
 }

@@ -7,7 +7,7 @@ use futures_util::future::BoxFuture;
 
 use super::errors::OperationError;
 
-/// The log and the profiler of this process.
+/// Controls this process's logging and CPU profiler.
 pub trait Diagnostics: Send + Sync + 'static {
     /// Changes the given log settings until the next restart, and returns all current settings. If a value is invalid,
     /// changes nothing and returns the reason.

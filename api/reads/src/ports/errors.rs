@@ -12,7 +12,7 @@ pub enum ReadError {
     /// Too many reads of this kind are waiting.
     #[error("too many reads wait")]
     Overloaded,
-    /// This node is quarantined because its state is wrong. Read from another node.
+    /// This node is quarantined because its state is wrong. The client should read from another node.
     #[error("this node's state is quarantined")]
     Quarantined,
     /// The store could not be read.

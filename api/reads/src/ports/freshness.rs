@@ -1,4 +1,4 @@
-//! The age of a node's data.
+//! How stale a node's data is.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ impl Freshness {
 pub struct ConfirmationTime(Option<Instant>);
 
 impl ConfirmationTime {
-    /// Converts an age in milliseconds to an instant; `-1` means never.
+    /// Converts an age in milliseconds to an instant. An age of `-1` means that the state was never confirmed.
     pub fn by(leader_age_ms: impl FnOnce() -> i64) -> Self {
         // Read the clock before calling `leader_age_ms`. A pause between the two calls can then only make the data seem
         // older than it is.

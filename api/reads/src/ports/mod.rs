@@ -38,15 +38,15 @@ pub use view::StateView;
 /// How fresh a read must be.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Consistency {
-    /// Whatever this node has applied.
+    /// The read sees the state that this node has applied, however old it is.
     Local,
-    /// The read requires recent contact with a leader that has a quorum: at most `max_age_ms` ago.
+    /// The node must have had contact with a leader that has a quorum within the last `max_age_ms`.
     Bounded { max_age_ms: u64 },
     /// The read sees every write acknowledged before the request arrived (`ReadIndex`).
     Linearizable,
 }
 
-/// The read options of `docs/using/api.md`.
+/// Options that control how fresh a read must be. `docs/using/api.md` describes them.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct ReadOptions {
     pub consistency: Consistency,
@@ -135,7 +135,7 @@ pub trait Operations: Send + Sync + 'static {
     fn replace_member(&self, old: NodeId, new: NodeId) -> BoxFuture<'_, Result<(), OperationError>>;
     /// Changes a member's addresses.
     fn move_member(&self, member: MemberBody) -> BoxFuture<'_, Result<(), OperationError>>;
-    /// Raises the feature level by one.
+    /// Raises the feature level by one, to `level`. Returns the active level.
     fn raise_level(&self, level: u32) -> BoxFuture<'_, Result<u32, OperationError>>;
     /// Replaces this voter's key for the transparency log.
     fn replace_log_key(&self) -> BoxFuture<'_, Result<(), OperationError>>;
@@ -157,7 +157,7 @@ pub struct Ports {
     pub queries: Arc<dyn Queries>,
     pub commands: Arc<dyn Commands>,
     pub operations: Arc<dyn Operations>,
-    /// The log and the profiler.
+    /// Logging settings and the profiler.
     pub diagnostics: Arc<dyn Diagnostics>,
     pub backups: Arc<dyn Backups>,
     /// Photos and scans of forms.

@@ -1,5 +1,5 @@
-//! A node's cache of turnout and invalid-vote percentages. If some of a region's forms are incomplete, these
-//! percentages cannot be computed from the region's stored sums.
+//! A node's cache of turnout and invalid-vote percentages for regions that have incomplete forms. For such a region,
+//! the percentages cannot be computed from the stored sums.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use tally::ids::ContestId;
 use tally::region::{Level, RegionCode};
 use tally::shares::Shares;
 
-/// Limit on cache entries: enough for five ballots in each of 91,560 regions, in about 60 MB. Above the limit, further
-/// villages and districts are not cached. Their percentages are then recomputed whenever a form in their regency
-/// changes.
+/// Limit on cache entries: enough for five ballots in each of 91,560 regions, in about 60 MB. A full cache adds no more
+/// villages or districts. The percentages of an uncached village or district are recomputed whenever a form in its
+/// regency changes.
 const CACHED_MAX: usize = 600_000;
 
 /// The log index and version of a region's sums. This pair changes whenever a form in the region changes.
@@ -22,7 +22,7 @@ struct Cached {
     count: usize,
 }
 
-/// The cached turnout and invalid-vote percentages of regions that have incomplete forms.
+/// Caches turnout and invalid-vote percentages for regions where some forms are incomplete.
 #[derive(Default)]
 pub struct ShareCache(Mutex<Cached>);
 

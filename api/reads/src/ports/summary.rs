@@ -9,7 +9,7 @@ use tally::ids::{LogTime, NodeId};
 pub struct Leadership {
     pub term: u64,
     pub leader: NodeId,
-    /// When the node first heard of this leader's term, by its own clock.
+    /// The time on this node's clock when it first learned of this leader's term.
     pub at: LogTime,
 }
 
@@ -35,8 +35,8 @@ pub struct NodeSummary {
     pub flush_mean_us: Option<u64>,
     /// Free bytes on the data disk.
     pub free_bytes: u64,
-    /// This node's clock minus the median of the voters' clocks, in milliseconds. The value is moved towards zero to
-    /// allow for measurement error.
+    /// This node's clock minus the median of the voters' clocks, in milliseconds. Each voter's offset counts only as
+    /// far as it exceeds its measurement error.
     pub clock_deviation_ms: Option<i64>,
     /// Number of attachments that accepted forms refer to but this node still lacks.
     pub attachments_missing: u64,

@@ -18,7 +18,8 @@ pub trait StateView: StateQueries<Error = ReadError> + Send + Sync {
     fn public_url(&self) -> &str;
     /// The cache that all views of this node share.
     fn share_cache(&self) -> &ShareCache;
-    /// The newest signed checkpoint of totals that this node has verified by recomputing it and can serve proofs for.
+    /// The newest signed checkpoint of totals that this node has recomputed and verified. The node can serve its
+    /// proofs.
     fn signed_totals(&self) -> Option<Arc<SignedTotals>> {
         None
     }

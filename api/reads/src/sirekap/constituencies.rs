@@ -29,8 +29,8 @@ pub(super) fn code_of(contest: &Contest) -> Option<(&str, u64)> {
     Some((code, code_number(code)?))
 }
 
-/// A candidate's key: the constituency's number, then the candidate's position in four digits. If the contest has no
-/// code, the key is the option's identifier.
+/// A candidate's key: the constituency's number, then the candidate's position in four digits. If the contest's ID
+/// contains no constituency code, the key is the option's ID.
 pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     match code_of(contest) {
         Some((_, number)) => format!("{number}{position:04}"),
@@ -38,9 +38,9 @@ pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
     }
 }
 
-/// Supplies the candidates for an election without parties, such as the DPD. Returns the election's only constituency
-/// in the region, with each option ID replaced by Sirekap's candidate key. A `contest` that has options of its own is
-/// returned unchanged.
+/// Finds the candidates for an election without parties, such as the DPD. If `contest` has options of its own, it is
+/// returned unchanged. Otherwise the result is the election's only constituency in the region, with Sirekap's candidate
+/// keys as option IDs.
 pub(super) fn with_candidates<'c>(
     view: &dyn StateView,
     contest: &'c Contest,

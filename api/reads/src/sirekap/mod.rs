@@ -37,7 +37,7 @@ pub enum SirekapFile {
     },
     /// `/pemilu/hhcw/{contest}/...`: sums of a region and of its direct children.
     Results(ContestId, RegionCode),
-    /// `/pemilu/hhcd/{election}/{council}.json`: sums of a council and of its constituencies.
+    /// `/pemilu/hhcd/{election}/{council}.json`: the vote totals for a council and for each of its constituencies.
     Council(ContestId, RegionCode),
     /// `/pemilu/hhcd/{election}/{council}/{dapil}.json`: votes by candidate in one of the council's constituencies.
     Constituency(ContestId, RegionCode),
@@ -47,7 +47,7 @@ pub enum SirekapFile {
     HeadOptions(ContestId),
     /// `/pilkada/hhcw/{election}/...`: sums of a region, in the format of the regional elections.
     HeadResults(ContestId, RegionCode),
-    /// The form of a station, in the format of the regional elections.
+    /// A station's form, in the format that Sirekap uses for regional elections.
     HeadStation(ContestId, StationCode),
 }
 

@@ -29,8 +29,8 @@ pub(super) fn form(
     let tally = view.tally(&contest.id, code)?;
     let events = view.events(&contest.id, code)?;
     let reported = events.iter().rev().find(|event| event.form.is_some());
-    // Scrapers expect exactly three images in a presidential station file. The forms of other elections have more
-    // pages.
+    // A presidential station file always lists three images, because scrapers expect exactly three. The forms of other
+    // elections have more pages, so their files list every photo.
     let pages = Kind::of(&contest.kind).map_or(0, |_| photos(&events).len());
     let mut images = vec![Value::Null; pages.max(3)];
     for (image, attachment) in images.iter_mut().zip(photos(&events)) {
@@ -67,7 +67,7 @@ pub(super) fn form(
     Ok(Some(file))
 }
 
-/// The votes of a form with party lists. The file has no `mode` key, because strict scrapers refuse that key here.
+/// The votes of a form with party lists. Omits the `mode` key, which strict scrapers refuse for such forms.
 fn party_lists(election: &Election, constituency: &Constituency, form: Option<&Form>) -> Value {
     let contest = &constituency.contest;
     let parties = form.map(|form| by_party(election, constituency, &Totals::of_form(form, contest)));

@@ -42,7 +42,7 @@ const ELLIPSIS: char = '\u{2026}';
 const PLAIN: Name<'static> = Name(b"P");
 const BOLD: Name<'static> = Name(b"B");
 
-/// One page: some rows of a sheet, and whether they are the sheet's last rows.
+/// One PDF page. It holds a range of a sheet's rows. `last` is true on the sheet's last page.
 struct Page<'a> {
     sheet: &'a Sheet,
     layout: Rc<[(f32, f32)]>,

@@ -19,9 +19,10 @@ use self::encoding::Encoding;
 
 /// The content security policy of all pages: only same-origin styles, scripts, images and data.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-/// [`POLICY`] plus the CDN as an image source. Photo URLs redirect there, and browsers check redirect targets too.
+/// Like [`POLICY`], but also allows images from the CDN. Photo URLs redirect to the CDN, and browsers apply the policy
+/// to redirect targets too.
 static CDN_POLICY: OnceLock<String> = OnceLock::new();
-/// The policy of the pages that other sites may embed. These pages have no HTML form.
+/// The content security policy of the pages that other sites may embed. These pages contain no `<form>`.
 const EMBEDDED_POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors *";
 /// Caches may serve results for 2 s, for another 30 s while they revalidate, and for a day if no node responds.
 const RESULTS_CACHE: &str = "public, max-age=2, stale-while-revalidate=30, stale-if-error=86400";
@@ -38,7 +39,7 @@ const GZIP_EFFORT: u32 = 6;
 /// The Brotli quality for pages. Clients wait for rendering, and higher levels gain little.
 const BROTLI_QUALITY: u32 = 5;
 const BROTLI_QUALITY_MAX: u32 = 11;
-/// Brotli's window, as a power of two, larger than any page.
+/// Base-2 logarithm of Brotli's window size. The window is larger than any page.
 const BROTLI_WINDOW: u32 = 18;
 
 /// The kind of a page, which determines its headers.
@@ -112,9 +113,9 @@ impl Page {
         Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY)
     }
 
-    /// Creates a page for a file that is compressed only once per process. The gzip variant is built immediately. The
-    /// Brotli variant uses the highest quality, which would delay a request too long, so [`Self::compress`] builds it
-    /// later.
+    /// Creates a page with the best compression, for a file that each process compresses only once. The gzip variant is
+    /// built immediately. Brotli at its highest quality would delay a request too long, so [`Self::compress`] builds
+    /// that variant later.
     pub fn smallest(kind: Kind, body: Bytes) -> Self {
         let page = Self::of(kind, ReadyBody::shared(body), BROTLI_QUALITY_MAX);
         page.gzip();
@@ -140,8 +141,8 @@ impl Page {
         self.brotli.get_or_init(pack).as_ref()
     }
 
-    /// The Brotli variant, built on demand. Brotli's highest quality is too slow for that, so for a page with that
-    /// quality this method returns `None` until `compress` has run.
+    /// Returns the Brotli variant, and builds it if needed. The highest Brotli quality is too slow to build on demand.
+    /// A page that uses this quality returns `None` until `compress` has run.
     fn brotli_without_waiting(&self) -> Option<&Variant> {
         if self.brotli_quality == BROTLI_QUALITY_MAX { self.brotli.get()?.as_ref() } else { self.brotli() }
     }
@@ -172,7 +173,7 @@ impl Page {
         OVERHEAD_BYTES + plain + packed.iter().sum::<usize>()
     }
 
-    /// The same content with the headers of another kind.
+    /// Returns a copy of this page with the same body and the response headers for `kind`.
     #[must_use]
     pub fn as_kind(&self, kind: Kind) -> Self {
         let other =

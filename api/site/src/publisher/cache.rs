@@ -1,4 +1,4 @@
-//! The publisher's state, and what other parts of the node read from it.
+//! The publisher's state, and the methods through which the rest of the node reads it.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -101,7 +101,7 @@ impl Publisher {
         followed.await.map_err(|error| ReadError::Store(error.to_string()))?
     }
 
-    /// The current values that pages show in addition to the results, such as the poll interval.
+    /// The current status values that pages carry with the results: data freshness and the poll interval.
     pub fn conditions(&self) -> Conditions {
         let next_poll_ms = self.next_poll_ms();
         Conditions { next_poll_ms, ..Conditions::of(self.queries.freshness()) }

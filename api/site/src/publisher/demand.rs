@@ -43,7 +43,7 @@ pub(super) struct Demand {
 /// The result shared by all requests that wait for one page.
 type Cell = Arc<OnceCell<RenderOutcome>>;
 
-/// Pages rendered since the last round.
+/// Pages rendered on demand since the last publisher round.
 #[derive(Default)]
 struct Pending {
     round: u64,
@@ -66,7 +66,7 @@ impl Default for Demand {
 }
 
 impl Demand {
-    /// Starts a round and returns the pages rendered since the last one.
+    /// Starts a publisher round. Returns the pages that were rendered since the previous round started.
     pub(super) fn begin_round(&self) -> Pages {
         let mut pending = self.pending.lock();
         pending.round += 1;
@@ -118,7 +118,7 @@ impl Demand {
         Arc::clone(&self.renderers).try_acquire_many_owned(all).unwrap()
     }
 
-    /// Fills the wait queue until the permit is dropped.
+    /// Takes all slots of the wait queue. Dropping the returned permit frees them.
     #[cfg(test)]
     pub(super) fn fill_queue(&self) -> tokio::sync::OwnedSemaphorePermit {
         self.waiting.take_all()
@@ -168,7 +168,7 @@ impl Drop for Flight<'_> {
             return;
         }
         let rendered = own.initialized();
-        // Drop our reference under the lock. A count of 1 then means that only the map holds the cell.
+        // Drop our reference under the lock. If the reference count is then 1, only the map holds the cell.
         drop(own);
         if rendered || Arc::strong_count(current) == 1 {
             flights.remove(self.path);

@@ -17,16 +17,16 @@ use tally::ids::ContestId;
 use tally::region::RegionCode;
 use tokio::sync::watch;
 
-/// Maximum regions with subscribers.
+/// Maximum number of regions that can have subscribers at the same time.
 const FOLLOWED_MAX: usize = 2_048;
 
 /// A region's state as an SSE event.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Event {
-    /// The log index of the last change to a form in the region. If stations or names changed later, this is the log
-    /// index at which that change was detected.
+    /// The log index of the last change to a form in the region. If stations or names have changed since then, it is
+    /// instead the log index at which this node detected that change.
     pub id: u64,
-    /// The newest log index at which the region was seen to have this state.
+    /// The newest log index at which the region is known to have had this state.
     pub seen_at: u64,
     /// The encoded event, including the final blank line.
     pub bytes: Bytes,
@@ -37,7 +37,7 @@ pub struct Event {
 /// The contest and region that a client subscribes to.
 type Key = (ContestId, RegionCode);
 
-/// A subscription to a region's latest state. `None` only before the first event.
+/// A subscription to a region's latest state. The value is `None` only until the first event arrives.
 pub type Follower = watch::Receiver<Option<Event>>;
 
 /// All subscriptions on this node.
@@ -156,7 +156,8 @@ fn put(sender: &watch::Sender<Option<Event>>, event: Event) {
             before.seen_at = event.seen_at;
             return false;
         }
-        // Only form changes advance `event.id`. For a change to stations or names, use the view's log index as the ID.
+        // Only form changes advance `event.id`. If stations or names changed instead, use the log index at which the
+        // change was seen.
         let id = if event.id > before.id { event.id } else { event.seen_at };
         *before = event.under(id);
         true

@@ -84,8 +84,8 @@ where
             let for_people = matches!(source, Source::Html(_));
             let path = request.uri().path();
             let demanded = publisher.demand.get(path, address, || render(&publisher, path, source)).await;
-            // Answer 404s here too. If such a request were forwarded, the route handler would repeat the lookup on the
-            // thread that serves cache hits.
+            // Answer 404s here too, without forwarding them to the router. The route handler would repeat the lookup on
+            // the thread that serves cache hits.
             Ok(match demanded {
                 RenderOutcome::Page(cached) => publisher.answer(&cached.page, cached.moment, &request),
                 RenderOutcome::Missing if for_people => {

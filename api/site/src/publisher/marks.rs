@@ -1,4 +1,4 @@
-//! The dirty marks and other state that one publisher round leaves for the next.
+//! State that one publisher round leaves for the next, such as the regions whose pages may have changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,7 +51,7 @@ impl Marks {
 
     pub(super) fn cover(&self, subject: Subject) -> bool {
         match subject {
-            // These pages are invalidated only when all pages are marked dirty (`self.all`).
+            // No region's mark covers these pages. They are invalidated only when all pages are dirty (`self.all`).
             Subject::Nothing | Subject::MasterData => false,
             Subject::Region(contest, region) => self.regions.contains(&(region, contest)),
             Subject::Form(_, station) => {

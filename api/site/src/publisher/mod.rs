@@ -27,7 +27,7 @@ pub use feeds::{Event, Follower};
 pub use front::{Front, FrontBody};
 pub use source::has_parameter;
 
-/// Parses a path and query as a request would. For the fuzz targets.
+/// Entry point for fuzzing: parses a request's path and query. Returns whether the request bypasses the cache.
 pub fn look_up(path: &str, query: Option<&str>) -> bool {
     source::Source::parse(path).is_some_and(|source| source.bypasses_cache(query))
 }

@@ -1,8 +1,8 @@
 //! One publisher round: renders the pages that are marked dirty and builds the next cache snapshot.
 //!
-//! A round first opens a state view and then collects the dirty marks, so the marks cover every change in the view.
-//! However, a change is marked just before it becomes visible, so the view may not contain a marked change yet. The
-//! next round therefore checks each mark again.
+//! A round opens a state view before it collects the dirty marks. So every change in the view has a mark. The reverse
+//! does not hold: a mark is set just before its change becomes visible, so the view may lack that change. The next
+//! round therefore checks each mark again.
 //!
 //! Pages whose results changed are rendered before pages that only have an outdated poll interval. If time runs out,
 //! the remaining pages keep reporting their old log index and wait for the next round.
@@ -27,12 +27,12 @@ use crate::web::{Conditions, Subject, Target};
 
 /// Shortest time between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_millis(250);
-/// Time budget of one publisher round. Pages not rendered in time wait for the next round. A change that just misses
-/// the start of a round must wait for that round, a pause and the next round: half a second in all.
+/// Time budget of one publisher round. Pages not rendered in time wait for the next round. A change that just misses a
+/// round waits 500 ms: 100 ms for that round, 300 ms for the pause and 100 ms for the next round.
 const ROUND_MAX: Duration = Duration::from_millis(100);
 /// The pause after a slow round, as a multiple of the round's duration. It limits rendering to a quarter of one core.
 const REST_FACTOR: u32 = 3;
-/// Number of rounds for which a page is kept current after it was last requested: about a minute.
+/// A page is kept current for this many rounds after its last request. That is about a minute.
 const WARM_ROUNDS: u64 = 240;
 /// Maximum number of contests whose top-level pages are rendered in advance, without a client request.
 const EAGER_CONTESTS_MAX: usize = 8;
@@ -44,7 +44,7 @@ impl Publisher {
         loop {
             let began = Instant::now();
             let publisher = Arc::clone(&self);
-            // The first round has no time budget: the node is not ready until it ends.
+            // The first round has no time limit, because the node becomes ready only after one complete round.
             let whole = !self.ready();
             // Rendering reads the disk and compresses, so it runs on a blocking thread.
             let round = tokio::task::spawn_blocking(move || {
@@ -60,8 +60,8 @@ impl Publisher {
             if let Some(error) = failed.filter(|_| !self.queries.withheld()) {
                 tracing::warn!(error, "cannot refresh cached pages");
             }
-            // The pause normally grows with the round's duration. Ignore the duration of the long first round, or the
-            // pages of a newly ready node would go stale.
+            // The pause grows with the round's duration, except after the first round. That round is long, and a long
+            // pause would let the pages go stale just after the node became ready.
             let worked = if whole { Duration::ZERO } else { began.elapsed() };
             let rest = (worked * REST_FACTOR).max(ROUND_INTERVAL);
             tokio::select! {
@@ -123,8 +123,8 @@ fn run_round(
     let demanded = publisher.demand.begin_round();
     let view = publisher.queries.local()?;
     let dirty = publisher.queries.take_dirty();
-    // A change is marked dirty before it becomes visible. Therefore notify the watchers of master data twice: in the
-    // round that collects the dirty mark, and in the next round.
+    // Notify the watchers of master data twice: in the round that collects the dirty mark, and in the next round. A
+    // change is marked dirty before it becomes visible, so the first notification may come too early.
     if dirty == DirtyPages::All || state.before.all {
         publisher.master_data.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -183,9 +183,9 @@ fn top(view: &dyn StateView) -> Result<Top, ReadError> {
 enum Urgency {
     /// The stored data behind the page has changed.
     Changed,
-    /// The page is one of those that are always rendered, but it is not cached.
+    /// A national or provincial page is not cached. These pages are always rendered.
     Missing,
-    /// Only its poll interval or staleness notice is outdated.
+    /// The page's data is current, but the poll interval or staleness notice on the page is outdated.
     ConditionsChanged,
 }
 
@@ -193,7 +193,7 @@ struct RenderJob {
     path: Box<str>,
     source: Source,
     urgency: Urgency,
-    /// Whether it is one of the most popular pages.
+    /// Whether this page is one of the most popular pages.
     first: bool,
     /// The publisher round in which a client last requested the page.
     read: u64,
@@ -247,9 +247,9 @@ impl Round<'_> {
             if time {
                 self.render(&mut pages, due)?;
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
-                // No time is left to render this page, so record the last state view for which it was valid. If the
-                // previous round checked the page, use that round's view. If the page was rendered on demand after that
-                // round, use the view that it was rendered from.
+                // No time is left to render this page. Record the last state view in which it was valid:
+                // - the previous round's view, if that round checked the page;
+                // - the view that the page was rendered from, if it was rendered on demand after that round.
                 let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
                 cached.fall_behind(if checked { current.moment } else { cached.moment });
             }
@@ -285,8 +285,8 @@ impl Round<'_> {
     }
 
     fn changed(&self, cached: &CachedPage) -> Result<bool, ReadError> {
-        // When all pages are marked dirty, names in the master data may have changed. Renaming does not change a page's
-        // version, so compare log indexes instead.
+        // If all pages are marked dirty, a name in the master data may have changed. A page's version does not reflect
+        // renames, so compare log indexes instead of versions.
         if self.marks.all || self.before.all {
             return Ok(cached.moment.index != self.view.index());
         }

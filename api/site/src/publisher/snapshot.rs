@@ -43,8 +43,8 @@ pub(super) struct CachedPage {
     pub(super) moment: Moment,
     /// The publisher round in which a client last requested the page.
     read: AtomicU64,
-    /// The last view for which the page was valid. Set only if the page's data changed and no round has had time to
-    /// render the page again.
+    /// Set if the page is stale: its data has changed, but no publisher round has had time to render it again. Holds
+    /// the last state view for which the page was valid.
     behind: OnceLock<Moment>,
 }
 
@@ -61,7 +61,7 @@ impl CachedPage {
         Self { page, source, subject, version, conditions, moment, read, behind: OnceLock::new() }
     }
 
-    /// Records a read. Writes at most once per round, to avoid contention.
+    /// Records that a client requested the page in `round`. Writes at most once per round, to avoid contention.
     pub(super) fn note_read(&self, round: u64) {
         if self.read.load(Ordering::Relaxed) < round {
             self.read.store(round, Ordering::Relaxed);
@@ -72,8 +72,8 @@ impl CachedPage {
         self.read.load(Ordering::Relaxed)
     }
 
-    /// Marks the page as stale and records the last state view for which it was valid. That is `snapshot_view` or the
-    /// view that the page was rendered from, whichever is newer.
+    /// Marks the page as stale, and records the last state view in which the page was valid. This is the newer of two
+    /// views: `snapshot_view`, and the view that the page was rendered from.
     pub(super) fn fall_behind(&self, snapshot_view: Moment) {
         self.behind.get_or_init(|| {
             if snapshot_view.index > self.moment.index { snapshot_view } else { self.moment }
@@ -84,7 +84,7 @@ impl CachedPage {
         self.behind.get().is_some()
     }
 
-    /// The newest state view for which the page is valid. This is `snapshot_view` unless the page is marked stale.
+    /// The newest view of the state for which the page is valid. Returns `snapshot_view` unless the page is stale.
     pub(super) fn valid_at(&self, snapshot_view: Moment) -> Moment {
         self.behind.get().copied().unwrap_or(snapshot_view)
     }
@@ -99,8 +99,8 @@ pub(super) struct Snapshot {
     pub(super) bytes: usize,
     pub(super) round: u64,
     pub(super) node: HeaderValue,
-    /// `moment` identifies this snapshot's state view. Every page is valid for that view unless it is marked stale.
-    /// `index` is the view's log index as a header value.
+    /// Identifies the state view of this snapshot. Every page is valid for that view unless it is marked stale. The
+    /// next field, `index`, is the view's log index as a header value.
     pub(super) moment: Moment,
     pub(super) index: HeaderValue,
 }

@@ -185,8 +185,8 @@ pub(super) fn version(view: &dyn StateView, subject: Subject) -> Result<u64, Rea
             Ok(elections::aggregate(view, &contest, region)?.map_or(0, |aggregate| aggregate.version))
         }
         Subject::Form(contest, station) => {
-            // The page also shows the station's other ballots, so add their event counts. Each count only grows, so any
-            // change alters the sum.
+            // The page also shows the station's other ballots, so the version adds up the event counts of all ballots.
+            // Counts only grow, so any change raises the version.
             let mut version = view.complaint_counts(&contest, station)?.version();
             for other in view.catalog().contests_in(station.village()) {
                 let events = view.tally(&other.id, station)?.map_or(0, |tally| tally.events);

@@ -92,7 +92,7 @@ fn digits(number: i64, buffer: &mut [u8; 20]) -> &[u8] {
         }
     }
     if number < 0 {
-        // An `i64` has at most 19 digits, so the sign fits.
+        // An `i64` has at most 19 digits, so the 20-byte buffer has space for the sign.
         first -= 1;
         if let Some(sign) = buffer.get_mut(first) {
             *sign = b'-';

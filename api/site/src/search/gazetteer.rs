@@ -12,7 +12,7 @@ pub(super) struct IndexedRegion {
     pub(super) code: RegionCode,
     /// Index of the parent region.
     pub(super) parent: Option<u32>,
-    /// Length of its name without spaces.
+    /// Length of the region's name, not counting spaces.
     pub(super) letters: u16,
     /// Hash of the name, used to detect regions with the same name. A collision only affects the order of results.
     pub(super) name: u32,
@@ -22,9 +22,9 @@ pub(super) struct IndexedRegion {
 #[derive(Debug, Default)]
 pub(super) struct Gazetteer {
     pub(super) places: Vec<IndexedRegion>,
-    /// Single words of names.
+    /// The individual words that occur in region names.
     pub(super) words: Lexicon,
-    /// Whole names, joined into one word.
+    /// Whole names, each with its spaces removed.
     pub(super) names: Lexicon,
     /// Aliases, such as "jaksel". A query must match an alias exactly, because aliases are too similar to each other to
     /// allow typos.
@@ -73,7 +73,7 @@ impl Gazetteer {
                     (region.code, Some(place))
                 }));
             }
-            // Stop at villages: stations are found by number.
+            // Do not descend below villages. A search finds a station by its number, not by a name.
             below.retain(|(code, _)| code.level() != Level::Village);
             level = below;
         }

@@ -90,7 +90,7 @@ impl Lexicon {
         similar
     }
 
-    /// Longer words that have this prefix.
+    /// The indexes of up to `PREFIX_MATCHES_MAX` words that begin with `start`, excluding `start` itself.
     pub(super) fn with_prefix(&self, start: &str) -> impl Iterator<Item = u32> {
         let first = self.words.partition_point(|word| &**word <= start);
         let words = self.words.iter().skip(first).take_while(move |word| word.starts_with(start));

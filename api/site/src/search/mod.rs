@@ -42,7 +42,7 @@ const REST_MIN: Duration = Duration::from_millis(100);
 const REST_MAX: Duration = Duration::from_secs(5);
 /// The pause between attempts to build the index while the node refuses to serve its state.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
-/// When a query has a station number, search at most this number of villages for that station.
+/// Maximum number of villages that are searched for the station number in a query.
 const VILLAGES_MAX: usize = 200;
 
 /// The number of search terms in a query. For the fuzz targets.
@@ -182,8 +182,8 @@ impl Search {
         }
         let gazetteer = Gazetteer::read(&*view)?;
         tracing::debug!(regions = gazetteer.len(), bytes = gazetteer.size(), "search index built");
-        // A node that has just started may have no state until it has replayed its log. Treat an empty index as not
-        // built yet.
+        // A node that has just started may have no state until it has replayed its log. So an empty search index counts
+        // as not built yet.
         if gazetteer.len() == 0 {
             return Ok(());
         }

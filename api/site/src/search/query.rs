@@ -113,7 +113,7 @@ fn take_station(words: &mut Vec<String>) -> Option<u16> {
         }
         return found;
     }
-    // "tps5" in one word.
+    // The station number may be joined to "tps" in one word, as in "tps5".
     let joined = |word: &String| word.strip_prefix("tps").and_then(number);
     if let Some(place) = words.iter().position(|word| joined(word).is_some()) {
         return joined(&words.remove(place));

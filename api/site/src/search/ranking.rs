@@ -17,19 +17,19 @@ use super::gazetteer::{Gazetteer, IndexedRegion};
 use super::lexicon::{FuzzyMatch, Lexicon};
 use super::query::{Query, WORDS_MAX};
 
-/// Score of a word that matches a whole name, alone or joined with its neighbours.
+/// Score of a query word that matches a whole name. Adjacent query words may also match the name together.
 const WHOLE: u32 = 100;
 /// Score of a word that matches one word of a longer name.
 const PART: u32 = 70;
 const PREFIX: u32 = 55;
 const TYPO_PENALTY: u32 = 22;
-/// Score of a query word such as "desa", which denotes a kind of region, when it matches no name.
+/// Score of a query word that matches no name but denotes a kind of region, such as "desa" (village).
 const KIND: u32 = 20;
 /// Weight of a match in an ancestor's name, in percent.
 const ANCESTOR_PERCENT: u32 = 80;
 /// Maximum number of scores recorded per query. This bounds the cost of a query.
 const RECORDS_MAX: usize = 60_000;
-/// Maximum query words joined into one name.
+/// Maximum number of consecutive query words that are joined and looked up as one name.
 const JOINED_MAX: usize = 4;
 
 /// The score of each query word against one region's own name.
@@ -82,7 +82,7 @@ impl Scores {
     fn of(gazetteer: &Gazetteer, query: &Query) -> Self {
         let mut scores = Self::default();
         let words = &query.words;
-        // Score whole names first, so that `RECORDS_MAX` cuts off only the weakest matches.
+        // Score whole names first. If the query reaches `RECORDS_MAX` scores, only the weakest matches are dropped.
         for length in (1..=JOINED_MAX.min(words.len())).rev() {
             for (first, run) in words.windows(length).enumerate() {
                 scores.record_similar(&gazetteer.names, &run.concat(), first, length, WHOLE);
@@ -154,7 +154,7 @@ impl Scores {
         // Add a bonus for matches in the region's own name, so that they beat equal matches in an ancestor's name.
         let own: u32 = own.iter().sum();
         let points = words.sum::<u32>() * 4 + own;
-        // A query with a station number is looking for a village.
+        // If the query has a station number, the user wants a village, so other regions score half as much.
         let meant = query.station.is_none() || place.code.level() == Level::Village;
         if meant { points * 2 } else { points }
     }

@@ -1,6 +1,6 @@
 //! Builds time series of results from the change feed, and saves them.
 //!
-//! Invariant: series loaded from a file are served only after their sums are found to match the state.
+//! Invariant: after loading series from a file, the node serves them only once their sums match the stored sums.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -34,14 +34,15 @@ fn contests(view: &dyn StateView) -> impl Iterator<Item = &Arc<Contest>> {
     parts.map(|part| &part.contest).chain(view.catalog().singles())
 }
 
-/// Hashes everything that the series depend on, except the change feed. When the hash changes, the feed is read again
-/// from its start.
+/// Hashes all inputs of the trend series except the change feed. When this hash changes, the feed is read again from
+/// the beginning.
 fn basis(view: &dyn StateView) -> Result<[u8; 32], ReadError> {
     let ledger = view.ledger()?;
     let mut hash = Sha256::new_with_prefix(ledger.cluster);
     hash.update(ledger.epoch.to_be_bytes());
     hash.update(ledger.master_data.rehearsal.map_or(0, |rehearsal| rehearsal.index).to_be_bytes());
-    // The `kind` byte also separates the identifiers, because no identifier contains a control character.
+    // Each identifier is prefixed with `kind`. That byte works as a separator, because no identifier contains a control
+    // character.
     let mut add =
         |kind: u8, id: &str| [&[kind], id.as_bytes()].into_iter().for_each(|part| hash.update(part));
     for election in view.catalog().elections() {
@@ -121,22 +122,22 @@ fn checksum(bytes: &[u8]) -> [u8; 4] {
 #[derive(Debug, Default)]
 pub(super) struct History {
     basis: [u8; 32],
-    /// The feed is read up to this log index.
+    /// The log index up to which the change feed has been read.
     pub(super) index: u64,
     pub(super) series: BTreeMap<(ContestId, RegionCode), Series>,
-    /// Whether the series came from a file and were not compared with the state yet.
+    /// Whether the series were loaded from a file and have not yet been checked against the node's state.
     pub(super) is_unconfirmed: bool,
     /// Whether events were read since the last save.
     pub(super) is_unsaved: bool,
 }
 
 impl History {
-    /// Reads one batch of the change feed atomically. Reads nothing while the node's state is still catching up with
-    /// the series loaded from disk.
+    /// Reads one batch of the change feed atomically. After a restart, the series saved on disk may be newer than the
+    /// node's state. In that case, nothing is read until the state catches up or a leader confirms that it is current.
     pub(super) fn advance(&mut self, view: &dyn StateView) -> Result<(), ReadError> {
         let is_ahead = self.is_unconfirmed && self.index > view.index();
-        // After a crash, the state may lag behind the saved series. Do not discard the series before a leader has
-        // confirmed that the state is current.
+        // After a crash, this node's state may be older than the series loaded from disk. Keep the series until a
+        // leader has confirmed that the state is current.
         if is_ahead && view.confirmed().age_ms() < 0 {
             return Ok(());
         }
@@ -186,12 +187,12 @@ impl History {
         }
     }
 
-    /// Whether a retired contest covers a different region than it did when its series were built. For active contests,
-    /// the hash from `basis` detects such a change.
+    /// Whether the region that a retired contest covers has changed since the contest's series were built. Active
+    /// contests need no such check, because their regions are part of the hash that `basis` computes.
     fn has_moved_contest(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut last = None;
-        // Keys are sorted, so the first key of each contest holds the region that the contest covers. Once `SERIES_MAX`
-        // is reached, that key may be missing, so skip the check.
+        // Keys are sorted, so the first key of each contest holds the region that the contest covers. That key may be
+        // missing once there are `SERIES_MAX` series. In that case the filter skips the whole loop.
         for &(subject, top) in self.series.keys().filter(|_| self.series.len() < SERIES_MAX) {
             if last.replace(subject) != Some(subject)
                 && view

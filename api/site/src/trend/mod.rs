@@ -35,7 +35,7 @@ const WAIT: Duration = Duration::from_secs(3);
 const READ_INTERVAL: Duration = Duration::from_secs(4);
 /// Minimum time between two saves. After a restart, the events since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
-/// The file of the saved series, in the data directory.
+/// Name of the file in the data directory that stores the time series.
 const FILE: &str = "trends";
 
 /// All time series of the vote count that this node keeps.
@@ -81,8 +81,8 @@ impl Trends {
             }
             let is_read = Arc::clone(&self).read_until(Arc::clone(&queries), queries.freshness().index).await;
             let is_due = saved_at.is_none_or(|at| at.elapsed() >= SAVE_INTERVAL);
-            // `take_unsaved` locks `history`, but does not block here: this task holds the `reader` permit, so no other
-            // task is reading the feed.
+            // `take_unsaved` locks `history`. The lock does not block here: this task holds the `reader` permit, so no
+            // other task is reading the feed.
             let bytes = (is_read && is_due).then(|| self.take_unsaved()).flatten();
             drop(reading);
             if let Some(bytes) = bytes {
@@ -145,8 +145,8 @@ impl Trends {
         true
     }
 
-    /// Reads one batch of the change feed. Returns `false` if the series, as loaded from disk, are ahead of the log
-    /// index of `view`.
+    /// Reads one batch of the change feed. Returns `false` if the trend history has a higher log index than `view`.
+    /// That can happen after the history was loaded from disk.
     fn advance(&self, view: &dyn StateView) -> Result<bool, ReadError> {
         let mut history = self.history.lock();
         let advanced = history.advance(view);

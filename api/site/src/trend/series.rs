@@ -6,7 +6,8 @@ use transparency::encoding::{put_varint, take_varint};
 
 /// When a series reaches this many points, every second point is dropped.
 const POINTS_MAX: usize = 64;
-/// Limit for a count in the saved file. No election comes near it, and sums of such counts cannot overflow.
+/// Largest count accepted when reading the saved file. Real counts are far smaller, and the limit keeps their sums from
+/// overflowing.
 const COUNT_MAX: u64 = 1 << 46;
 
 fn take_count(bytes: &mut &[u8]) -> Option<u64> {
@@ -40,15 +41,15 @@ impl Point {
     }
 }
 
-/// A time series that adds a point after every `2^halvings` changes to forms, not at fixed times. The number of points
-/// stays bounded, however long the vote count takes.
+/// A time series that adds a point after a set number of form changes, not at fixed times. When the series is full, it
+/// drops every second point and doubles that number. So its size stays bounded.
 #[derive(Debug, Default, Eq, PartialEq)]
 pub(super) struct Series {
     /// The points in encoded form, which takes a third of the memory.
     points: Vec<Box<[u8]>>,
     pub(super) newest: Point,
     changes: u64,
-    /// Number of times that the points were thinned out. Each thinning doubles the number of changes per point.
+    /// How often the number of points has been halved. After each halving, a point covers twice as many changes.
     halvings: u32,
 }
 

@@ -24,7 +24,7 @@ impl DerivedFiles for Disk {
     }
 }
 
-/// A country with one form per element of `votes`. The element is that form's votes for the first option.
+/// A country with one form per number in `votes`. Each form gives that many votes to the first option.
 fn country(votes: &[u32]) -> Arc<Country> {
     let country = Country::new();
     station_codes()
@@ -75,8 +75,8 @@ async fn series_file_is_reused_only_if_consistent_with_stored_totals() {
     damaged[70] ^= 1;
     let from_feed = [100, 210, 330];
     let cases = [
-        // This file has the right sums, but was built from the same forms in a different order. If the series starts at
-        // 110 instead of 100, the file was used.
+        // This file has the right sums, but its first two forms are swapped. The change feed would give 100 as the
+        // first point, so a first point of 110 proves that the file was used.
         (file_of(&country(&[110, 100])), [110, 210, 330]),
         (damaged, from_feed),
         (file_of(&country(&[110, 101])), from_feed),

@@ -15,7 +15,7 @@ use crate::page::{Kind, Page};
 pub(super) struct Asset {
     /// Its path without the version.
     pub(super) path: &'static str,
-    /// Its versioned URL, as used in pages.
+    /// The asset's versioned URL, which pages link to.
     pub(super) address: String,
     pub(super) media_type: &'static str,
     pub(super) bytes: Bytes,
@@ -39,7 +39,7 @@ impl Asset {
 
 /// An asset with its prepared responses.
 pub(crate) struct PublicFile {
-    /// Its path without the version.
+    /// The asset's URL path, without the version.
     pub(crate) path: &'static str,
     /// The query string that identifies this version.
     query: &'static str,
@@ -55,7 +55,7 @@ impl PublicFile {
         Self { path: asset.path, query, versioned, unversioned }
     }
 
-    /// The response for this query: immutable if the version matches, short-lived otherwise.
+    /// The response is cached as immutable if `query` names the asset's current version, and only briefly otherwise.
     pub(crate) fn page(&self, query: Option<&str>) -> &Page {
         if query == Some(self.query) { &self.versioned } else { &self.unversioned }
     }
@@ -102,7 +102,7 @@ pub(super) static CONSOLE_STYLE: LazyLock<Asset> =
 pub(super) static CONSOLE_SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/konsol.js", include_bytes!("../../assets/konsol.js")));
 
-/// The script that opens the API reference.
+/// The script that shows the OpenAPI document with Swagger UI.
 pub(super) static REFERENCE_SCRIPT: LazyLock<Asset> =
     LazyLock::new(|| Asset::script("/aset/referensi.js", include_bytes!("../../assets/referensi.js")));
 

@@ -36,12 +36,12 @@ pub(super) struct Child {
     pub(super) marks: Vec<String>,
 }
 
-/// One option's votes in a row.
+/// A table cell that shows the votes for one option.
 #[derive(Default)]
 pub(super) struct Cell {
-    /// The votes, or the leading option's name.
+    /// The option's votes. In the column that shows who leads, this is the leading option's name instead.
     pub(super) detail: String,
-    /// The length and colour of a small bar.
+    /// The length and colour of the bar that shows the option's share of the votes.
     pub(super) bar: Option<(String, String)>,
     pub(super) percent: String,
     pub(super) leading: bool,

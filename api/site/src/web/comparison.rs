@@ -25,8 +25,8 @@ pub(super) struct ComparisonLine {
     pub(super) now: Option<(String, String, String)>,
 }
 
-/// Compares with the earlier result stored for the contest. If there is none, uses the one stored for the contest's
-/// election.
+/// Compares a region's results with those of an earlier election. Looks for the earlier result under the contest's ID
+/// first, then under the ID of the contest's election.
 pub(super) fn read(
     view: &dyn StateView,
     contest: &Contest,

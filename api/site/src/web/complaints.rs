@@ -16,7 +16,7 @@ use super::paper;
 /// Maximum number of complaints shown. Older ones are in the JSON.
 const SHOWN_MAX: usize = 30;
 
-/// Some lines of the form have three boxes: men, women and total. These are each box's JSON pointer suffix and label.
+/// The JSON pointer suffix and the label for each box of a three-box line on the form: men, women and total.
 const PARTS: [(&str, &str); 3] = [("/male", "laki-laki"), ("/female", "perempuan"), ("/total", "jumlah")];
 
 /// A complaint on the page of its station.
@@ -25,7 +25,7 @@ pub(super) struct ComplaintLine {
     pub(super) kind: &'static str,
     pub(super) revision: u32,
     pub(super) time: String,
-    /// The box of the form that the complaint refers to, and the value that the complainant says it holds.
+    /// The name of the disputed field of the form, followed by the value that the complainant read there, if given.
     pub(super) place: Option<String>,
     pub(super) text: String,
     pub(super) answer: Option<AnswerLine>,
@@ -45,9 +45,9 @@ pub(super) struct BoxGroup {
 }
 
 pub(super) struct BoxLine {
-    /// Its JSON pointer.
+    /// The JSON pointer of this box of the form.
     pub(super) value: String,
-    /// Its label and value.
+    /// The text shown for the box: its name and the number written in it.
     pub(super) words: String,
 }
 
@@ -101,7 +101,7 @@ pub(super) const fn verdict_label(verdict: ComplaintVerdict) -> &'static str {
     }
 }
 
-/// The label of a box, from its line on the paper form.
+/// The label of a box, taken from the text of its line on the paper form.
 fn box_name(field: Field, contest: &Contest) -> String {
     if let Some(position) = field.option_position() {
         let option = ballot(&contest.options).into_iter().find(|choice| choice.position == position);
@@ -132,7 +132,7 @@ fn heading(field: Field) -> &'static str {
     }
 }
 
-/// A form's boxes and values, grouped by section.
+/// Lists the numeric fields of a form with their values, grouped by section.
 pub(super) fn groups(form: &Form, contest: &Contest) -> Vec<BoxGroup> {
     const HEADINGS: [&str; 5] =
         [paper::VOTERS, paper::USE_OF_BALLOTS, paper::DISABLED, paper::VOTES, paper::VALID];

@@ -53,7 +53,7 @@ pub(super) fn refused(problem: &Problem) -> Response {
     retry_later(&PAGE, refusal_status(problem), problem.retry_after_s.unwrap_or(RETRY_AFTER_S))
 }
 
-/// A temporary error page, which must not be cached.
+/// Responds with the page for a temporary error. The response must not be cached.
 pub(super) fn retry_later(page: &Page, status: StatusCode, retry_after_s: u32) -> Response {
     let mut response = page.respond(&http::Method::GET, &http::HeaderMap::new()).map(Body::new);
     *response.status_mut() = status;

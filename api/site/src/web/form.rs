@@ -46,7 +46,7 @@ pub(super) struct FormPage {
     state_class: &'static str,
     state_meaning: &'static str,
     partial: bool,
-    /// The label of the last irregular vote count, such as a recount. `None` if there was none.
+    /// The label of the last count that was not a regular one, such as a recount. `None` if all counts were regular.
     count_kind: Option<&'static str>,
     flags: Vec<FlagLine>,
     form: Option<Paper>,
@@ -67,7 +67,7 @@ struct FlagLine {
     message: String,
 }
 
-/// The form, in the paper's sections.
+/// The form's numbers, grouped into the same sections as on the paper form.
 pub(super) struct Paper {
     pub(super) voters: Vec<PeopleRow>,
     pub(super) ballots: Vec<CountRow>,

@@ -21,10 +21,10 @@ pub(super) struct Headline {
     pub(super) end: String,
 }
 
-/// The share that a contestant must pass, drawn as a line across the bars.
+/// The vote share that a contestant needs. The chart draws it as a line across the bars.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Goal {
-    /// A presidential election: more than half of the votes.
+    /// In a presidential election, the goal is more than half of the votes.
     Majority,
     /// The share that a party needs for seats, in hundredths of a percent.
     Threshold(u32),
@@ -36,11 +36,11 @@ pub(super) struct Axis {
     pub(super) scale: u32,
     /// The position of the majority or threshold line, as an SVG length.
     pub(super) line: Option<String>,
-    /// Sentences that explain the line and the scale.
+    /// Sentences that explain the scale, and the majority or threshold line.
     pub(super) notes: Vec<String>,
 }
 
-/// Describes the lead; `None` before the first vote. `progress` is the share of stations that reported.
+/// Says who leads; `None` before the first vote. `progress` is the share of stations that have reported.
 pub(super) fn headline(lists: &[List<'_>], totals: &Totals, progress: &str) -> Option<Headline> {
     let (first, whole) = (leaders(lists, totals), totals.counted().sum());
     let most = first.first()?.votes(totals);

@@ -1,6 +1,6 @@
-//! The public complaint page: the user selects the box of a form that has an error, and describes the problem.
+//! The public complaint page. The user selects the wrong field of a tally form and describes the problem.
 //!
-//! It asks for no personal data and works without JavaScript. It must not be cached, because it carries a CSRF token.
+//! The page asks for no personal data and works without JavaScript. It must not be cached, because it has a CSRF token.
 
 use api_contract::dto::text::station_name;
 use api_reads::ports::{ReadError, StateView};

@@ -22,7 +22,7 @@ impl Share {
     /// unless `part` is zero.
     pub(super) fn of_progress(part: u64, whole: u64) -> Option<Self> {
         let rounded = Self::of(part, whole)?;
-        // `part` can exceed `whole`, because a trend may have counted stations that were withdrawn later.
+        // Cap at 100 %. `part` can exceed `whole` if a trend counted stations that were withdrawn later.
         let basis_points = rounded.basis_points.min(if part < whole { 9_999 } else { WHOLE });
         let basis_points = if part > 0 { basis_points.max(1) } else { basis_points };
         Some(Self { basis_points })
@@ -32,7 +32,7 @@ impl Share {
         Self { basis_points: basis_points.into() }
     }
 
-    /// The part of a bar that this share fills, if the whole bar stands for `scale` percent.
+    /// How much of a chart bar this share fills. A full bar stands for `scale` percent.
     pub(super) fn on_scale(self, scale: u32) -> Self {
         Self { basis_points: self.basis_points * 100 / u128::from(scale.max(1)) }
     }
@@ -46,7 +46,7 @@ impl Share {
         format!("{},{:02}%", self.basis_points / 100, self.basis_points % 100)
     }
 
-    /// As an SVG length, at most the whole width: `58.59%`.
+    /// Formats the value as an SVG length, such as `58.59%`. The result is capped at 100%.
     pub(super) fn length(self) -> String {
         let clamped = self.basis_points.min(WHOLE);
         format!("{}.{:02}%", clamped / 100, clamped % 100)

@@ -147,7 +147,7 @@ async fn receipt_page(
     code: Result<Path<String>, PathRejection>,
     request: Request,
 ) -> Response {
-    // `/b/...` is also the path of a region's page if a contest has the ID "b".
+    // If a contest has the ID "b", its region pages also have paths that begin with `/b/`.
     if Target::parse(request.uri().path()).is_some() {
         return state_page(State(pages), request).await;
     }
@@ -168,7 +168,7 @@ async fn receipt(pages: Pages, text: String, request: Request) -> Response {
     }
 }
 
-/// Renders and compresses a page that the publisher does not cache, on a blocking thread.
+/// Uses a blocking thread to render and compress a page that the publisher does not cache.
 async fn render_uncached<T: Template>(
     pages: Pages,
     request: Request,
@@ -247,7 +247,7 @@ async fn search_results(pages: &Pages, text: String, address: IpAddr) -> Result<
     Ok((Page::plain(Kind::Html, html(&page)?), is_indexing))
 }
 
-/// Serves a file in Sirekap's format, on listeners without a publisher.
+/// Serves a file in Sirekap's format. Only listeners that have no publisher use this handler.
 async fn sirekap_file(State(pages): State<Pages>, request: Request) -> Result<Response, Problem> {
     let file = SirekapFile::parse(request.uri().path()).ok_or_else(|| Problem::new(Code::NotFound))?;
     let value = file.read(&*pages.queries.local()?)?.ok_or_else(|| Problem::new(Code::NotFound))?;

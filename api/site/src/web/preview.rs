@@ -20,7 +20,7 @@ fn shortened(text: &str, chars_max: usize) -> String {
     format!("{}...", kept.trim_end())
 }
 
-/// `progress` is the share of stations that reported. `picture` is the picture's URL, which ends with its version.
+/// `progress` is the share of stations that reported. `picture` is a URL that ends with the picture's version.
 pub(super) fn of(options: &[OptionLine], progress: &str, picture: &str) -> Preview {
     let shares = previewed(options).into_iter().filter(|option| option.count > 0).map(|option| {
         let name = shortened(&option.short_name, PREVIEW_NAME_CHARS_MAX);

@@ -140,7 +140,7 @@ fn proof(
     }))
 }
 
-/// The proof of the last log entry that lists the form's photos.
+/// Finds the last event that lists the form's photos, and returns that event's transparency log proof.
 fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>, ReadError> {
     let photos = api_reads::stations::photos(events);
     let Some(event) = events.iter().rfind(|event| !photos.is_empty() && event.attachments == photos) else {
@@ -152,8 +152,8 @@ fn photos_file(view: &dyn StateView, events: &[Event]) -> Result<Option<String>,
     })
 }
 
-/// Returns the signed totals of each region that contains the station. If they do not include `entry`, returns a
-/// message that explains why.
+/// Returns the signed totals of each region that contains the station. If the signed totals do not cover `entry`,
+/// returns a message with the reason instead.
 fn totals(
     view: &dyn StateView,
     contest: &Contest,

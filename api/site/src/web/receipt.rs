@@ -121,7 +121,7 @@ impl ReceiptPage {
         Ok(page)
     }
 
-    /// Whether a code was given and matches no revision.
+    /// Whether the visitor entered a receipt code that matches no revision of the form.
     pub(super) const fn is_mismatch(&self) -> bool {
         self.mismatch.is_some()
     }

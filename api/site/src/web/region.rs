@@ -100,7 +100,7 @@ struct SumLine {
     name: &'static str,
     count: String,
     share: Option<String>,
-    /// The number of forms that the share is computed from. `None` if all counted forms are used.
+    /// The number of forms used to compute `share`. `None` if all counted forms are used.
     forms: Option<String>,
 }
 
@@ -182,7 +182,7 @@ pub(super) fn render(
     Ok(Some(rendered))
 }
 
-/// The majority or threshold line of this page. `None` on a page that shows only a part of the result.
+/// The vote share (majority or threshold) to mark on the bars. `None` if the page shows only part of the result.
 fn goal(view: &dyn StateView, contest: &Contest, code: RegionCode) -> Result<Option<Goal>, ReadError> {
     let Some(election) = view.catalog().election(&contest.id) else {
         let is_national = code == RegionCode::NATION && contest.region() == code;

@@ -18,7 +18,7 @@ use super::{about, anomalies, form, notice, picture, region, seats, sharing};
 pub enum Subject {
     /// No particular data, for example while no contest is defined.
     Nothing,
-    /// Depends on regions, stations and contests, but not on any form.
+    /// The page depends on regions, stations and contests, but not on any form.
     MasterData,
     Region(ContestId, RegionCode),
     Form(ContestId, StationCode),
@@ -26,9 +26,9 @@ pub enum Subject {
 
 #[derive(Clone, Debug)]
 pub struct PageOutput {
-    /// The data that it depends on.
+    /// The data that the page depends on.
     pub subject: Subject,
-    /// The HTML, or the picture.
+    /// The page's HTML, or a PNG image if the target is a picture.
     pub body: Bytes,
 }
 

@@ -23,7 +23,7 @@ pub(super) struct Seal {
     pub(super) signers: usize,
     pub(super) nodes: usize,
     pub(super) quorum: usize,
-    /// Each registered witness, and how far it has cosigned the log. That point is given as a time, to the minute.
+    /// Each registered witness's name, and the time (to the minute) of the checkpoint that it last cosigned.
     pub(super) witnesses: Vec<(String, Option<String>)>,
     pub(super) agreeing: usize,
     pub(super) agreed_until: Option<String>,

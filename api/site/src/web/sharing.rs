@@ -8,7 +8,7 @@ use super::number::omitted;
 use super::options;
 use super::region::RegionPage;
 
-/// Maximum options on a television screen.
+/// Maximum number of ballot options that the page for television shows.
 const SCREEN_OPTIONS_MAX: usize = 8;
 
 #[derive(Template)]

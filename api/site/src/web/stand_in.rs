@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::notice;
 
-/// A page that needs a node.
+/// A page that works only on a running node. The static export replaces it with a placeholder.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum StandIn {
     /// `/cari`.
@@ -20,7 +20,7 @@ pub enum StandIn {
 impl StandIn {
     pub const ALL: [Self; 3] = [Self::Search, Self::Status, Self::Kiosk];
 
-    /// The path of the page that it replaces.
+    /// The path of the page that this placeholder replaces.
     pub const fn path(self) -> &'static str {
         match self {
             Self::Search => "/cari",

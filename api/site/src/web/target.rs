@@ -25,7 +25,7 @@ pub enum Target {
     Anomalies(ContestId, RegionCode),
     /// `/kursi/{election}/{region}`: the estimated seats of a council.
     Seats(ContestId, RegionCode),
-    /// `/sisip/{contest}/{region}`: the result for a frame on another site.
+    /// `/sisip/{contest}/{region}`: the result page that other sites embed in an iframe.
     Embed(ContestId, RegionCode),
     /// `/layar/{contest}/{region}`: the result in 16:9, for television.
     Screen(ContestId, RegionCode),

@@ -118,7 +118,7 @@ fn internal_links_lead_to_existing_pages() {
         let links = links.filter(|link| !elsewhere.contains(link));
         let links =
             links.filter(|link| !["/api/", "/tren/", "/gambar/"].iter().any(|start| link.starts_with(start)));
-        // The proof page is not cached, so it has its own test.
+        // Skip links to the proof page. It is not one of the cached pages, and a separate test covers it.
         let links = links.filter(|link| !link.ends_with("/periksa"));
         let links: Vec<&str> = links.collect();
         assert!(!links.is_empty(), "{path}");

@@ -81,9 +81,9 @@ pub(super) struct Half {
 /// One province.
 pub(super) struct Tile {
     pub(super) address: String,
-    /// Each line of its name: the text, its baseline, and whether it is squeezed.
+    /// The lines of the province's name, each as (text, baseline, whether the text is narrowed to fit the tile).
     pub(super) name: Vec<(&'static str, u32, bool)>,
-    /// Name, progress and leading contestant in words.
+    /// A text with the province's name, its reporting progress and its leading contestant.
     pub(super) title: String,
     pub(super) left: u32,
     pub(super) top: u32,

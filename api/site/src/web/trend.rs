@@ -18,7 +18,7 @@ use crate::trend::{Point, Trends};
 /// Maximum lines in a chart. The contenders with the most votes are drawn.
 const LINES_MAX: usize = 6;
 const TABLE_ROWS_MAX: usize = 12;
-/// Side length of the chart's square coordinate space. The value equals 100 %, expressed in hundredths of a percent.
+/// Width and height of the chart in its own coordinates. One unit is 0.01 %, so this value stands for 100 %.
 const WHOLE: i64 = 10_000;
 /// Possible distances between grid lines, in hundredths of a percent.
 const GRID_STEPS: [i64; 7] = [50, 100, 200, 500, 1_000, 2_500, 5_000];

@@ -58,7 +58,7 @@ fn sms_credentials_of_an_active_officer_match_golden_values() {
     ] {
         assert!(!is_code_of(&other, &digits) && of_app(&other, Day(19_800), 8).is_none());
     }
-    // The entry app's secret cannot be derived from the printed sheet alone.
+    // The printed activation code is not enough to derive the app's SMS secret, which also depends on the session.
     let signed_in = |session: u8| {
         let mut account = officer.clone();
         let used =
@@ -162,8 +162,8 @@ fn every_rejection_text_fits_in_one_sms() {
         Rejection::Rules((7..=14).filter_map(RuleId::new).collect()),
         Rejection::Locked,
     ] {
-        // A reply that is too long for one SMS is replaced by a short fallback text. The check for more than 60
-        // characters fails if that happened.
+        // A reply that is too long for one SMS is replaced by a short fallback text. Requiring more than 60 characters
+        // shows that this reply is not the fallback.
         assert!(is_one_message(&rejection.text()) && rejection.text().len() > 60, "{rejection:?}");
     }
     assert!(is_one_message(&parts_missing(&[1, 2, 3], 4)));

@@ -55,7 +55,7 @@ impl SmsState {
 
 /// Why an SMS message did not result in a receipt.
 enum MessageError {
-    /// A final answer for the sender.
+    /// The message is rejected. The sender gets this as the final answer.
     Rejected(Rejection, Option<StationCode>),
     /// The gateway must try again.
     Retry(Problem),
@@ -93,7 +93,7 @@ fn only_gateways(caller: &Caller) -> Result<(), Problem> {
     if caller.account.role == Role::SmsGateway { Ok(()) } else { Err(Problem::new(Code::Forbidden)) }
 }
 
-/// Stores a random SMS key for the caller. It is created on first use, so that existing accounts need no migration.
+/// Stores a random SMS key for the caller. Keys are created on first use, so existing accounts need no migration.
 async fn set_key(state: &HandlerState, caller: &Caller) -> Result<(), Problem> {
     let item = Item { request: None, command: Command::SetSmsKey(token::random()?) };
     let outcome = state.submit_one(caller.principal(), item).await?.outcome;
@@ -115,8 +115,8 @@ pub(super) async fn own(
         set_key(&state, &caller).await?;
         view = state.linearizable().await?;
     }
-    // Read the account and the session from one view. Otherwise a session could get the new secret just after an
-    // account reset has ended that session.
+    // Read the account and the session from one view. Otherwise an account reset between the two reads could end the
+    // session, and the caller would still receive the account's new SMS secret.
     let current = view.account(caller.account.id)?.zip(view.session(caller.session)?);
     let current = current.filter(|(account, session)| session.opened_at > account.sessions_after);
     let (account, session) = current.ok_or_else(|| Problem::new(Code::Unauthenticated))?;

@@ -1,4 +1,4 @@
-//! Turns the texts of a message into an officer's write: authenticates it, and finds its station and contest.
+//! Turns an SMS into an officer's write: authenticates the message, and finds its station and contest.
 //!
 //! Invariant: nothing about the state is revealed before the MAC or code is verified.
 
@@ -33,10 +33,10 @@ const WINDOW_MS: u64 = 10 * 60 * 1_000;
 /// Limit on wrong codes per window for one account from one sender. At this rate, guessing the eight secret digits
 /// takes 95 years on average.
 const SENDER_WRONG_CODES_MAX: u32 = 10;
-/// Limit on wrong codes per window for one account from all senders, because a sender's phone number can be forged. At
-/// this rate, guessing takes a year on average.
+/// Limit on wrong codes per window for one account, summed over all senders. It is needed because a sender's phone
+/// number can be forged. At this rate, guessing the code takes a year on average.
 const WRONG_CODES_MAX: u32 = 1_000;
-/// Limits on authenticated messages per window, for a station's account and for a regional account.
+/// Maximum authenticated messages per window. Station accounts and regional accounts have separate limits.
 const STATION_MESSAGES_MAX: u32 = 60;
 const REGION_MESSAGES_MAX: u32 = 600;
 /// The `reason` stored with every form that an officer types by hand into an SMS. The form's public history shows this
@@ -51,12 +51,12 @@ pub(super) struct SmsWrite {
     /// The revision that this write replaces; 0 for a first form.
     pub(super) revision: u32,
     pub(super) submission: Submission,
-    /// The idempotency key and fingerprint. `None` for a hand-typed message. For such a message, the revision check
-    /// stops duplicates, and refusals are not stored.
+    /// The idempotency key and fingerprint. A hand-typed message has none: its duplicates are stopped by the revision
+    /// check, and its refusals are not stored.
     pub(super) request: Option<RequestIdentity>,
 }
 
-/// The input for reading one message.
+/// The context that is needed to interpret one SMS message.
 pub(super) struct Reader<'a> {
     pub(super) sms: &'a SmsState,
     pub(super) view: &'a dyn StateView,
@@ -204,8 +204,8 @@ impl Reader<'_> {
         }
         match contests.as_slice() {
             [contest] => Ok(Arc::clone(contest)),
-            // The station has this kind of ballot, but the kind does not identify exactly one contest. Typing a ballot
-            // keyword cannot help, so suggest no keywords.
+            // The station has this kind of ballot, but no contest or several contests match. A ballot keyword would not
+            // help the officer, so the rejection suggests none.
             _ if ballot_word(kind).is_some_and(|word| words.contains(&word)) => {
                 Err(Rejection::Ballot(Vec::new()))
             }

@@ -1,6 +1,6 @@
 //! Stores an officer's write that came by SMS, and builds the reply.
 //!
-//! Invariant: a message replaces only the revision that it specifies, say n. If revision n + 1 already contains the
+//! Invariant: a message names a revision n and can replace only that revision. If revision n + 1 already contains the
 //! message's form, the message is a duplicate. A duplicate gets the receipt of revision n + 1, however late it arrives.
 
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! The back office: pages on top of the API routes, in a browser with cookies and without scripts.
+//! Tests of the back office, whose pages are built on the API routes. The test browser keeps cookies and runs no
+//! scripts.
 
 mod browser;
 mod complaints;

@@ -102,9 +102,9 @@ impl Checkpoints {
         self.roots.get(origin).and_then(BTreeMap::last_key_value).map_or(0, |(size, _)| *size)
     }
 
-    /// Checks the first checkpoint after a restore or recovery. `kept` lists the entries of the old log that survived.
-    /// The checkpoint must have a new origin. Its `previous` field must contain the old log's recorded origin and the
-    /// tree head of `kept`.
+    /// Checks the first checkpoint after a restore or recovery. `kept` lists the surviving entries of the old log. The
+    /// checkpoint must have a new origin. Its `previous` field must name an origin that this checker has already
+    /// recorded, and must contain the tree head of `kept`.
     pub fn check_successor(&self, new: &Statement, kept: &[Entry]) -> Option<Violation> {
         let origin = &new.origin;
         if self.roots.contains_key(origin) {
@@ -126,7 +126,8 @@ pub fn head_of(entries: &[Entry]) -> TreeHead {
 /// The log index and digest of each acknowledged revision, by station code and revision.
 pub type Revisions = BTreeMap<(u64, u32), (u64, Hash)>;
 
-/// Checks that the entries are in log order, and have each acknowledged revision once, with its index and digest.
+/// Checks that the entries are in log order. Each acknowledged revision must appear exactly once, with the right index
+/// and digest.
 pub fn check_entries(entries: &[Entry], acknowledged: &Revisions) -> Option<Violation> {
     let mut pairs = entries.iter().zip(entries.iter().skip(1));
     if let Some((first, second)) = pairs.find(|(first, second)| first.index > second.index) {

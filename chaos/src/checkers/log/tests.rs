@@ -1,4 +1,4 @@
-//! Wrong histories that the checker of the log must reject.
+//! Tests that the transparency log checker rejects invalid histories.
 
 use tally::ids::{ContestId, FormDigest, LogTime};
 use tally::region::StationCode;

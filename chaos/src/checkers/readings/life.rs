@@ -1,13 +1,13 @@
 //! A model of a form's life cycle: which role may take which step, and the resulting state.
 //!
-//! Invariant: the model is written from `docs/running/forms.md`, independently of the product's code. It represents a
-//! form's whole content by one number, so it sees no votes. The caller therefore decides whether a correction is a
+//! Invariant: the model follows `docs/running/forms.md` and is independent of the product's code. It represents a
+//! form's whole content by one number, so it cannot compare votes. The caller must decide whether a correction is a
 //! large change.
 
 /// Identifies an account.
 pub type Person = u64;
-/// Takes the numbers that identify the old and the new form, and returns whether the correction is a large change (rule
-/// R27).
+/// Returns whether a correction is a large change (rule R27). The arguments are the old and the new form, each
+/// represented by one number.
 pub type LargeChangeRule = fn(u64, u64) -> bool;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -36,7 +36,7 @@ impl Level {
     /// All levels, lowest first.
     pub const UPWARDS: [Self; 4] = [Self::District, Self::Regency, Self::Province, Self::Nation];
 
-    /// Its name on the wire.
+    /// The level's name in the API.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Nation => "nation",
@@ -51,11 +51,11 @@ impl Level {
 pub enum FormAction {
     /// Reports or corrects the form, with or without a reason.
     Write {
-        /// The number that stands for the form's content.
+        /// The form's content, which the model represents as a single number.
         value: u64,
         reason: bool,
     },
-    /// Enters a second reading.
+    /// A reviewer enters the form's numbers a second time.
     Read {
         /// The content that the reviewer entered, represented by a single number.
         value: u64,
@@ -64,9 +64,9 @@ pub enum FormAction {
     Hold,
     /// Includes the form in the totals again.
     Release,
-    /// Approves a large change.
+    /// Approves a correction that is large enough to need approval.
     Approve,
-    /// Certifies the form at this level.
+    /// Certifies the form at the given region level.
     Certify(Level),
 }
 
@@ -84,7 +84,7 @@ pub struct FormStepRequest {
 pub enum Refusal {
     /// The role may not take this step.
     Forbidden,
-    /// This step may not be taken by the form's author or second reader.
+    /// The requester wrote the form or did its second reading, and so may not take this step.
     SamePerson,
     /// The form's current revision is not the one that the requester had seen.
     Stale,

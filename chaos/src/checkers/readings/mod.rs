@@ -15,7 +15,7 @@ use super::Violation;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum StepOutcome {
     Done {
-        /// The state of the form afterwards.
+        /// The state of the form after the step.
         state: String,
         revision: u32,
         index: u64,
@@ -25,7 +25,7 @@ pub enum StepOutcome {
     Unknown,
 }
 
-/// A step on the form of a station.
+/// One request to act on a station's form, with its start time, end time and outcome.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Step {
     pub asked: FormStepRequest,
@@ -44,7 +44,7 @@ pub struct Entry {
     pub value: u64,
     /// For a review: the content that the reviewer entered, represented by a single number.
     pub reading: Option<u64>,
-    /// For a certification: its region level.
+    /// For a certification: the region level at which the form was certified.
     pub level: Option<String>,
     pub index: u64,
 }
@@ -54,11 +54,11 @@ pub struct NodeForm {
     pub state: String,
     pub revision: u32,
     pub value: u64,
-    /// Its history, oldest first.
+    /// The form's history, oldest entry first.
     pub history: Vec<Entry>,
 }
 
-/// Checks all steps on one form against the form and history that a node shows.
+/// Checks all requests (`steps`) for one form against a node's copy of that form and its history.
 pub fn check(steps: &[Step], held: &NodeForm, large: LargeChangeRule) -> Option<Violation> {
     let matched = match MatchedHistory::of(steps, held, large) {
         Ok(matched) => matched,
@@ -121,7 +121,7 @@ impl MatchedHistory {
         Some(format!("{:?} was acknowledged ({:?}) and is lost", step.asked, step.outcome))
     }
 
-    /// Checks the final form that the node shows.
+    /// Checks that the form on the node matches the form that results from the last step.
     fn ends(&self, held: &NodeForm) -> Option<Violation> {
         let form = self.forms.last().copied().flatten();
         let should = form.as_ref().map_or(("absent", 0, 0), |form| (form.state(), form.revision, form.value));
@@ -145,7 +145,8 @@ impl MatchedHistory {
         None
     }
 
-    /// Returns a violation unless the refusal is correct for some state that the form had during the request.
+    /// Checks a refused request. The refusal must be correct for at least one state that the form had while the request
+    /// ran. Otherwise returns a violation.
     fn refused(
         &self,
         steps: &[Step],
@@ -162,7 +163,7 @@ impl MatchedHistory {
         let explains = |form: &Option<Form>| {
             next(form.as_ref(), &refused.asked, large).err().is_some_and(|why| why.code() == code)
         };
-        // From feature level 2 on, a reviewer can read each revision only once, whatever the result.
+        // From feature level 2 on, a reviewer can read each revision only once, whatever the outcome of that reading.
         let has_read = |step: Option<&Step>| {
             let asked = step.map(|step| (step.asked.by, step.asked.seen, step.asked.action));
             asked.is_some_and(|(by, seen, action)| {
@@ -194,7 +195,8 @@ fn is_acknowledged_as(step: &Step, entry: &Entry) -> bool {
         && kinds.contains(&entry.kind.as_str())
 }
 
-/// Applies `step` to the model and returns the new form. Fails if that contradicts `entry` or the step's response.
+/// Applies `step` to the model and returns the new form. Fails if the model refuses the step, or if the new form
+/// contradicts `entry` or the step's response.
 fn made(
     before: Option<&Form>,
     step: &Step,

@@ -1,4 +1,4 @@
-//! Tests valid histories and each way to corrupt them.
+//! Tests that the checker of second readings accepts valid form histories and rejects corrupted ones.
 
 use super::life::{Level, Person, Role};
 use super::*;
@@ -92,7 +92,7 @@ fn altered_form_or_history_is_detected() {
     assert!(wrong(|held| held.state = "reviewed".to_owned()).is_some());
     assert!(wrong(|held| held.history[1].reading = Some(12)).is_some());
     assert!(wrong(|held| held.history[2].level = Some("nation".to_owned())).is_some());
-    // A duplicate step, or one that was never requested.
+    // The checker must detect a duplicate history entry, and an entry that no client requested.
     assert!(wrong(|held| held.history.push(entry("certification", 1, 10, 8))).is_some());
     assert!(wrong(|held| held.history.insert(1, entry("hold", 1, 10, 6))).is_some());
     assert!(wrong(|held| held.history.swap(0, 1)).is_some());
@@ -136,7 +136,7 @@ fn refusal_must_be_justified_by_the_form_state_during_the_request() {
     // A refusal to certify is correct if the form had not been reported yet.
     steps[4] = step(0, 4, 1, CERTIFY, refused("stale-revision"));
     assert_eq!(check(&steps, &shown, never), None);
-    // A request that overlaps another step may see the form before or after that step.
+    // A request that runs concurrently with another step may see the form as it was before or after that step.
     steps[4] = Step { called_us: 12, ended_us: 22, ..step(0, 2, 1, CERTIFY, refused("forbidden")) };
     assert_eq!(check(&steps, &shown, never), None);
     steps[4] =
@@ -150,7 +150,7 @@ fn refusal_must_be_justified_by_the_form_state_during_the_request() {
 #[test]
 fn log_order_must_respect_real_time() {
     let (mut steps, shown) = certified();
-    // The second reading finishes before the form is even submitted, but the history lists it after the submission.
+    // The history lists the second reading after the submission. Change the reading's times so that it ends first.
     steps[1].called_us = 1;
     steps[1].ended_us = 2;
     assert!(check(&steps, &shown, never).unwrap().contains("stands before"));

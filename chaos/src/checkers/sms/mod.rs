@@ -23,17 +23,17 @@ pub struct RevisionId {
     pub revision: u32,
 }
 
-/// A form that left a phone.
+/// A form that a phone has sent.
 #[derive(Clone, Debug)]
 pub struct SentForm {
     /// The revision that the form becomes if it is stored.
     pub id: RevisionId,
-    /// The digest of its numbers, hexadecimal.
+    /// The digest of the form's numbers, in hexadecimal.
     pub digest: String,
     /// The number of messages that the form is split into.
     pub parts: usize,
     pub sender: u64,
-    /// Whether its MAC or code is wrong.
+    /// Whether the form is a forgery: its MAC or code is wrong.
     pub forged: bool,
 }
 
@@ -44,14 +44,14 @@ pub struct Delivery {
     pub sender: u64,
     /// The position of the form in `SmsHistory::forms`, and the part number. `None` if the text is not a form.
     pub part: Option<(usize, usize)>,
-    /// Whether the network changed it.
+    /// Whether the message was altered in transit.
     pub damaged: bool,
-    /// Whether this message belongs to a resent correction. Corrections are resent after the gateways have forwarded
-    /// revision 1 of every form.
+    /// Whether this message is part of a correction that is sent for the second time. That happens only after the
+    /// gateways have forwarded revision 1 of every form.
     pub resent: bool,
 }
 
-/// An SMS from a gateway.
+/// A reply that a gateway sent by SMS.
 #[derive(Clone, Debug)]
 pub struct SmsAnswer {
     pub gateway: usize,
@@ -80,7 +80,7 @@ pub struct OnlineWrite {
 pub struct StoredForm {
     pub id: RevisionId,
     pub index: u64,
-    /// The digest of its numbers, hexadecimal.
+    /// The digest of the form's numbers, in hexadecimal.
     pub digest: String,
     /// Its votes in ballot order, then the invalid votes.
     pub counts: Vec<u64>,
@@ -91,7 +91,7 @@ pub struct StoredForm {
 pub struct RegionTotals {
     pub node: u64,
     pub contest: String,
-    /// The prefix of its stations' codes; empty for the nation.
+    /// The region's code, which is a prefix of its stations' codes. Empty for the nation.
     pub region: String,
     /// Stations with a form.
     pub reported: u64,
@@ -101,7 +101,7 @@ pub struct RegionTotals {
 
 #[derive(Clone, Debug, Default)]
 pub struct SmsHistory {
-    /// The forms of officers and forgers.
+    /// The forms that officers and forgers sent.
     pub forms: Vec<SentForm>,
     pub deliveries: Vec<Delivery>,
     /// The writes over HTTP.
@@ -148,8 +148,8 @@ impl SmsHistory {
         parts.into_keys().collect()
     }
 
-    /// Returns each (form, gateway) pair where the gateway must forward the form and send a receipt. A correction may
-    /// be rejected if it arrives before revision 1, so a correction is included only after it was resent.
+    /// Returns the (form, gateway) pairs for which the gateway must forward the form and send a receipt. A correction
+    /// counts only once it has been resent, because it may be rejected if it arrives before revision 1.
     fn due(&self, stored: &Revisions<'_>) -> BTreeSet<(usize, usize)> {
         self.complete(|delivery, form| {
             let before = || RevisionId { revision: form.id.revision - 1, ..form.id.clone() };

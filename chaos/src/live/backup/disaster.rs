@@ -1,7 +1,7 @@
 //! Destroys a majority of the nodes under write load and recovers from the remaining node.
 //!
-//! Invariant: the node that keeps its data (the survivor) is killed first, so that it misses acknowledged writes.
-//! Without lost writes, the run could not check that `rakit recover` announces the loss correctly.
+//! Invariant: the node that keeps its data (the survivor) is killed first, so that it misses acknowledged writes. The
+//! run can then check that `rakit recover` reports these lost writes correctly.
 
 use serde_json::Value;
 

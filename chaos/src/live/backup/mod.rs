@@ -19,7 +19,7 @@ pub use report::Report;
 /// The arguments of `backup`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Number of writes to await before each step: the backup, the first kill, and the last two kills
+    /// Number of writes to wait for before each step. The steps are the backup, the first kill, and the last two kills
     #[arg(long, value_name = "N", default_value_t = 2_000)]
     pub writes: u64,
     #[command(flatten)]
@@ -29,7 +29,7 @@ pub struct Plan {
 /// Runs the plan and reports each step to `say`.
 ///
 /// # Errors
-/// The first broken promise, or a harness failure.
+/// Returns the first violation that a check finds, or a failure of the test harness.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let blueprint = Blueprint::new(rakit, &plan.common);
     runner::run_with_report(&blueprint, say, async |stage, report| play(stage, plan, report).await)

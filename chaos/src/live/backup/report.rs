@@ -11,8 +11,8 @@ pub struct Report {
     pub(super) hashes: u32,
     /// Number of writes up to the backup's index. The restored cluster has exactly these writes.
     pub(super) restored: u64,
-    /// The last index that the recovery plan keeps. `kept` is the number of writes up to this index, and `lost` the
-    /// number after it.
+    /// The last log index that the recovery plan keeps. `kept` counts the writes up to this index, and `lost` counts
+    /// the later writes.
     pub(super) kept_through: u64,
     pub(super) kept: u64,
     pub(super) lost: u64,

@@ -42,7 +42,7 @@ pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCop
     let index = verified.get("index").and_then(Value::as_u64);
     let index = index.ok_or_else(|| harness(format!("no index in {verified}")))?;
     let hash = text(&verified, "state_hash")?;
-    // Nodes keep hashes for some indexes only.
+    // A node keeps state hashes for only some indexes, so skip any node that returns no hash for this one.
     for node in fleet.operators() {
         if let Ok(answer) = node.state_hash(Some(index)).await {
             report.hashes += 1;
@@ -75,7 +75,7 @@ pub(super) async fn restore(
         return Err(violation(format!("the restored data differs from the backup: {printed}")));
     }
     let restored = fleet.start_restored(&target, &printed.to_string()).await?;
-    // Take this backup before any sign-in, which would change the account's state.
+    // Back up before signing in. A sign-in would change the account's state, so the content hashes would differ.
     let (_, again) = backed_up(&restored, "backups").await?;
     if text(&again, "content_hash")? != backup.content_hash {
         return Err(violation(format!("the restored cluster differs from the backup: {again}")));

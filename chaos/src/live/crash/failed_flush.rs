@@ -1,8 +1,9 @@
 //! Simulates a transient disk error. A flush fails, and the node restarts twice: first on the same mount, then after a
 //! remount.
 //!
-//! Invariant: the failed flush covers several pages, and the leader needs this node for a majority. If the restarted
-//! node mistook its page cache for durable data, it would acknowledge forms that only the leader's disk holds.
+//! Invariant: the failed flush covers several pages of the page cache, and the leader needs this node for a majority.
+//! This exposes a node that treats cached data as durable: it would acknowledge forms that only the leader's disk
+//! holds.
 
 use std::fs::DirEntry;
 
@@ -29,8 +30,8 @@ pub(super) async fn inject(stage: &mut Stage<'_>) -> Result<usize, RunError> {
     let batch = batches::write_all(officers, record, first_own(0)..first_own(OFFICERS));
     let ((), end) = try_join(batch, restart(fleet, target, *say)).await?;
 
-    // Restart the followers `target` and `absent` before the old leader. The batch then survives only if it reached the
-    // disk of `target`.
+    // Restart the followers `target` and `absent` before the old leader. `absent` never received the batch, so the
+    // batch survives only if it reached the disk of `target`.
     fleet.kill(leader);
     fleet.kill(target);
     fleet.disk(target)?.restore().map_err(harness)?;
@@ -60,7 +61,8 @@ async fn restart(fleet: &mut Fleet, target: usize, say: &mut dyn FnMut(&str)) ->
     fleet.disk(target)?.set_failing(false).map_err(harness)?;
     let end = end.ok_or_else(|| violation("a node runs on after a failed flush"))?;
     if let Err(error) = fleet.start(&[target]).await {
-        // The start may fail until a remount: ext4 may have lost its journal, or may refuse to read the file.
+        // The node may be unable to start until a remount: ext4 may have lost its journal, or may refuse to read the
+        // file.
         let refusal = fleet.last_lines(target, 1);
         if !["Input/output error", "Read-only file system"].iter().any(|error| refusal.contains(error)) {
             return Err(error);

@@ -22,8 +22,8 @@ use crate::rng::Rng;
 
 pub use self::report::Report;
 
-/// Before injecting its fault, a round waits for `BEFORE_MIN` acknowledged writes plus a random number below
-/// `BEFORE_MORE`.
+/// Each round waits for a number of acknowledged writes before it injects its fault. That number is `BEFORE_MIN` plus a
+/// random value below `BEFORE_MORE`.
 const BEFORE_MIN: u64 = 20;
 const BEFORE_MORE: u64 = 60;
 /// Maximum random delay before a round's fault. It lets the fault hit any phase of a write.
@@ -34,7 +34,8 @@ const BETWEEN: u64 = 10;
 /// full timeout.
 const UNANSWERED_MAX: u64 = 3;
 
-/// Number of rounds between two snapshots. Each snapshot purges the log, so that faults also hit recycled segments.
+/// Number of rounds between two snapshots. Each snapshot purges the log. The log then reuses its segment files, so
+/// faults also hit reused files.
 const SNAPSHOT_ROUNDS: u32 = 20;
 /// Number of Raft log entries that remain after a purge.
 const ENTRIES_KEPT: u64 = 2_000;
@@ -45,7 +46,7 @@ pub struct Plan {
     /// Number of rounds; each round injects one fault
     #[arg(long, value_name = "N", default_value_t = 8)]
     pub rounds: u32,
-    /// Number of rounds before the feature level is raised and the log moves to segments. Default: half of all rounds
+    /// Rounds to run before raising the feature level, which moves the Raft log to segment files. Default: half of them
     #[arg(long, value_name = "N")]
     pub database_rounds: Option<u32>,
     /// Random seed

@@ -13,9 +13,9 @@ use crate::live::Fault;
 #[derive(Clone, Debug)]
 pub(super) struct Round {
     pub(super) fault: Fault,
-    /// Nodes hit.
+    /// The nodes that the fault affected.
     pub(super) targets: Vec<usize>,
-    /// Whether the leader was a target.
+    /// Whether the fault hit the leader.
     pub(super) led: bool,
     /// Whether the disk failed before the process was killed.
     pub(super) disk_first: bool,

@@ -8,7 +8,7 @@ use crate::live::CommonArguments;
 /// The arguments of `drill`.
 #[derive(clap::Args, Clone, Debug)]
 pub struct Plan {
-    /// Voters, from 3 to 5
+    /// Number of voting nodes, from 3 to 5
     #[arg(long, value_name = "N", default_value_t = 3)]
     #[arg(value_parser = RangedI64ValueParser::<usize>::new().range(3..=5))]
     pub nodes: usize,

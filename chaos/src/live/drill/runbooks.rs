@@ -125,8 +125,8 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
     begin_epoch(stage, users, kept, &restored).await
 }
 
-/// Checks that the cluster has exactly the writes up to `kept`, the log index that the runbook reported. Then drops
-/// later writes from the run's `Record`.
+/// `kept` is the log index that the runbook reported. Checks that the cluster has all writes up to that index and no
+/// later ones. Then drops the later writes from the run's `Record`.
 async fn begin_epoch(
     stage: &mut Stage<'_>,
     users: &mut Users,
@@ -136,8 +136,8 @@ async fn begin_epoch(
     checks::exact_writes(&stage.fleet, stage.record, 0, kept).await?;
     log_checks::succeeds(&stage.fleet, stage.record, kept).await?;
     stage.record.keep_through(kept);
-    // Sign in again for the background writes, so that they continue even if sessions were lost. The phones in `users`
-    // keep their old tokens, so they detect such a loss.
+    // Give the background writers a new session, so that they continue even if the old sessions were lost. The phones
+    // in `users` keep their old tokens, so they detect a lost session.
     let operator = stage.fleet.officers(0);
     sign_in(&operator).await?;
     stage.officers.set_token(operator.token());

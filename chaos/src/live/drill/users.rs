@@ -40,13 +40,13 @@ pub(super) struct Users {
     stations: Range<u64>,
     /// Stations for which these users submitted a form that was accepted.
     reported: Vec<String>,
-    /// The station and send time of an SMS from the rehearsal. The drill delivers this SMS after each runbook, and it
-    /// must be rejected.
+    /// The station code and the send time of an SMS that dates from the rehearsal. The drill delivers this SMS after
+    /// each runbook and expects a rejection.
     practice: (String, u64),
     photos: Vec<String>,
     lost_photos: BTreeSet<String>,
-    /// One entry for each recovery or restore that is not checked yet. It holds the number of lost photos, if the
-    /// command reported one.
+    /// The number of lost photos that each recovery or restore reported, or `None` if it reported no number. An entry
+    /// is removed when the drill checks it.
     announced: Vec<Option<u64>>,
     edge: Option<usize>,
     /// The station that had a revote, if any. When this is set, the drill has also disqualified one option of the
@@ -153,7 +153,7 @@ impl Users {
         Ok(users)
     }
 
-    /// Imports a revote for one station, and disqualifies an option.
+    /// Imports a revote for one station, and disqualifies the candidate with ballot number 3.
     pub(super) async fn decide(&mut self, fleet: &Fleet) -> Result<(), RunError> {
         let (file, station) = (fleet.folder().join("psu.csv"), self.next_station()?);
         for row in ["60,50,40,", "40,50,30,PSU"] {
@@ -239,7 +239,8 @@ impl Users {
         Ok(())
     }
 
-    /// Checks the published data as readers, the witness and the verifier. Returns the number of violations.
+    /// Runs the checks that readers, the witness and the verifier make on the published data. Returns the number of
+    /// violations.
     pub(super) async fn check_public(&mut self, stage: &mut Stage<'_>) -> Result<u64, RunError> {
         let fleet = &stage.fleet;
         let edge = &fleet.spec(self.edge.ok_or_else(|| harness("no edge"))?)?.public;

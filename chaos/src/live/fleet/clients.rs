@@ -94,7 +94,7 @@ impl Fleet {
     fn once(&self, url: &str) -> HttpClient {
         const PATIENCE_MS: u64 = 3_000;
         let settings = settings_of(vec![url.to_owned()], PATIENCE_MS, PATIENCE_MS);
-        // Prevent retries: choose a backoff that is longer than the deadline, even after jitter has halved the backoff.
+        // Prevent retries: the backoff is twice the deadline, so it lasts until the deadline even if jitter halves it.
         let pause_ms = PATIENCE_MS * 2;
         let settings = ClientSettings { backoff_first_ms: pause_ms, backoff_ms_max: pause_ms, ..settings };
         HttpClient::new(Arc::clone(&self.transport), settings)

@@ -24,7 +24,7 @@ impl Fleet {
         Ok(place)
     }
 
-    /// The `host:port` that the next guest's peer listener will use.
+    /// The peer address (`host:port`) of the next node that is added to the cluster.
     pub(in crate::live) fn next_peer_address(&self) -> String {
         let [_, _, peer, _] = ports::of(self.base_port, self.nodes.len());
         format!("127.0.0.1:{peer}")
@@ -45,7 +45,7 @@ impl Fleet {
         Invitation::open(invite, &self.folder().join("made/ca"), &file).await.map_err(violation)
     }
 
-    /// Runs `rakit join` for the node at `place`.
+    /// Runs `rakit join` for the node at index `place` in the fleet.
     pub(in crate::live) async fn joined(
         &self,
         place: usize,
@@ -75,7 +75,7 @@ impl Fleet {
     /// Invites a new node, runs `rakit join` for it, starts it and waits until it is ready. Returns its position and
     /// ID.
     pub(in crate::live) async fn join_and_start(&mut self, guest: &Guest) -> Result<(usize, u64), RunError> {
-        // An edge gets an officer listener too, so that it can be promoted.
+        // Configure an edge node like a full node, with an officer listener, so that it can be promoted later.
         let place = self.add_empty(&Guest { edge: false, ..guest.clone() })?;
         let id = self.admit(place, guest, false).await?;
         self.start(&[place]).await?;

@@ -1,4 +1,5 @@
-//! A cluster of real processes: the initial nodes, optionally each on its own disk, and guests that join later.
+//! A cluster of real processes: the initial nodes and any that join later ("guests"). Each initial node can have its
+//! own disk.
 //!
 //! Invariant: all files are in one new directory. Dropping the fleet removes processes, mounts and directory. A node's
 //! position in the fleet (`place`) never changes and is independent of its node ID.
@@ -206,7 +207,7 @@ impl Fleet {
         disk.ok_or_else(|| harness("a power loss without a disk that can lose power"))
     }
 
-    /// The leader's position, according to the first node that answers.
+    /// The leader's index in `nodes`, according to the first node that answers.
     pub(super) async fn leader(&self) -> Option<usize> {
         for node in self.nodes.iter().filter(|node| node.member) {
             if let Ok(status) = node.status_client.status().await {
@@ -217,7 +218,6 @@ impl Fleet {
         None
     }
 
-    /// Like `leader`, but returns an error if there is no leader.
     pub(super) async fn require_leader(&self) -> Result<usize, RunError> {
         self.leader().await.ok_or_else(|| harness("there is no leader"))
     }
@@ -274,7 +274,7 @@ impl Fleet {
         self.nodes.get(place).map_or(0, |node| node.spec.id)
     }
 
-    /// Positions of the current members.
+    /// The indexes in `nodes` of the current cluster members.
     pub(super) fn members(&self) -> Vec<usize> {
         (0..).zip(&self.nodes).filter(|(_, node)| node.member).map(|(place, _)| place).collect()
     }

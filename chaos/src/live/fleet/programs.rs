@@ -21,7 +21,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Waits until the first node has applied and deleted `founding.json`, which creates the cluster's first account.
+    /// Waits until the first node deletes `founding.json`. By then it has created the first account from that file.
     pub(super) async fn wait_founded(&self) -> Result<(), RunError> {
         let plan = self.data_of(0)?.join("founding.json");
         let founded = poll(PATIENCE, async || (!plan.exists()).then_some(())).await;
@@ -31,7 +31,7 @@ impl Fleet {
     /// Raises the cluster's feature level to `level`, unless it is already that high. All nodes must be running.
     pub(in crate::live) async fn raise_level(&self, level: u32) -> Result<(), RunError> {
         let operator = self.operator(0)?;
-        // A node that has just restarted may report level 0.
+        // A node that has just restarted may report feature level 0. Treat that as level 1.
         let active = operator.cluster().await.map_err(harness)?.value.level.max(1);
         for step in active + 1..=level {
             operator.raise_level(step).await.map_err(harness)?;
@@ -50,7 +50,7 @@ impl Fleet {
         self.start(&members).await?;
         let operator = self.operator(0)?;
         for step in active + 1..=tally::LEVEL_NEWEST {
-            // Retry, because the cluster refuses to raise the level until every member has reported its release.
+            // Retry: the cluster refuses to raise the feature level until every member has reported its release.
             let raised = poll(PATIENCE, async || operator.raise_level(step).await.ok()).await;
             raised.ok_or_else(|| violation(format!("the level does not rise to {step}")))?;
         }

@@ -15,11 +15,11 @@ use crate::live::{RunError, harness};
 
 /// Number of nodes that can join later (guests). Their ports are reserved in advance.
 pub(super) const GUESTS_MAX: usize = 20;
-/// Number of port blocks in the fleet's port range: one for each of the three initial nodes, one for each guest, and
-/// one for the harness.
+/// Number of port blocks in the fleet's port range: three for the initial nodes, `GUESTS_MAX` for nodes that join
+/// later, and one for the harness.
 pub(super) const PORT_PLACES: u16 = 24;
-/// A second cluster's base port is this far above the fleet's base port. Its ports overlap those reserved for the last
-/// nodes to join (guests).
+/// Offset from the fleet's base port to a second cluster's base port. The second cluster's ports overlap the ports
+/// reserved for the last nodes that may join the fleet (guests).
 pub(super) const SECOND_CLUSTER_OFFSET: u16 = 150;
 
 /// Creates the disks. On failure, the error says why this machine cannot create them.
@@ -43,8 +43,8 @@ pub(super) fn sockets(
 
 /// The address on which a node listens for peers when a proxy occupies its advertised address.
 fn behind(base_port: u16, place: usize) -> String {
-    /// Offset of the peer listener from the node's first port. The resulting port is above those that `rakit init`
-    /// gives the node.
+    /// Offset of the peer listener's port from the node's first port. The result is higher than any port that `rakit
+    /// init` assigns to the node.
     const BEHIND: u16 = 5;
     let [public, ..] = ports::of(base_port, place);
     format!("127.0.0.1:{}", public + BEHIND)
@@ -64,7 +64,7 @@ pub(super) fn behind_its_proxy(base_port: u16, place: usize) -> (String, String)
     ("RAKIT_LISTENERS_PEER_ADDRESS".to_owned(), behind(base_port, place))
 }
 
-/// Copies a node's directory onto its disk. Returns the new directory.
+/// Copies a node's `directory` onto `disk`. Returns the path of the copy.
 pub(super) fn move_to_disk(directory: &Path, disk: &PowerDisk) -> Result<PathBuf, RunError> {
     let target = disk.path().join("node");
     run("cp", &["-a", &directory.display().to_string(), &target.display().to_string()]).map_err(harness)?;

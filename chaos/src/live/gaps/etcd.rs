@@ -1,5 +1,5 @@
-//! Measures how long writes to etcd stall after its leader is killed, for comparison. Uses the same kills, client and
-//! number of writers as for Rakit.
+//! Measures how long writes to etcd stall after its leader is killed, for comparison with Rakit. Both measurements use
+//! the same kills, the same client and the same number of writers.
 
 use std::cell::Cell;
 use std::path::Path;

@@ -35,7 +35,7 @@ pub struct Plan {
     /// Run the same kills on etcd for comparison, with its default timers and with shorter ones
     #[arg(long, alias = "beside-etcd")]
     pub compare_etcd: bool,
-    /// Report gaps above their limit, but do not fail
+    /// Report write gaps that exceed their limit, but do not fail the run
     #[arg(long, alias = "unjudged")]
     pub no_latency_limits: bool,
     #[command(flatten)]

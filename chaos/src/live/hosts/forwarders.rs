@@ -22,8 +22,8 @@ pub(super) struct PortForwarders {
 }
 
 impl PortForwarders {
-    /// For each (namespace, port), forwards the hub's port to the same port in that namespace. Call from the hub
-    /// namespace.
+    /// For each (namespace, port) pair, forwards that port from the hub namespace to the same port in the given
+    /// namespace. The calling thread must be in the hub namespace.
     pub(super) fn open(ports: Vec<(String, u16)>) -> Result<Self, String> {
         let (stop, stopped) = watch::channel(());
         let mut forwarders = Self { stop: Some(stop), threads: Vec::new() };

@@ -96,7 +96,8 @@ impl Hosts {
         address(place + 1)
     }
 
-    /// Drops packets from sender to receiver for each pair in `pairs`. `set` selects all packets or one in five.
+    /// Drops packets in one direction for each (sender, receiver) pair. `set` says whether to drop all packets or one
+    /// in five.
     pub(super) fn set(&self, pairs: &[Pair], set: Drops) -> Result<(), String> {
         for place in 0..self.count {
             let from: Vec<String> =
@@ -129,8 +130,8 @@ pub(super) enum Drops {
 impl Drop for Hosts {
     fn drop(&mut self) {
         self.forwarders = None;
-        // Failing to return to the original namespace is harmless. The thread then stays in the hub's namespace, even
-        // after that namespace's name is deleted.
+        // If the thread cannot return to its original namespace, it stays in the hub's namespace. This is harmless: the
+        // namespace still exists after its name is deleted below.
         move_into_link_name_space(self.home.as_fd(), Some(LinkNameSpaceType::Network)).ok();
         // Deleting a namespace also deletes its interfaces. The deletion fails only if the namespace was never created.
         for space in (0..self.count).map(|place| self.space(place)).chain([self.hub()]) {

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 
 use super::controls::Processes;
 
-/// The position of the node that connected from `address`.
+/// The index of the node whose process connected from `address`.
 pub(super) fn of(address: SocketAddr, processes: &Processes) -> Option<usize> {
     let inode = inode(address.port())?;
     let processes = processes.lock().clone();

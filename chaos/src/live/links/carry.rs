@@ -49,7 +49,7 @@ pub(super) async fn carry(
             let rate = controls.borrow().way(pair).bytes_per_second;
             tokio::time::sleep(time_of(bytes.len(), rate)).await;
         }
-        // While the link is cut, hold back the end of the stream just like data.
+        // Like data, the end of the stream (EOF) is not forwarded until the link is restored.
         if controls.wait_for(|orders| !orders.way(pair).cut).await.is_ok() {
             drop(to.shutdown().await);
         }

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 /// The simulated faults on one direction of a network link.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub(in crate::live) struct LinkCondition {
-    /// Nothing passes.
+    /// Whether all traffic in this direction is blocked.
     pub(in crate::live) cut: bool,
     pub(in crate::live) delay: Duration,
     /// Bandwidth limit; `None` for unlimited.
@@ -23,7 +23,7 @@ pub(in crate::live) type Pair = (usize, usize);
 #[derive(Clone, Debug, Default)]
 pub(super) struct LinkControls {
     pub(super) ways: BTreeMap<Pair, LinkCondition>,
-    /// How often the connections of each link were reset.
+    /// The number of times that each link's connections were reset.
     pub(super) resets: BTreeMap<Pair, u64>,
 }
 

@@ -32,7 +32,7 @@ pub(super) struct Links {
 
 #[derive(Clone, Debug)]
 pub(super) struct LinkProxy {
-    /// Position of the node behind this proxy.
+    /// Index in the fleet of the node behind this proxy.
     pub(super) node: usize,
     /// The loopback port on which the proxy listens.
     pub(super) port: u16,

@@ -1,6 +1,7 @@
-//! Injected bugs that affect the cluster itself: a replaced key, a restore, and a witness that is offline for a day.
+//! Injects events that affect the cluster itself: a stolen key is replaced, a backup is restored, or a witness is
+//! offline for a day.
 //!
-//! Invariant: after each of these bugs, a witness accepts the honest log again.
+//! Invariant: after each of these events, a witness accepts the honest log again.
 
 use api_contract::client::Call;
 use http::Method;
@@ -27,8 +28,8 @@ async fn eventually<T>(ask: impl AsyncFnMut() -> Option<T>, detail: &str) -> Res
 
 pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts {
     let (fleet, origin) = (&stage.fleet, &history.late.statement.origin);
-    // Simulate the theft of node 0's key. It stays valid until it is replaced, but one key out of three is not a
-    // majority.
+    // Simulate the theft of node 0's signing key. The key stays valid until it is replaced. But a checkpoint needs
+    // signatures from a majority of the three keys, so the stolen key alone is not enough.
     let keys = [key_of(fleet, 0, origin)?, key_of(fleet, 1, origin)?];
     let [stolen, _] = &keys;
     let alone = history.late.forked().signed(std::slice::from_ref(stolen))?;
@@ -47,7 +48,7 @@ pub(super) async fn stolen_key(stage: &Stage<'_>, history: &History) -> Verdicts
         format!("a witness missed the new key: {report:?}")
     })?;
 
-    // The stolen key and one valid key sign the fork. That would be a majority if the stolen key were still valid.
+    // Sign the fork with the stolen key and one valid key. The two would be a majority if the stolen key still counted.
     let mirror = super::lies::serve(fleet, log.forked().signed(&keys)?).await?;
     let after = history.current.refuses(fleet, &mirror.url, "signature").await?;
     Ok([before, vec![format!("after the replacement, {after}")]].concat())
@@ -95,8 +96,8 @@ async fn minute(fleet: &Fleet, name: &str) -> Option<String> {
     Some(page(fleet).await?.split_once(&format!("{name}: sampai "))?.1.split_once('<')?.0.to_owned())
 }
 
-/// Sets all clocks ahead, and waits for log time to catch up. Log time can advance only by a limited amount per Raft
-/// entry.
+/// Sets all clocks ahead, and waits until the timestamps of Raft entries catch up. Each entry can advance the timestamp
+/// by at most `LOG_TIME_STEP_MS_MAX`.
 async fn pass_time(fleet: &Fleet, time_ms: u64) -> Result<(), RunError> {
     let node = fleet.public(0)?;
     let before = node.status().await.map_err(violation)?.value.index;

@@ -21,11 +21,11 @@ pub(super) struct History {
     pub(super) behind: Witness,
     /// A witness that has cosigned `late`.
     pub(super) current: Witness,
-    /// A backup taken when the transparency log was at `early`, and the backup's Raft log index.
+    /// A backup and its Raft log index. The transparency log in the backup matches the copy `early`.
     pub(super) backup: (String, u64),
 }
 
-/// Waits for `writes` more writes by the officers. Then copies the transparency log as soon as its totals are signed.
+/// Waits until officers have made `writes` more writes. Copies the transparency log once `/log/totals` covers them.
 pub(super) async fn grow(stage: &mut Stage<'_>, writes: u64) -> Result<LogCopy, RunError> {
     stage.under_load(Load::Steady, writes, async |stage| progress(stage.record, writes).await).await?;
     copy(&stage.fleet, stage.record).await

@@ -71,7 +71,7 @@ pub(super) async fn wrong_total(fleet: &Fleet, history: &History) -> Verdicts {
 }
 
 pub(super) async fn old_checkpoint(fleet: &Fleet, history: &History) -> Verdicts {
-    // Ed25519 is deterministic, so signing the old checkpoint again yields signatures that the nodes really published.
+    // Sign the old checkpoint again. Ed25519 is deterministic, so the signatures equal those the nodes published.
     let mirror = serve(fleet, history.early.signed(&majority(fleet, &history.early)?)?).await?;
     Ok(vec![history.current.refuses(fleet, &mirror.url, "went-back").await?])
 }

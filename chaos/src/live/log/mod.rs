@@ -58,10 +58,11 @@ pub struct Plan {
 /// Number of writes before the first cosignature. It is enough to fill more than one tile of the log.
 const WRITES_EARLY: u64 = 260;
 
-/// Runs the plan. Reports each step to `say`, and returns one line for each verdict of a witness or the verifier.
+/// Runs the plan and reports each step to `say`. Returns a report of the injected bugs that a witness or the verifier
+/// detected, with one line per detection.
 ///
 /// # Errors
-/// An injected bug that was not detected, any other violation of a guarantee, or a harness failure.
+/// Fails if an injected bug goes undetected, another guarantee is violated, or the harness itself fails.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
     let blueprint = Blueprint { bug: Some(InjectedBug::Machine), ..Blueprint::new(rakit, &plan.common) };
     runner::run_with_report(&blueprint, say, async |stage, report| Box::pin(play(stage, plan, report)).await)

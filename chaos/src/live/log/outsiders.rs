@@ -13,7 +13,7 @@ use crate::live::{RunError, harness, operator, violation};
 /// The exit code of `rakit witness` and `rakit verify` after a failed check.
 const FAULT: i32 = 3;
 
-/// A witness that is started separately for each round of checks.
+/// A transparency log witness. Each round of checks runs it as a new process.
 pub(super) struct Witness {
     pub(super) name: &'static str,
     state: PathBuf,
@@ -26,7 +26,7 @@ pub(super) fn kinds<'r>(report: &'r Value, list: &str) -> Vec<&'r str> {
     items.filter_map(|item| item.get("kind")?.as_str()).collect()
 }
 
-/// Runs a command that must report a fault of this kind. Returns the fault's text.
+/// Runs a checking command, whose JSON report must list an error of type `kind`. Returns that error's text.
 async fn fault(command: &mut Command, who: &str, kind: &str) -> Result<String, RunError> {
     let output = operator::run(command).await?;
     let report: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
@@ -49,7 +49,7 @@ pub(super) async fn verified(fleet: &Fleet, url: &str) -> Result<(), RunError> {
     operator::succeed(&mut verify(fleet, url), "a recount of an honest log").await.map(drop)
 }
 
-/// `rakit verify results` must report a fault of this kind.
+/// Checks that `rakit verify results` rejects the site with a fault of the given `kind`.
 pub(super) async fn rejected(fleet: &Fleet, url: &str, kind: &str) -> Result<String, RunError> {
     fault(&mut verify(fleet, url), "verify", kind).await
 }
@@ -65,8 +65,8 @@ impl Witness {
         Ok(witness)
     }
 
-    /// Clones the witness and its state file. A fault that the clone detects then does not affect later checks by the
-    /// original.
+    /// Clones the witness and gives the clone its own copy of the state file. If the clone detects a fault, the
+    /// original's later checks are not affected.
     pub(super) fn copy(&self, folder: &Path) -> Result<Self, RunError> {
         let folder = tempfile::tempdir_in(folder).map_err(harness)?.keep();
         let state = folder.join("witness.json");

@@ -1,6 +1,6 @@
 //! Membership changes that overlap each other or are interrupted by the leader's death.
 //!
-//! Invariant: repeating the command eventually completes the change. The number of tries is not promised.
+//! Invariant: repeating the command eventually completes the change, but it may take any number of tries.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::live::{RunError, violation};
 /// time is process start-up.
 const SHARES: [u32; 8] = [85, 60, 95, 70, 75, 90, 50, 80];
 
-/// Duration of a command on an idle machine.
+/// Typical duration of a membership command on an idle machine.
 const USUAL: Duration = Duration::from_millis(25);
 
 /// Runs two promotions concurrently, then two removals. Each command must succeed or be refused with a reason. A
@@ -70,12 +70,12 @@ pub(super) async fn play(stage: &mut MembersRun<'_>, plan: &Plan) -> Result<(), 
     Ok(())
 }
 
-/// When to kill the leader in `round`, in percent of the time that the change takes.
+/// The delay before the leader is killed in `round`, as a percentage of the membership command's duration.
 fn share(round: u32) -> Option<u32> {
     SHARES.get(round as usize % SHARES.len()).copied()
 }
 
-/// Promotes or removes the node without a fault. Returns the command's duration.
+/// Promotes or removes the node, with no fault injected. Returns the command's duration.
 async fn change(stage: &mut MembersRun<'_>, verb: &str, place: usize, id: u64) -> Result<Duration, RunError> {
     let began = Instant::now();
     stage.order(&["node", verb, &id.to_string()]).await?;

@@ -123,7 +123,8 @@ fn set(invitation: &mut Value, key: &str, text: &str) -> Result<(), RunError> {
 /// one.
 pub(super) async fn wiped(stage: &mut MembersRun<'_>) -> Result<(), RunError> {
     let leader = stage.fleet.require_leader().await?;
-    // Pick a node that joined later, because the initial nodes keep their certificates in another directory.
+    // Pick a follower that joined after the cluster started. The initial nodes do not suit this test, because they keep
+    // their certificates in another directory.
     let guests = stage.fleet.members().into_iter().filter(|place| *place >= super::super::fleet::NODES);
     let place =
         guests.into_iter().find(|place| *place != leader).ok_or_else(|| harness("no guest follows"))?;

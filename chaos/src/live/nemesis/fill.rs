@@ -15,9 +15,9 @@ const FULL: Duration = Duration::from_secs(5);
 /// What a node logs when a write to a database finds no space.
 const FAILED_WRITE: [&str; 2] = ["the database failed", "No space left on device"];
 
-/// Fills the targets' disks, waits, and frees the space. Then kills each node whose database failed meanwhile: it might
-/// exit seconds later anyway, and `docs/operating/full-disk.md` requires a restart. Every other node must continue
-/// without help.
+/// Fills the targets' disks, waits, and frees the space. Then kills each node whose database failed meanwhile. Such a
+/// node might exit seconds later anyway, and `docs/operating/full-disk.md` says to restart it. All other nodes must
+/// continue without help.
 pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize]) -> Result<(), RunError> {
     let mut failed_before = Vec::new();
     for target in targets {

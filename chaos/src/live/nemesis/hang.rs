@@ -12,7 +12,7 @@ use crate::live::{RunError, harness, violation};
 
 /// Deadline for another node to become leader.
 const TAKEOVER_MAX: Duration = Duration::from_secs(3);
-/// Deadline for the node to exit. It exits after ten seconds without a flush. The extra time is a margin for a busy
+/// Deadline for the node to exit. A node exits when a flush has hung for ten seconds. The rest is a margin for a busy
 /// machine.
 const END_MAX: Duration = Duration::from_secs(20);
 const PACE: Duration = Duration::from_millis(10);

@@ -1,7 +1,7 @@
 //! The faults of the `crash` scenario. Other live scenarios also use the `pause` fault.
 //!
-//! Invariant: after a fault, the targeted nodes have exited and write nothing more. The exceptions are a pause and a
-//! full disk, which a process may survive.
+//! Invariant: once a fault has been injected, the targeted nodes have exited and write nothing more. There are two
+//! exceptions: a process may survive a pause or a full disk.
 
 mod fill;
 mod hang;
@@ -73,9 +73,9 @@ impl Fault {
         matches!(self, Self::KillAll | Self::CutAll)
     }
 
-    /// Injects the fault into the targets. With `disk_first` the disk fails before the process dies, and the node must
-    /// not acknowledge writes that it cannot flush. Returns the failover time for `HangLeader`, and `None` for other
-    /// faults.
+    /// Injects the fault into the targets. If `disk_first` is set, the disk fails before the process dies. This tests
+    /// that a node does not acknowledge writes that it cannot flush. Returns the failover time for `HangLeader`, and
+    /// `None` for other faults.
     pub(super) async fn inject(
         self,
         fleet: &mut Fleet,
@@ -95,8 +95,8 @@ impl Fault {
     }
 }
 
-/// Checks that a node with a failed disk exited with code 5. That code keeps a service manager from restarting the
-/// node. A node that died from a signal would be restarted.
+/// Checks that a node with a failed disk exited with code 5. The exact code matters: a service manager does not restart
+/// a node after code 5, but would restart a node that died from a signal.
 pub(super) fn require_exit_code(end: &str) -> Result<(), RunError> {
     require(end == "exit status: 5", || {
         format!("a node whose disk failed ended with {end}, not with exit code 5")

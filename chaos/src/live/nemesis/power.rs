@@ -1,7 +1,7 @@
 //! Power loss: the process dies and unflushed writes are lost.
 //!
-//! Invariant: no node sees the result of a flush that overlaps the power cut. ext4 can report success for such a flush
-//! and still lose its data. After a real power loss, the flush would never return.
+//! Invariant: if the simulated power cut happens during a flush, the node never sees that flush return. This matches a
+//! real power loss. It matters because ext4 can report success for such a flush and still lose its data.
 
 use std::time::Duration;
 
@@ -29,7 +29,8 @@ pub(super) async fn inject(fleet: &mut Fleet, targets: &[usize], disk_first: boo
         signal(fleet, targets, Signal::CONT)?;
         wait_until_halted(fleet, targets, WITHOUT_DISK_MAX).await;
     } else {
-        // A flush may still be running when the power is cut, but a killed thread never sees its result.
+        // Kill before cutting the power. A flush may still be running at the cut, but its killed thread never sees the
+        // result.
         signal(fleet, targets, Signal::KILL)?;
         cut(fleet, targets)?;
     }

@@ -28,7 +28,7 @@ pub(super) fn content(actor: &str, event: &str, subject: &str, detail: &str) -> 
     LineContent { actor: word(actor), event: word(event), subject: word(subject), detail: word(detail) }
 }
 
-/// The audit line for a sign-in by `code` or `password`.
+/// The audit line for a sign-in. `by` is the method: "code" or "password".
 pub(super) fn signed_in(username: &str, by: &str) -> LineContent {
     content("system", "signed_in", username, by)
 }
@@ -162,8 +162,8 @@ pub(super) async fn sign_out(
             Answer::None => perhaps = true,
             Answer::Accepted | Answer::Unauthenticated => {
                 if answer == Answer::Accepted || perhaps {
-                    // A 401 after an unanswered attempt is recorded as an unknown outcome. The session may have been
-                    // ended by that attempt or by another client.
+                    // Record a 401 after an unanswered attempt as an unknown outcome, because either that attempt or
+                    // another client may have ended the session.
                     record.acted(signed_out(username), called_us, answer == Answer::Accepted);
                 }
                 return if perhaps { Answer::Accepted } else { answer };

@@ -41,7 +41,7 @@ pub(super) struct AudienceClients {
     officers: Vec<HttpClient>,
     /// An officer client for each node, for the one-time code workload.
     codes: Vec<HttpClient>,
-    /// An officer client for each node, for the auditor.
+    /// An officer client for each node, for the auditor's requests.
     archive: Vec<HttpClient>,
     /// Two clients: the first uploads photos, the second is the administrator's.
     signed_in: [HttpClient; 2],

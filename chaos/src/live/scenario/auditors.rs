@@ -23,7 +23,7 @@ use crate::rng::Rng;
 const PACE: Duration = Duration::from_millis(300);
 /// Range of page sizes, in lines.
 const LIMIT: (u64, u64) = (1, 80);
-/// Maximum page size in the final read.
+/// Maximum page size, in lines, when the auditor reads the whole audit log at the end of the run.
 const LIMIT_MAX: u64 = 1_000;
 /// Number of failed sign-ins that each node receives after the last fault. The audit log must count every one.
 const WRONG: u64 = 2;
@@ -41,7 +41,7 @@ pub(super) struct AuditorContext<'r> {
     pub(super) injected: BugSet<'r>,
 }
 
-/// The lines read so far.
+/// The audit log lines that the auditor has read so far.
 #[derive(Default)]
 pub(super) struct AuditProgress {
     lines: Vec<Line>,
@@ -117,8 +117,8 @@ pub(super) async fn finish(context: AuditorContext<'_>, read: &AuditProgress, mu
         inject_bug(context.injected, place, &names, &mut lines);
         let ours: Vec<Line> = lines.iter().filter(|line| is_ours(line, &names)).cloned().collect();
         let sightings = record.refusals().into_iter().map(|(name, (least, most))| {
-            // A killed node loses the failed sign-ins from its last few seconds. Only `STRANGER` has failed sign-ins
-            // after the last fault, so only that user's count has a lower bound.
+            // A killed node loses its last few seconds of failed sign-ins, so the audit log may count too few. Require
+            // a minimum count only for `STRANGER`, the only user with failed sign-ins after the last fault.
             let least = if name == STRANGER { least } else { 0 };
             let seen: Vec<Line> =
                 lines.iter().filter(|line| line.content.event == SIGHTING).cloned().collect();
@@ -161,12 +161,12 @@ async fn wait_for_failed_sign_ins(context: AuditorContext<'_>) {
     }
 }
 
-/// The account that a line belongs to.
+/// The account that an audit log line is about: the line's subject, or its actor if there is no subject.
 fn owner(content: &LineContent) -> &str {
     if content.subject.is_empty() { &content.actor } else { &content.subject }
 }
 
-/// Whether a line concerns one of `names`.
+/// Whether an audit log line records a checked event for one of the accounts in `names`.
 fn is_ours(line: &Line, names: &BTreeSet<&str>) -> bool {
     let event = line.content.event.as_str();
     let founding = line.content.actor == "system" && event == "account_created";

@@ -25,7 +25,7 @@ pub enum ScenarioBug {
     DoubleLine,
     /// A client that reconnects to an event stream receives an older event.
     OldEvent,
-    /// An event carries the results from the previous event instead of its own.
+    /// An event in an event stream repeats the previous event's results instead of carrying its own.
     OtherEvent,
     /// A search returns the second-best match first.
     WrongFind,

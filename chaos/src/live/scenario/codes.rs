@@ -1,10 +1,11 @@
-//! Users who sign in with one-time codes. The cases are two attempts in sequence, two concurrent attempts, a retry
-//! after a lost answer, and a revoked code. Each token is tried on every node. The user or an administrator ends each
-//! session.
+//! Simulates users who sign in with one-time codes. There are four cases: two attempts in sequence, two concurrent
+//! attempts, a retry after a lost answer, and a revoked code. Each token is tried on every node. The user or an
+//! administrator ends each session.
 //!
-//! Invariant: each account and code is used in one round only. A lagging node may still accept the token of a closed
-//! session. So the client first sends a linearizable read with that token, which makes the node catch up. The next read
-//! is checked only if the same node process answers it.
+//! Invariant: each account and code is used in one round only.
+//!
+//! A lagging node may still accept the token of a closed session. So the client first makes the node catch up, by
+//! sending a linearizable read with that token. The next read is checked only if the same node process answers it.
 
 use std::cell::{Cell, RefCell};
 use std::sync::atomic::Ordering;
@@ -45,7 +46,7 @@ pub(super) struct CodesContext<'r> {
     pub(super) admin: AdminClient<'r>,
     /// An officer client for each node.
     pub(super) nodes: &'r [HttpClient],
-    /// Probes of the same nodes as in `nodes`, used to detect restarts.
+    /// A probe for each entry of `nodes`. The probes detect restarts.
     pub(super) probes: &'r [NodeProbe],
     pub(super) injected: BugSet<'r>,
     pub(super) state: &'r CodesState,
@@ -81,7 +82,7 @@ impl CodesState {
     }
 }
 
-/// Runs rounds until stopped.
+/// Runs rounds of sign-ins with one-time codes until `stop` is set.
 pub(super) async fn use_codes(context: CodesContext<'_>, mut rng: Rng, stop: &Cell<bool>) {
     while !stop.get() {
         sleep(PACE).await;
@@ -153,7 +154,7 @@ impl CodesContext<'_> {
         if self.state.may_fail()
             && let Ok(second) = self.attempt(issued_code, (other.0, key), rng.index(self.nodes.len())).await
         {
-            // Accepting the second sign-in is a violation. The second session replaces the first.
+            // The second attempt succeeded, which is a violation. Continue with its session, which replaces the first.
             self.state.tokens.borrow_mut().closing(session.0);
             return Some(second);
         }
@@ -166,7 +167,7 @@ impl CodesContext<'_> {
         if !self.state.may_fail() {
             return self.retry(issued_code, one, rng).await;
         }
-        // Use two nodes, because a client holds one token at a time.
+        // Each attempt needs its own client, because a client holds only one token. There is one client per node.
         let here = rng.index(self.nodes.len());
         let there = (here + 1) % self.nodes.len();
         for attempt in [one, other] {
@@ -223,7 +224,7 @@ impl CodesContext<'_> {
         None
     }
 
-    /// Uses the code once, at one node.
+    /// Makes one attempt to sign in with the one-time code, at the node with index `place`.
     async fn attempt(
         &self,
         issued_code: &CodeInUse,

@@ -108,8 +108,8 @@ impl Conductor<'_> {
         steps: &[(Instant, String)],
         from_us: u64,
     ) -> String {
-        // With `no_latency_limits`, only refused connections are violations, because a shared machine can cause
-        // timeouts and load shedding.
+        // A shared machine can cause timeouts and load shedding. So with `no_latency_limits`, a failed request is a
+        // violation only if its connection was refused.
         let counts =
             |missed: &&RequestFailure| !self.plan.no_latency_limits || **missed == RequestFailure::Refused;
         let blamed: Vec<RequestFailure> =

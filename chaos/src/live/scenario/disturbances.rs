@@ -23,8 +23,8 @@ use crate::rng::Rng;
 const READERS: usize = 48;
 const FIRST_ANSWER_MAX: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// Maximum number of attempts at a backup. A node failure can interrupt an attempt, but all nodes are running again
-/// before the last attempt.
+/// Maximum number of attempts to take a backup. A node failure can interrupt an attempt. By the last attempt, all nodes
+/// are running again.
 const BACKUP_ATTEMPTS: u32 = 6;
 const BACKUP_PAUSE: Duration = Duration::from_secs(2);
 /// Exit code of `rakit` when the cluster is unavailable.
@@ -61,7 +61,7 @@ impl Disturbance {
     }
 }
 
-/// A flood of readers on a separate thread, so that it does not delay the checked clients.
+/// A flood of readers. They run on their own thread, so they do not delay the clients whose results are checked.
 pub(super) struct Flood {
     stop: Arc<AtomicBool>,
     answered: Arc<AtomicU64>,
@@ -84,7 +84,7 @@ impl Flood {
         Ok(flood)
     }
 
-    /// Waits for the flood's first answer and returns whether one came. A short fault may end before that answer.
+    /// Waits until any reader gets an answer; false on timeout. A short fault may end before the first answer.
     pub(super) async fn is_answered(&self) -> bool {
         let answered = async || (self.answered.load(Ordering::Relaxed) > 0).then_some(());
         poll_every(POLL_INTERVAL, FIRST_ANSWER_MAX, answered).await.is_some()
@@ -118,14 +118,15 @@ pub(super) struct Backup {
 }
 
 impl Backup {
-    /// Prepares a backup from the current nodes into a new directory.
+    /// Builds the command that backs up the cluster into a new directory. Does not run the command.
     pub(super) fn of(fleet: &Fleet, number: usize) -> Self {
         let directory = fleet.folder().join(format!("backup-{number}"));
         let command = fleet.command(&["--json", "backup", &directory.display().to_string()]);
         Self { directory, rakit: fleet.rakit().to_owned(), command }
     }
 
-    /// Takes the backup, retrying if its source node dies. It must succeed and be complete.
+    /// Takes the backup, and retries if the source node dies. Records a violation if the backup fails or does not
+    /// verify.
     pub(super) async fn take(self, record: &Record) -> Result<(), RunError> {
         let Self { directory, rakit, mut command } = self;
         let mut taken = operator::run(&mut command).await?;

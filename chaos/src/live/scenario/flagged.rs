@@ -17,9 +17,9 @@ pub(super) const FLAGGED: u64 = 24;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct FlaggedStations {
-    /// Codes of their stations.
+    /// Codes of the stations that have a flagged form.
     pub(super) stations: BTreeSet<String>,
-    /// The log index at which the last of these forms was written.
+    /// The log index at which the last flagged form was written.
     pub(super) index: u64,
 }
 

@@ -20,7 +20,7 @@ use crate::rng::Rng;
 
 /// Longest long-poll wait.
 const WAIT_MS_MAX: u64 = 400;
-/// Range of page sizes, large enough that a reader seldom lags.
+/// Each request picks a random page size in this range. On average, pages are large enough that a reader seldom lags.
 const LIMIT: (u64, u64) = (1, 200);
 /// Pause after a failed request.
 const PAUSE: Duration = Duration::from_millis(20);
@@ -80,8 +80,8 @@ fn read(feed: &mut Feed, page: &Changes) -> Option<String> {
     for change in &page.changes {
         let named =
             country::number_of_station(&change.station).filter(|_| change.contest == country::CONTEST);
-        // If the station's forms get second readings, track only the log index of the change. Everything else about
-        // these forms is left to the `readings` checker.
+        // Reviewers read the forms of stations from `READ_FIRST` on. The `readings` checker covers those forms, so
+        // track only the log index of their changes here.
         if let Some(station) = named.filter(|station| *station >= READ_FIRST) {
             steps.push((station, change.index));
             continue;

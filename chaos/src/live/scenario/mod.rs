@@ -1,4 +1,4 @@
-//! The scenarios of `live`: a cluster under load, a sequence of faults, and a verdict on every promise.
+//! The scenarios of `live`. Each injects faults into a cluster under load, and gives a verdict per guarantee.
 //!
 //! Invariant: the seed determines the order, targets and durations of faults, but not the nodes' timing. Each fault is
 //! undone and the cluster has recovered before the next begins.
@@ -60,7 +60,7 @@ pub(in crate::live) use self::watch::NodeProbe;
 /// Runs the plan and reports each fault to `say`. Returns the observations even if the run fails.
 ///
 /// # Errors
-/// The first broken promise, too few events to check, or a harness failure.
+/// Returns the first violation that a checker found. Also fails if too few events occurred, or the harness failed.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (RunReport, Result<(), RunError>) {
     let Plan { scenario, nodes, seconds, seed, .. } = plan;
     let mut report = RunReport {
@@ -93,7 +93,7 @@ fn repeat(plan: &Plan) -> String {
     args
 }
 
-/// Fails if a promise was broken, or if the run had too few checks, faults or writes.
+/// Fails if a checker found a violation, or if the run had too few checks, faults or writes.
 fn enough(plan: &Plan, report: &RunReport) -> Result<(), RunError> {
     let broken = report.verdicts.iter().find(|verdict| verdict.kept == Some(false));
     if let Some(verdict) = broken {
@@ -152,8 +152,8 @@ async fn play(
     report: &mut RunReport,
     say: &mut dyn FnMut(&str),
 ) -> Result<(), RunError> {
-    // The scanner needs at least one signature to start. So with `BlindScanner` it gets a signature that matches no
-    // upload.
+    // The scanner needs at least one virus signature to start. So the injected bug `BlindScanner` gives it a signature
+    // that matches no upload.
     let virus =
         if plan.bugs.contains(&ScenarioBug::BlindScanner) { "in no upload" } else { photographers::VIRUS };
     let parent = plan.common.parent_dir();

@@ -97,7 +97,7 @@ async fn read_region(
     versions
 }
 
-/// The version and numbers in the JSON data.
+/// Extracts the version and the vote counts from the JSON data of a results page.
 fn shown(page: &ResultsPage) -> (u64, PageNumbers) {
     let votes = |totals: &Totals| country::OPTIONS.map(|option| totals.votes.of(option).unwrap_or_default());
     let row = |child: &ResultChild| {
@@ -169,8 +169,8 @@ fn number(text: &str) -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// An excerpt of a results page with two table rows: the parts that contain numbers, as the templates render them.
-    /// A tilde stands for a dash.
+    /// An excerpt of a rendered results page with two table rows. It keeps only the parts that contain numbers. The
+    /// tests replace each `~` with an en dash.
     const PAGE: &str = r#"<h1><small>Presiden</small>DESA</h1>
 <p class="as-of" id="per" data-live>Data per <strong>14 Februari 2024 15.50.03 WIB</strong> <span>versi 1.012</span> <span>indeks 20.300</span></p>
 <section class="card progress" id="progres" data-live aria-label="Progres">

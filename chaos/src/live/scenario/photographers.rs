@@ -30,7 +30,7 @@ pub(super) const VIRUS: &str = "RAKIT-CHAOS-HARMLESS-VIRUS";
 /// Pause between two photos.
 const PAUSE: Duration = Duration::from_millis(100);
 const INFECTED_PERCENT: u64 = 20;
-/// Longest wait for a settled node to serve a photo.
+/// How long the final check waits for a node to serve a photo.
 const REST_MAX: Duration = Duration::from_secs(30);
 
 /// A photo that shows `number` as black and white squares, which survive re-encoding.
@@ -90,7 +90,7 @@ async fn upload_infected(
 ) {
     let bytes = infected(number);
     let name = name_of(&bytes);
-    // No node may serve this file, whatever the answer to the upload is.
+    // The file is infected, so no node may serve it, regardless of how the upload ends.
     photos.refused(name.clone());
     let violation = match client.upload(MediaType::Pdf, bytes.into()).await {
         Ok(_) => photos.check_upload(&name),
@@ -140,8 +140,8 @@ async fn upload(
     Ok(())
 }
 
-/// Requests a photo, passing `index` as `min_index`. The photo is attached to a form, and `index` must be at least that
-/// form's log index.
+/// Requests a photo with `min_index` set to `index`. `index` must be at least the log index of the form that the photo
+/// is attached to.
 async fn fetch(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     match node.attachment(&format!("{name}?min_index={index}")).await {
         Ok(answer) => PhotoAnswer::Bytes(name_of(&answer.value)),
@@ -161,7 +161,7 @@ pub(super) async fn finish(nodes: &[HttpClient], record: &Record, photos: &Photo
     }
 }
 
-/// Retries until the node answers: after downtime it may still have to fetch the photo.
+/// Fetches the photo, and retries until the node answers. A node that was down may need time to get its copy.
 async fn settled(node: &HttpClient, name: &str, index: u64) -> PhotoAnswer {
     let began = Instant::now();
     loop {

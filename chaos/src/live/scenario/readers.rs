@@ -19,7 +19,7 @@ use crate::rng::Rng;
 
 /// Pause between two reads of one reader.
 const PAUSE: Duration = Duration::from_millis(4);
-/// Pause between two reads of a region's results. It is longer, because these responses are larger.
+/// Pause between two reads of a region's results. It is longer than `PAUSE`, because results are large.
 const PAUSE_SUMS: Duration = Duration::from_millis(20);
 /// A reader with this timeout soon gives up on a paused or partitioned node, and keeps reading from the others.
 pub(super) const SHORT_WAIT: Duration = Duration::from_millis(100);

@@ -1,5 +1,5 @@
-//! Second readings and certification: staff perform workflow steps on a few forms, two steps at a time. Most steps are
-//! valid; some come from the wrong role or do not fit the form's state.
+//! Tests second readings and certification. Staff send workflow steps for a few forms, two steps at a time. Most steps
+//! are valid; some come from the wrong role or do not fit the form's state.
 //!
 //! Invariant: an unanswered step is retried with the same idempotency key. If the retries run out, the step's outcome
 //! is unknown. At the end, the recorded steps are compared with each form's history on every node.
@@ -29,7 +29,7 @@ use crate::report::OperationOutcome;
 use crate::rng::Rng;
 use crate::steps::FormSnapshot;
 
-/// The first station in the range of stations whose forms get second readings.
+/// Second readings use a range of `READ` stations, which begins at this station.
 pub(super) const READ_FIRST: u64 = STATIONS;
 /// Number of stations whose forms are read a second time.
 pub(super) const READ: u64 = 24;
@@ -55,7 +55,7 @@ pub(super) struct ReadingsContext<'r> {
     pub(super) injected: BugSet<'r>,
 }
 
-/// Runs two concurrent workers that take steps on forms until stopped.
+/// Runs two concurrent workers until `stop` is set. Each sends workflow steps, such as readings, for random forms.
 pub(super) async fn work(context: ReadingsContext<'_>, mut seed: Rng, stop: &Cell<bool>) -> StepLog {
     let step_log = StepLog::default();
     let (one, other) = (Rng::new(seed.next()), Rng::new(seed.next()));
@@ -126,7 +126,7 @@ impl ReadingsContext<'_> {
 }
 
 impl StepLog {
-    /// Updates the local snapshot of the form after an accepted step. Returns whether the step was accepted.
+    /// If the cluster accepted the request, updates the local copy of the form and returns true.
     fn learn(&self, station: u64, asked: &FormStepRequest, outcome: &StepOutcome) -> bool {
         let StepOutcome::Done { state, revision, .. } = outcome else { return false };
         self.snapshots.borrow_mut().entry(station).or_default().learn(asked, state, *revision);

@@ -9,15 +9,15 @@ use clap::ValueEnum;
 use super::faults::Kind;
 use super::verdicts;
 
-/// Number of forms in the busiest hour of an election night, at 23 stations a second (docs/operating/capacity.md).
+/// Number of forms in an election night's busiest hour, at 23 forms a second (docs/operating/capacity.md).
 pub(super) const HOUR_FORMS: u64 = 23 * 3_600;
-/// Seconds within which a `SideBySide` run must write `HOUR_FORMS` forms.
+/// A `SideBySide` run must write the forms of the busiest hour (`HOUR_FORMS`) within this many seconds.
 const HOUR_SECONDS: u64 = 600;
 
 /// A scenario of `rakit-chaos live`.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum Scenario {
-    /// Repeatedly kills the leader, and sometimes another node, all nodes, or all but one.
+    /// Repeatedly kills the leader. Sometimes it kills another node, all nodes, or all nodes but one.
     Kills,
     /// Kills all nodes but one, which must keep serving readers.
     Survivors,
@@ -32,7 +32,7 @@ pub enum Scenario {
     BadLines,
     /// Repeatedly transfers leadership.
     HandOvers,
-    /// Disks lose power, fill up or hang, where the machine allows it.
+    /// Disks lose power, fill up or hang, if the host supports these faults.
     Disks,
     /// Operational events: leadership transfers, rollouts, clock skew, a new CA, backups, a flood of readers.
     Operators,
@@ -77,7 +77,7 @@ impl Scenario {
         }
     }
 
-    /// Its faults. A fault listed twice occurs twice as often.
+    /// The faults that this scenario injects. A fault listed twice occurs twice as often.
     pub(super) fn kinds(self) -> Vec<Kind> {
         match self {
             Self::Kills => {
@@ -143,7 +143,7 @@ impl Scenario {
         }
     }
 
-    /// Percentage of faults that get an overlapping disturbance.
+    /// Percentage of faults that are overlapped by a disturbance: a flood of readers, a backup or slow links.
     pub(super) const fn disturbance_percent(self) -> u64 {
         match self {
             Self::Operators => 60,
@@ -176,7 +176,7 @@ impl Scenario {
         matches!(self, Self::Upgrades | Self::Interruptions)
     }
 
-    /// The number of nodes that one fault visits in sequence: all `nodes` for a rollout, otherwise 1.
+    /// The number of nodes that one fault affects, one after another: all `nodes` for a rollout, otherwise 1.
     pub(super) fn in_turn(self, nodes: usize) -> u64 {
         if self.rolls_through_nodes() { nodes as u64 } else { 1 }
     }
@@ -208,10 +208,10 @@ impl Scenario {
         }
     }
 
-    /// The minimum numbers of faults and of acknowledged writes that a valid run of `seconds` seconds needs.
+    /// Returns the minimum (faults, acknowledged writes) that a run of this duration needs to be valid.
     pub fn least(self, seconds: u64) -> (usize, u64) {
-        // Faults take longer in these scenarios: hung disks, rollouts, CA changes and the checks of a survivor are
-        // slow.
+        // These scenarios have slow steps: hanging a disk, running a rollout, replacing the CA, or checking the one
+        // node that is left running.
         let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);
         // A rollout is the slowest fault, because it waits for each node twice.
         let seconds_each = if self.rolls_through_nodes() {
@@ -243,7 +243,7 @@ mod tests {
     fn slow_rollouts_extend_run_by_at_most_half() {
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 179), 8);
         assert_eq!(Scenario::Interruptions.faults_wanted(7, 5, 120, 180), 0);
-        // Even after the extra time has run out, each kind of fault in `Upgrades` must run once.
+        // `Upgrades` must inject each kind of fault once, even after the run has used up its 50 % extension.
         assert_eq!(Scenario::Upgrades.faults_wanted(4, 5, 120, 180), 4);
     }
 }

@@ -138,7 +138,7 @@ impl SessionsContext<'_> {
                 Answer::Unauthenticated | Answer::Refused(_) => OperationOutcome::Refused,
             };
             self.record.did(called, "sign-out", ended, 0, 0);
-            // The token must still be valid here, unless an earlier sign-out got no answer.
+            // The node must accept the token, unless an unanswered earlier attempt may have ended the session.
             self.record.checked("revocation", state.tokens.used(number, place as u64, &answer));
             match answer {
                 Answer::Accepted => {
@@ -205,7 +205,7 @@ impl TokenWrite {
         }
     }
 
-    /// Records a write sent after its session closed. Whatever the answer, it must have no effect.
+    /// Records a write that was sent after its session closed. The write must have no effect, whatever the response.
     fn end_closed(&self, record: &Record, (answer, _): &(Answer, Option<WriteOutcome>)) {
         let ended =
             if *answer == Answer::None { OperationOutcome::Unknown } else { OperationOutcome::Refused };

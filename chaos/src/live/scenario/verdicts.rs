@@ -27,21 +27,21 @@ pub(super) fn memory(record: &Record) -> String {
     most.iter().map(of).collect::<Vec<_>>().join(", ")
 }
 
-/// Describes one checker: its name, the promise that it checks, the label printed with its check count, and its minimum
-/// check count.
+/// Describes one checker. Fields: its name, the guarantee that it checks, the label printed with its number of checks,
+/// and the minimum number of checks.
 struct Row(&'static str, &'static str, &'static str, MinimumChecks);
 
 #[derive(Clone, Copy)]
 enum MinimumChecks {
-    /// A fixed number of checks, whatever the length of the run.
+    /// The minimum for the whole run, regardless of its length.
     Run(u64),
     Minute(u64),
-    /// Minimum number of faults per minute. This minimum is lowered for rollouts through more than three nodes, which
-    /// take longer.
+    /// Minimum number of faults per minute. It is scaled down if a rollout restarts more than three nodes, because such
+    /// a rollout takes longer.
     Faults(u64),
 }
 
-/// If a rollout visits more than this number of nodes, the minimum number of faults is scaled down.
+/// A rollout through more nodes than this takes longer, so the run's required number of faults is scaled down.
 const IN_TURN: u64 = 3;
 
 impl MinimumChecks {
@@ -59,12 +59,13 @@ impl MinimumChecks {
 
 const FAULTS: MinimumChecks = Faults(6);
 
-/// The number of faults needed for a verdict. `seconds` is the run's length, `in_turn` the number of nodes per fault.
+/// The number of faults needed for a verdict. `seconds` is the run's length. `in_turn` is the number of nodes that one
+/// fault visits in sequence, as a rollout does.
 pub(super) const fn faults_min(seconds: u64, in_turn: u64) -> u64 {
     FAULTS.of(seconds, in_turn)
 }
 
-/// All checkers, in the order of the promises.
+/// All checkers. Labels such as P1 refer to the guarantees in `docs/start/promises.md`.
 const ROWS: [Row; 29] = [
     Row("acknowledged", "an acknowledged write is never lost (P1)", "nodes asked for everything", Run(1)),
     Row("exactly_once", "a request has one effect (P2)", "nodes and answers that came twice", Minute(1)),
@@ -107,7 +108,8 @@ const ROWS: [Row; 29] = [
     Row("words", "no panic, no error without a cause", "nodes' logs", Run(1)),
 ];
 
-/// All verdicts, in the order of the promises. `seconds` is the run's length, `in_turn` the number of nodes per fault.
+/// Returns the checkers' verdicts, in the order of `ROWS`. `seconds` is the run's length. `in_turn` is the number of
+/// nodes that one fault, such as a rollout, visits in turn.
 pub(super) fn all(record: &Record, seconds: u64, in_turn: u64) -> Vec<Verdict> {
     let least = |row: &Row| row.3.of(seconds, in_turn);
     // Checkers that cannot run on this machine were already reported as skipped.

@@ -11,13 +11,13 @@ use crate::live::record::Record;
 use crate::live::window::percentile;
 use crate::report::{Gap, RunReport, Waits};
 
-/// The longest write gap of each injected fault, grouped by the fault's name.
+/// Finds the longest gap in writes for each injected fault, and groups these gaps by fault name.
 fn gaps_by_name(report: &RunReport) -> BTreeMap<String, Vec<Gap>> {
     let gaps = report.availability();
     let mut by_name: BTreeMap<String, Vec<Gap>> = BTreeMap::new();
     let next = report.faults.iter().skip(1).map(|fault| fault.from_us).chain([u64::MAX]);
     for (fault, next_us) in report.faults.iter().zip(next) {
-        // A gap that lasts into the next fault does not count for the current fault.
+        // A gap in writes counts for this fault only if the gap ends before the next fault starts.
         let longest = gaps.longest_within(fault.from_us, next_us);
         let longest = longest.unwrap_or(Gap { from_us: fault.from_us, to_us: fault.from_us });
         by_name.entry(fault.name.clone()).or_default().push(longest);
@@ -35,7 +35,8 @@ pub(super) fn of(report: &RunReport) -> Vec<Waits> {
         let longest_ms: Vec<u64> = gaps.iter().map(|gap| gap.length_us() / 1_000).collect();
         let [median_ms, percentile_99_ms, worst_ms] =
             [50, 99, 100].map(|percent| percentile(&longest_ms, percent));
-        // A fault that overlaps a disturbance has no write gap limit, because all nodes and clients share one machine.
+        // A fault has no limit on its write gap if a disturbance (such as a flood of readers) ran at the same time. All
+        // nodes and clients share one machine, so the disturbance can slow them all.
         let must_ms = limits.get(fault.as_str()).copied();
         let (times, worst_from_us) = (gaps.len(), gaps.last().map_or(0, |gap| gap.from_us));
         all.push(Waits {
@@ -52,7 +53,7 @@ pub(super) fn of(report: &RunReport) -> Vec<Waits> {
     all
 }
 
-/// Reports a violation for each kind of fault whose longest write gap exceeds its limit.
+/// Reports a violation for each kind of fault that left all writes unanswered for longer than its limit allows.
 pub(super) fn check(waits: &[Waits], record: &Record) {
     for Waits { fault, worst_ms, worst_from_us, must_ms, .. } in waits {
         let Some(must_ms) = must_ms else { continue };

@@ -37,7 +37,7 @@ pub(super) struct Silence {
     visits: Cell<u64>,
 }
 
-/// The position of the only running node, and the time since which it has been alone.
+/// The only running node: its position in the fleet, and when it became the only one.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct LoneNode {
     pub(super) place: usize,
@@ -49,23 +49,23 @@ impl Silence {
         self.silent.borrow_mut().insert(node, Instant::now());
     }
 
-    /// Records that all other nodes are dead.
+    /// Records that the node at `place` is the only one alive.
     pub(super) fn set_survivor(&self, place: usize) {
         self.begins(place);
         self.alone.set(self.since(place).map(|since| LoneNode { place, since }));
     }
 
-    /// The current survivor, if any.
+    /// The only running node, if all other nodes are dead.
     pub(super) fn alone(&self) -> Option<LoneNode> {
         self.alone.get()
     }
 
-    /// Records a completed round of checks on the survivor, during which all other nodes stayed dead.
+    /// Counts one completed round of checks on the survivor. All other nodes must have been dead for the whole round.
     pub(super) fn visited(&self) {
         self.visits.set(self.visits.get() + 1);
     }
 
-    /// The number of rounds that `visited` has recorded.
+    /// The number of completed rounds of checks on the surviving node.
     pub(super) fn visits(&self) -> u64 {
         self.visits.get()
     }

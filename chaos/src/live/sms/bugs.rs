@@ -8,9 +8,9 @@ pub enum SmsBug {
     WipedDirectory,
     /// A phone sends an already stored form again over HTTP, as a correction with a new idempotency key.
     NewKey,
-    /// Typed messages have their votes in reverse order. A message's check number cannot detect that.
+    /// A hand-typed SMS lists its votes in reverse order. The message's check number cannot detect this error.
     SwappedNumbers,
-    /// The modem does not delete the first answers that it sends from the outbox, so those answers are sent again.
+    /// The modem leaves its first answers in the outbox after sending them, so it sends them again.
     KeptOutbox,
     /// The senders of forged messages know the officers' real secrets and codes.
     StolenSecret,

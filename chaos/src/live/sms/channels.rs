@@ -69,8 +69,8 @@ impl Spool {
         Ok(self.names("inbox", "IN")?.len())
     }
 
-    /// Sends the answers in the outbox, and returns the recipient and text of each. With `keep`, the files stay in the
-    /// outbox and are sent again.
+    /// Sends the answers in the outbox, and returns the recipient and text of each. If `keep` is true, the files stay
+    /// in the outbox, so the next call sends them again.
     pub(super) fn send(&self, keep: bool) -> Result<Vec<(u64, String)>, RunError> {
         let send = |name: String| {
             let path = self.0.join("outbox").join(&name);
@@ -78,7 +78,7 @@ impl Spool {
                 name.split(['_', '.']).find_map(|field| field.strip_prefix(PHONE_PREFIX)?.parse().ok());
             let phone =
                 phone.ok_or_else(|| violation(format!("the answer {name} has no known recipient")))?;
-            // Answers contain only ASCII characters, so dropping zero and non-ASCII bytes also decodes a UTF-16 file.
+            // The file may be UTF-16. Answers are pure ASCII, so dropping zero and non-ASCII bytes decodes it.
             let bytes = std::fs::read(&path).map_err(harness)?;
             let text =
                 bytes.into_iter().filter(|byte| byte.is_ascii() && *byte != 0).map(char::from).collect();

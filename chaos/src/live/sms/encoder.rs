@@ -31,7 +31,7 @@ pub(in crate::live) struct AppKey {
     pub(in crate::live) secret: [u8; 32],
 }
 
-/// The entry app's request to write a whole form. It is never part of a rehearsal.
+/// The entry app's request to write a whole form. The form is never a rehearsal form.
 pub(in crate::live) struct AppWrite<'a> {
     pub(in crate::live) key: [u8; 16],
     pub(in crate::live) station: u64,

@@ -58,13 +58,13 @@ impl Gateway {
         Err(violation(format!("{} has ended ({status}):\n    {log}", self.name)))
     }
 
-    /// Kills it, and waits until its port and directory are free. Fails if it had ended by itself.
+    /// Kills the gateway and waits until its port and directory are free. Fails if the gateway had already exited.
     pub(in crate::live) async fn stop(mut self) -> Result<(), RunError> {
         self.check_alive()?;
         self.process.kill().await.map_err(harness)
     }
 
-    /// Kills it with SIGKILL and starts it again, without its directory if `wipe` is set.
+    /// Kills the gateway with SIGKILL and restarts it. If `wipe` is set, deletes its directory before the restart.
     pub(in crate::live) async fn restart(&mut self, wipe: bool) -> Result<(), RunError> {
         self.check_alive()?;
         self.process.kill().await.map_err(harness)?;

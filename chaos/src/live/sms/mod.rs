@@ -61,10 +61,10 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
-/// Runs the plan. Reports each step to `say`, and returns the figures.
+/// Runs the plan. Reports each step to `say`, and returns a text with the run's figures.
 ///
 /// # Errors
-/// A broken promise, or a harness failure.
+/// Fails if a check finds a violation, or if the test harness itself fails.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, Result<(), RunError>) {
     let overrides = vec![("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001,+628110000002".to_owned())];
     let blueprint = Blueprint { overrides, ..Blueprint::new(rakit, &plan.common) };
@@ -73,7 +73,7 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (String, R
 
 async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result<(), RunError> {
     let (Stage { fleet, officers: admin, say, .. }, began) = (stage, Instant::now());
-    // A station sends more than 5/3 messages on average, so 3 stations per 5 planned messages generate enough traffic.
+    // On average, 3 stations send more than 5 messages. So this many stations can send all planned messages.
     let stations = plan.messages / 5 * 3 + 100;
     let register = Register::load(fleet, admin, stations).await?;
     let mut traffic = Traffic::draw(&register, plan.messages, plan.seed, &plan.bugs)?;
@@ -122,7 +122,7 @@ async fn play(stage: &mut Stage<'_>, plan: &Plan, report: &mut String) -> Result
     Ok(())
 }
 
-/// Officers resend the corrections that have no receipt. Then some phones send their forms online too.
+/// Officers resend each correction for which they got no receipt. Then some phones also send their forms over HTTP.
 async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError> {
     let corrections = courier.traffic.second_round(&courier.history.borrow());
     courier.round(corrections).await?;
@@ -138,8 +138,8 @@ async fn later_rounds(courier: &Courier<'_>, plan: &Plan) -> Result<(), RunError
 
 /// Runs the modem. Returns only on an error.
 async fn run_modem(courier: &Courier<'_>, mut keep_files: bool) -> Result<(), RunError> {
-    // The `KeptOutbox` bug repeats about 500 answers, because the checker could miss just a few repeats. The checker
-    // allows one answer for each message that a phone sent, and another injected bug may lose some answers.
+    // With the `KeptOutbox` bug, repeat about 500 answers. The checker could miss a smaller number: it allows one
+    // answer per message sent, and answers lost to another injected bug could offset the repeats.
     let mut kept = 0_usize;
     loop {
         kept += courier.run_modem(keep_files)?;

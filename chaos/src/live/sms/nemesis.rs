@@ -1,6 +1,6 @@
 //! Kills gateways and a node while messages arrive.
 //!
-//! Invariant: the seed determines each target, and the number of traffic events after which it is killed.
+//! Invariant: the seed determines when each kill happens. That moment is counted in traffic events.
 
 use std::time::Duration;
 
@@ -13,11 +13,11 @@ use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// Average number of traffic events between two gateway kills.
+/// Average number of submissions (SMS messages or HTTP forms) between two gateway kills.
 const EVENTS_PER_KILL: usize = 2_000;
 const KILLS_MIN: usize = 6;
 const PROGRESS_POLL: Duration = Duration::from_millis(2);
-/// Longest wait for the traffic to reach the next fault. Message deliveries have their own, shorter deadlines.
+/// Timeout for the traffic event count to reach the next fault's threshold. Each delivery has its own, shorter timeout.
 const PROGRESS_MAX: Duration = Duration::from_hours(1);
 const PAUSED_TRAFFIC_MAX: Duration = Duration::from_secs(1);
 
@@ -28,7 +28,7 @@ enum Fault {
     StartNode,
 }
 
-/// The faults of a run, each with the number of traffic events after which it is injected.
+/// The faults of a run. Each is injected after the given number of events (SMS messages and forms sent online).
 pub(super) struct Nemesis(Vec<(usize, Fault)>);
 
 impl Nemesis {
@@ -88,8 +88,8 @@ impl Nemesis {
     }
 }
 
-/// Deletes a gateway's directory while the gateway has messages queued, since an idle gateway has nothing to lose. To
-/// build up that queue, the nodes are paused while the gateway takes more messages from its inbox.
+/// Deletes a gateway's directory while the gateway has messages queued. (An idle gateway would have nothing to lose.)
+/// To fill the queue, this first pauses the nodes and lets the gateway take more messages from its inbox.
 async fn wipe_with_waiting_messages(
     fleet: &mut Fleet,
     gateway: &mut Gateway,

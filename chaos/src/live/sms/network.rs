@@ -53,8 +53,8 @@ fn damaged(message: &Message, rng: &mut Rng) -> String {
             *byte = *noise;
         }
         let text = String::from_utf8_lossy(&bytes).into_owned();
-        // Skip damage that keeps the checksum valid (a chance of 1 in 262,144). Only the MAC would detect it, and all
-        // messages of the form would have to be sent again.
+        // Try again if the checksum is still valid after the damage (a chance of 1 in 262,144). Only the MAC would
+        // detect such damage, and the sender would then have to resend all messages of the form.
         if text != message.text && !message.unchecked.contains(&place) && !has_checksum(&text) {
             return text;
         }
@@ -62,8 +62,8 @@ fn damaged(message: &Message, rng: &mut Rng) -> String {
 }
 
 impl NetworkFaults {
-    /// Returns the copies of a message that arrive, each with its arrival time. `intended` describes how the message
-    /// would be delivered without a fault.
+    /// Sends a message through the faulty network, which may lose or duplicate it. Returns each copy that arrives, with
+    /// its arrival time. `intended` is the delivery that would happen without faults.
     pub(super) fn carry(
         &mut self,
         message: &Message,

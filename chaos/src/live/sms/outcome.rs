@@ -1,4 +1,4 @@
-//! Reads the change feed and the totals after a run.
+//! Reads the change feed and the national and provincial vote totals after a run.
 //!
 //! Invariant: reading starts only after all nodes have the same state, so it is enough to read one node's feed.
 

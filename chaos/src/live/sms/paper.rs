@@ -14,7 +14,7 @@ use crate::rng::Rng;
 pub(super) const REGISTERED: u32 = 250;
 const BALLOTS_RECEIVED: u32 = 255;
 
-/// A contest that is held at every station.
+/// The contests of this scenario. Every station takes part in both.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Ballot {
     /// The three candidate pairs of the sample country.
@@ -33,8 +33,7 @@ impl Ballot {
         }
     }
 
-    /// The option identifiers in ballot order. For the council, this order differs from sorting the identifiers as
-    /// bytes.
+    /// The option identifiers in ballot order. For `Council`, ballot order differs from byte order.
     pub(super) fn options(self) -> Vec<String> {
         match self {
             Self::President => kit::form::OPTIONS.map(str::to_owned).into(),

@@ -47,7 +47,7 @@ pub(super) struct Station {
     pub(super) code: String,
     /// The position of this station's village officer in `Register::officers`.
     pub(super) village: usize,
-    /// The printed code of the station's own account, if the station has one.
+    /// The printed code of the account that belongs to this station alone. `None` if there is no such account.
     pub(super) own_code: Option<String>,
 }
 
@@ -145,7 +145,7 @@ async fn sign_in(client: HttpClient, scope: &str, printed_code: String) -> Resul
 }
 
 impl Register {
-    /// Defines at least `stations` stations with their accounts, and signs in the villages' officers.
+    /// Creates at least `stations` stations and their accounts in the cluster. Signs in each village's officer.
     pub(super) async fn load(fleet: &Fleet, admin: &HttpClient, stations: usize) -> Result<Self, RunError> {
         let villages: Vec<String> = (0..stations.div_ceil(STATIONS_PER_VILLAGE)).map(village_code).collect();
         let of_village =

@@ -44,7 +44,7 @@ pub(super) struct Courier<'r> {
     pub(super) history: RefCell<SmsHistory>,
     /// Number of events started so far, across all rounds.
     pub(super) progress: Cell<usize>,
-    /// No event starts once `progress` reaches this limit, so that each kill happens during traffic.
+    /// Traffic pauses when `progress` reaches this limit. This keeps it from ending before the next planned kill.
     pub(super) progress_max: Cell<usize>,
     /// Upper bound for the number of files in the inbox.
     pub(super) backlog: Cell<usize>,
@@ -78,8 +78,8 @@ impl Courier<'_> {
         Ok(None)
     }
 
-    /// Sends an entry app's form over HTTP. Without `new_key`, the request has the idempotency key of the form's SMS.
-    /// With `new_key`, the request is a correction of the revision that the SMS created.
+    /// Sends a form from the data entry app over HTTP. Without `new_key`, the request reuses the idempotency key of the
+    /// form's SMS. With `new_key`, the request corrects the revision that the SMS created.
     pub(super) async fn write_online(
         &self,
         position: usize,
@@ -135,8 +135,8 @@ impl Courier<'_> {
             times.insert(entry.reported_at);
             entry.report.rejections.clear();
             let report = last.insert(entry.report);
-            // The gateway may count two copies of a message as one if they have the same file name. So `received` may
-            // never reach `delivered`.
+            // The gateway may count two copies of a message as one if they have the same file name. Its count may then
+            // never reach `delivered`, so also trust the report once `REPORTS_FRESH` reports have arrived.
             let is_fresh = usize::try_from(report.received) == Ok(delivered) || times.len() >= REPORTS_FRESH;
             let is_answered = gateway == PROVIDER || report.answers_waiting == 0;
             (is_fresh && report.waiting == 0 && is_answered).then_some(())
@@ -151,7 +151,7 @@ impl Courier<'_> {
         deliveries.buffer_unordered(CONCURRENT_MAX).try_collect().await
     }
 
-    /// Delivers the events, and waits for their answers.
+    /// Delivers the events, and waits until the gateways have answered the messages.
     pub(super) async fn round(&self, events: Vec<Event>) -> Result<(), RunError> {
         self.deliver_all(events).await?;
         let is_empty = poll(DRAIN_MAX, async || (self.backlog.get() == 0).then_some(())).await;
@@ -159,8 +159,7 @@ impl Courier<'_> {
         let drains = GATEWAYS.into_iter().enumerate().map(|(gateway, name)| self.drain(gateway, name));
         futures_util::future::try_join_all(drains).await?;
         self.run_modem(false)?;
-        // Post each message again if its first HTTP response had no SMS answer. The second response contains that
-        // answer.
+        // Some messages got an HTTP response without an SMS answer. Post them again to collect their answers.
         let posts = stream::iter(self.unanswered.take()).map(|post| self.post(post));
         posts.buffer_unordered(CONCURRENT_MAX).map_ok(drop).try_collect().await
     }

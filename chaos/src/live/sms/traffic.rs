@@ -19,7 +19,7 @@ use crate::checkers::sms::{Delivery, RevisionId, SentForm, SmsHistory, receipt_c
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// All forms of revision 1 are sent within this time after vote counting begins.
+/// The first revision of every form is sent within this many seconds after vote counting begins.
 const COUNTING_S: u64 = 4 * HOUR_S;
 /// All messages of the first round have arrived by this time.
 const END_S: u64 = COUNTING_S + HOUR_S + DELAY_S_MAX;
@@ -33,7 +33,7 @@ enum Source {
     Typed,
 }
 
-/// One step of a round.
+/// One delivery in the generated traffic: an SMS, or a form sent over HTTP.
 #[derive(Clone, Debug)]
 pub(super) enum Event {
     Sms(Arrival),
@@ -61,7 +61,7 @@ pub(super) struct Traffic {
     /// The checker's records of the sent forms. `forms` has the phones' copies of the same forms, in the same order.
     pub(super) sent: Vec<SentForm>,
     pub(super) forms: Vec<PhoneForm>,
-    /// The events of the first round, each with its arrival time.
+    /// The events of the first round of sending, each with its arrival time.
     events: Vec<(u64, Event)>,
     /// Forms that are sent online in the last round.
     pub(super) online_later: Vec<usize>,
@@ -234,7 +234,7 @@ impl Traffic {
         Ok(write.messages(&key)?.into_iter().map(Message::plain).collect())
     }
 
-    /// Records a form and sends its messages. Returns whether all reach the intended gateway intact.
+    /// Records a form and sends its messages. Returns whether every message reaches the intended gateway intact.
     fn send(
         &mut self,
         register: &Register,
@@ -277,7 +277,7 @@ impl Traffic {
         Ok(has_arrived)
     }
 
-    /// Removes and returns the events of the first round, in order of arrival.
+    /// Removes and returns all generated events, in order of arrival. `second_round` returns the resends.
     pub(super) fn first_round(&mut self) -> Vec<Event> {
         self.events.sort_by_key(|(at_s, _)| *at_s);
         self.events.drain(..).map(|(_, event)| event).collect()

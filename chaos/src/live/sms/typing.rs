@@ -11,8 +11,8 @@ const SEPARATORS: [&str; 10] = [" ", " ", " ", ",", ", ", "\n", "#", ".", "  ", 
 #[derive(Clone, Debug)]
 pub(super) struct Message {
     pub(super) text: String,
-    /// Byte range of the text that names the station and says whether the form is a correction. Damage in this range
-    /// would go undetected.
+    /// Byte range of `text` that holds the station and the correction keyword. The cluster could not detect corruption
+    /// in this range.
     pub(super) unchecked: Range<usize>,
 }
 
@@ -31,7 +31,7 @@ fn spelled(count: u32, rng: &mut Rng) -> String {
         (0, 0..5) => one_of(&["nol", "NIHIL", "O", "xxx"], rng).to_owned(),
         (_, 0) => format!("{count:03}"),
         (_, 1) => format!("{count:X>3}"),
-        // The gateway reads the letters `O` and `l` as digits only in a word that also contains a real digit.
+        // Keep at least one real digit: the gateway reads `O` and `l` as digits only in a word that has one.
         (_, 2) if count.to_string().contains(|digit| digit > '1') => {
             count.to_string().replace('0', "O").replace('1', "l")
         }
@@ -51,8 +51,8 @@ fn station_words(station: &str, is_own: bool, rng: &mut Rng) -> String {
     }
 }
 
-/// Builds the SMS that reports a form for the first time or corrects its revision 1. Set `is_own` if `code` belongs to
-/// the station's own account.
+/// Builds a hand-typed SMS: either the first report of a form, or a correction of revision 1. Set `is_own` if `code`
+/// belongs to this station's account. The SMS then usually omits the station number.
 pub(super) fn typed(
     code: &str,
     station: &str,

@@ -25,7 +25,7 @@ const FILLERS: u64 = 6;
 /// limit for one proposal.
 const FORMS: usize = 100;
 const REASON_BYTES: usize = 1_900;
-/// Approximate size of a form with its reason.
+/// Approximate size of one form, including its `reason` text.
 const FORM_BYTES: u64 = 300 + REASON_BYTES as u64;
 /// Interval between progress lines.
 const SAY_EVERY: Duration = Duration::from_secs(20);

@@ -19,14 +19,14 @@ use super::runner::{self, Load, Stage};
 use super::{RunError, country};
 pub use report::Report;
 
-/// If the snapshot is at least this large, the nodes keep their default log retention. Smaller runs shorten the
-/// retention.
+/// Snapshot size in bytes. Below this size, the run shortens the nodes' log retention. Otherwise the nodes keep the
+/// default retention.
 const DEFAULT_RETENTION_FROM: u64 = 1024 * 1024 * 1024;
 
 /// Runs the plan and reports each step to `say`.
 ///
 /// # Errors
-/// The first broken promise, or a harness failure.
+/// Returns the first violation that a check found, or a harness failure.
 pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (Report, Result<(), RunError>) {
     let mut blueprint = Blueprint::new(rakit, &plan.common);
     blueprint.stations = country::STATIONS + FILLED;

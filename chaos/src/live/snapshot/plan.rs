@@ -2,7 +2,7 @@
 
 use crate::live::CommonArguments;
 
-/// Number of extra stations that are preloaded with revisions. The writers use other stations.
+/// Number of extra stations that are preloaded with revisions. The run's writing clients do not use them.
 pub(super) const FILLED: u64 = 4_000;
 
 /// The arguments of `snapshot`.

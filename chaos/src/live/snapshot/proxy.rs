@@ -17,7 +17,7 @@ use crate::live::{RunError, harness};
 
 const BUFFER_BYTES: usize = 64 * 1024;
 
-/// The proxy's controls: the number of `close_all` calls so far, and the byte limit.
+/// The proxy's controls. `closings` counts the `close_all` calls. The proxy pauses after `mark` bytes in total.
 #[derive(Clone, Copy, Debug)]
 struct ProxyControls {
     closings: u64,

@@ -10,13 +10,13 @@ use tally::units::millis;
 use crate::live::window::WriteFigures;
 use crate::live::{RunError, violation};
 
-/// During a transfer, the p99 write latency may reach this multiple of its earlier value, or `SLOW_MAX` if that is
-/// larger.
+/// During a transfer, the p99 write latency may rise to this multiple of the p99 before the transfer. The limit is
+/// never lower than `SLOW_MAX`.
 const SLOWER_MAX: u32 = 5;
-/// A p99 write latency up to this value always passes the check.
+/// A p99 write latency up to this value is always acceptable during a snapshot transfer.
 const SLOW_MAX: Duration = Duration::from_millis(500);
-/// The transfer may use more traffic than the snapshot and log entries need. The allowance includes `OVERHEAD_BYTES`
-/// once, and `LOST_BYTES` per interruption.
+/// A transfer may send more bytes than the size of the snapshot and log entries. The allowed excess includes
+/// `OVERHEAD_BYTES` once, plus `LOST_BYTES` for each interruption.
 const OVERHEAD_BYTES: u64 = 8 * 1024 * 1024;
 const LOST_BYTES: u64 = 2 * 1024 * 1024;
 
@@ -27,22 +27,22 @@ pub struct Report {
     pub(super) snapshot_bytes: u64,
     pub(super) forms: u64,
     pub(super) filled_in: Duration,
-    /// Write statistics before and during the transfer.
+    /// Statistics of the writes before and during the transfer.
     pub(super) before: WriteFigures,
     pub(super) during: WriteFigures,
-    /// Longest observed time for which a voter heard nothing from a leader, before and during the transfer.
+    /// The longest time that any voter went without hearing from a leader: before the transfer, and during it.
     pub(super) age_before_ms: u64,
     pub(super) age_during_ms: u64,
     pub(super) cuts: u32,
     /// Number of times the leader was killed, and number of observed leader changes.
     pub(super) leader_kills: u64,
     pub(super) leader_changes: u64,
-    /// Time from the start of the empty node until the last byte arrived. `ready_in` is the time until the node was
-    /// ready.
+    /// Both times count from the start of the empty node: `transferred_in` until the snapshot's last byte arrived, and
+    /// `ready_in` until the node was ready.
     pub(super) transferred_in: Duration,
     pub(super) ready_in: Duration,
-    /// `passed_bytes` is counted by the proxy. `sent_bytes` is what the nodes reported as sent. `resumed_bytes` is what
-    /// the receiver already had when the snapshot was last offered.
+    /// Bytes that passed through the proxy. The next two fields come from the nodes' metrics: the bytes that they sent,
+    /// and the bytes that the receiver already had when the snapshot was last offered.
     pub(super) passed_bytes: u64,
     pub(super) sent_bytes: u64,
     pub(super) resumed_bytes: u64,
@@ -52,7 +52,7 @@ pub struct Report {
 
 impl Report {
     pub(super) fn check(&self, enforce_limits: bool) -> Result<(), RunError> {
-        // A new leader's snapshot has different files, so the transfer restarts.
+        // Each leader kill may restart the transfer, because the new leader's snapshot has different files.
         let times = self.leader_kills + 1;
         let lost = u64::from(self.cuts) * LOST_BYTES;
         let most = self.snapshot_bytes * times + lost;

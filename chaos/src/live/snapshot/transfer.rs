@@ -1,8 +1,8 @@
 //! Adds an empty node to the cluster, interrupts its snapshot transfer, and measures the effect on writes and
 //! heartbeats.
 //!
-//! Invariant: each interruption is planned at a byte count, and the proxy stops forwarding there. The transfer
-//! therefore cannot finish before it is interrupted.
+//! Invariant: the transfer cannot finish before it is interrupted. Each interruption is planned for a given byte count,
+//! and the proxy stops forwarding when it reaches that count.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -154,8 +154,8 @@ async fn oldest<T>(
     let stop = Cell::new(false);
     let poll = async {
         let (mut oldest, mut pace) = (0, interval(AGE_PACE));
-        // For each voter: its last reported time since it heard from a leader, and when that report arrived. While a
-        // voter does not answer, the time since the report is added.
+        // Each voter reports how long ago it heard from a leader. Keep each voter's latest value and its arrival time.
+        // While a voter does not answer, its value is increased by the time since that arrival.
         let mut last = vec![(0, Instant::now()); voters.len()];
         while !stop.get() {
             pace.tick().await;

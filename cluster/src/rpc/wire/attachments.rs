@@ -12,8 +12,8 @@ use super::fields::{Reader, WireError, Writer};
 use super::frame::{Codec, Kind};
 use super::record::{Field, record};
 
-/// Asks a peer to store attachments. The request includes the log time, so that a lagging peer does not expire them too
-/// early.
+/// Asks a peer to store attachments. The request carries the sender's `LogTime`, so that a lagging peer does not expire
+/// the attachments too early.
 pub(crate) const HOLD_REQUEST: Codec<(LogTime, Vec<AttachmentId>)> = Codec::new(Kind::AttachmentHoldRequest);
 /// For each requested attachment, in request order: whether the peer stores it durably.
 pub(crate) const HOLD_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentHoldResponse);

@@ -13,7 +13,7 @@ use crate::settings::FRAME_BYTES_MAX;
 /// The format that this release writes and reads.
 const FORMAT: u8 = 1;
 pub(crate) const HEADER_BYTES: usize = 10;
-/// Initial buffer capacity when a [`Codec`] encodes a frame body. Votes and greetings fit without a second allocation.
+/// Initial buffer capacity when a [`Codec`] encodes a frame body. Votes and status requests fit without reallocation.
 const BODY_BYTES: usize = 64;
 
 /// The type of a frame. The numbers never change.
@@ -53,13 +53,13 @@ pub(crate) enum Kind {
     /// Asks for a checksum of each part of the state, as it was at the log index of one `HashPoint`.
     SumsRequest = 22,
     SumsResponse = 23,
-    /// Several frames of [`Self::ForwardRequest`].
+    /// A batch of [`Self::ForwardRequest`] frames.
     ForwardRequests = 24,
     /// The responses to the frames of `ForwardRequests`, in order.
     ForwardResponses = 25,
     /// Attachments that the receiver must store.
     AttachmentHoldRequest = 30,
-    /// Which of the requested attachments the receiver stores durably.
+    /// Reports which of the requested attachments the peer has stored durably.
     AttachmentHoldResponse = 31,
     AttachmentReadRequest = 32,
     AttachmentReadResponse = 33,

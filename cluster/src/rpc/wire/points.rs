@@ -23,7 +23,7 @@ record! {
     #[derive(Clone, Debug, Default, Eq, PartialEq)]
     struct Points {
         quarantined: bool,
-        /// Oldest first.
+        /// The state hashes, oldest first.
         points: Vec<HashPoint> where len <= POINTS_MAX,
     }
 }

@@ -12,10 +12,11 @@ use crate::space::DiskLevel;
 
 pub(crate) const HELLO_REQUEST: Codec<()> = Codec::new(Kind::HelloRequest);
 pub(crate) const HELLO_RESPONSE: Codec<Hello> = Codec::new(Kind::HelloResponse);
-/// In the request, the index that the peer lost. In the response, the peer's last index.
+/// The request has the index of an entry that the peer acknowledged and then lost. The response has its last log index.
 pub(crate) const FENCED: Codec<u64> = Codec::new(Kind::Fenced);
 pub(crate) const READ_INDEX_REQUEST: Codec<()> = Codec::new(Kind::ReadIndexRequest);
-/// Whether the peer leads, and the read index. Not an `Option`: the index is on the wire even if the flag is false.
+/// A flag that is true if the peer is the leader, followed by the read index. This is not an `Option`, because the
+/// index is sent even if the flag is false.
 const READ_INDEX_RESPONSE: Codec<(bool, u64)> = Codec::new(Kind::ReadIndexResponse);
 
 record! {

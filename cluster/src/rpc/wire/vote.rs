@@ -44,9 +44,10 @@ impl VoteFrame {
         VoteRequest::new(self.vote, self.last_log_id)
     }
 
-    /// Converts the frame into a vote request. `own` is the receiver's current vote. The request counts as a leadership
-    /// transfer only if its term is exactly one above the term of the receiver's leader. A term has one leader, so that
-    /// leader must have authorised the transfer. A delayed transfer therefore cannot override another leader's lease.
+    /// Converts the frame into a vote request. `own` is the receiver's current vote. The receiver accepts the
+    /// `transfer` flag only if it has a leader and the request is for the very next term. A term has only one leader,
+    /// so the receiver's leader must have authorised that transfer. A delayed transfer therefore cannot override the
+    /// lease of a later leader.
     pub(crate) fn request_at(self, own: RaftVote) -> VoteRequest<TypeConfig> {
         let follows = own.leader_id.term.checked_add(1) == Some(self.vote.leader_id.term);
         let authorised = self.transfer && own.committed && follows;

@@ -13,7 +13,8 @@ use uuid::Uuid;
 
 use super::Amender;
 
-/// Updates the scope of each account whose station or region lies within `from` and has moved. Returns the changes.
+/// Finds the accounts within `from` whose station or region has moved to a new code. Sets each such account's scope to
+/// the new code, and returns the changes.
 pub async fn follow(amender: &Amender<'_>, from: &str) -> Result<Vec<Change>, Failure> {
     let (mut changes, mut next) = (Vec::new(), String::new());
     loop {

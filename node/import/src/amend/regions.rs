@@ -22,7 +22,7 @@ use super::Amender;
 #[derive(Clone, Copy, Debug)]
 pub enum Target<'a> {
     Existing,
-    /// A new region with this name; `None` keeps the old name.
+    /// A new region with this name. With `None`, it takes the name of the region being moved.
     New(Option<&'a str>),
 }
 
@@ -32,7 +32,7 @@ struct Step {
     from: RegionCode,
     to: RegionCode,
     name: String,
-    /// Whether the region `to` is dissolved; `None` if it does not exist.
+    /// Whether the destination region (`to`) is dissolved; `None` if that region does not exist.
     is_dissolved: Option<bool>,
     stations: Vec<(StationCode, StationCode)>,
 }
@@ -53,7 +53,7 @@ async fn page(amender: &Amender<'_>, code: RegionCode) -> Result<Option<RegionPa
 }
 
 impl Plan {
-    /// Builds the plan from the cluster's data. The plan is empty if the region has already moved there.
+    /// Builds the plan from the cluster's data. The plan is empty if region `from` has already moved to `to`.
     pub async fn read(
         amender: &Amender<'_>,
         from: RegionCode,
@@ -106,7 +106,7 @@ impl Plan {
         regions.chain(stations.map(|(from, to)| change(from.to_string(), to.to_string()))).collect()
     }
 
-    /// The number of regions and of stations that move.
+    /// The size of the move, as (number of regions, number of stations).
     pub fn size(&self) -> (usize, usize) {
         (self.0.len(), self.0.iter().map(|step| step.stations.len()).sum())
     }
@@ -141,8 +141,8 @@ impl Plan {
     }
 }
 
-/// Returns the name of the target region. With `Target::New`, an existing region is accepted if it has the expected
-/// name, because an interrupted run may have created it.
+/// Returns the name of the destination region `to`. Even if `target` asks for a new region, `to` may already exist,
+/// because an interrupted run may have created it. It must then have the expected name.
 fn target_name(
     source: &RegionPage,
     to: RegionCode,

@@ -34,7 +34,7 @@ pub(super) struct SmsSection {
     pub(super) code: String,
     /// The SMS gateways' phone numbers. Their order differs between officers, to spread the load.
     pub(super) numbers: Vec<String>,
-    /// An example message. It has a placeholder for the code, so sending it unchanged stores no form.
+    /// An example SMS. It shows a placeholder instead of the SMS code, so no form is stored if it is sent unchanged.
     pub(super) example: String,
 }
 

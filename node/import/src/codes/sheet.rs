@@ -27,7 +27,7 @@ const SMS_ROWS: (usize, f32) = (3, 262.0);
 const SMS_TOP: f32 = 172.0;
 /// Number of phone numbers printed on one line.
 const NUMBERS_IN_LINE: usize = 2;
-/// Side of the QR code, without its quiet zone.
+/// Side length of the QR code in PDF points, without its quiet zone.
 const QR_SIDE: f32 = 112.0;
 const PADDING: f32 = 12.0;
 /// At most this many characters of a region name fit next to the QR code.

@@ -43,8 +43,8 @@ impl SmsCodes {
         names.sort_unstable();
         let mut after = String::new();
         while let Some(name) = names.get(names.partition_point(|name| *name <= after.as_str())) {
-            // A page starts after its cursor. So drop the name's last character, to get a cursor that sorts before the
-            // name.
+            // A page starts after its cursor, so the cursor must sort before `name`. Dropping the last character of
+            // `name` gives such a cursor.
             let prefix = name.get(..name.len() - 1).unwrap_or_default();
             let cursor = prefix.max(after.as_str());
             let next = if cursor.is_empty() { String::new() } else { format!("&next={cursor}") };

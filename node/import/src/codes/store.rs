@@ -27,7 +27,7 @@ pub(super) fn unwritable(path: &Path, error: &io::Error) -> Failure {
 }
 
 impl CodeStore {
-    /// Loads the codes of a directory, and creates the directory if it is missing.
+    /// Loads the one-time codes stored in `directory`. Creates the directory if it is missing.
     pub fn open(directory: &Path) -> Result<Self, Failure> {
         durable::create_directory(directory).map_err(|error| unwritable(directory, &error))?;
         let path = directory.join(CODES_FILE);
@@ -68,7 +68,7 @@ impl CodeStore {
         self.codes.get(username).map(String::as_str)
     }
 
-    /// Drops the codes that the cluster did not store.
+    /// Forgets the codes of these users. Call it for codes that the cluster did not store.
     pub fn withdraw(&mut self, usernames: &[String]) {
         for username in usernames {
             self.forget(username);

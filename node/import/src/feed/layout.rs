@@ -27,7 +27,7 @@ const PARTS: [std::ops::Range<usize>; 4] = [0..3, 3..15, 15..19, 19..LEADING_BOX
 pub struct Layout {
     pub shape: Shape,
     boxes: Vec<BoxColumn>,
-    /// For each box, the columns whose values are summed. Empty in a feed with one row per box.
+    /// For each box of the form, the columns that are summed to give its value. Empty if the feed has one row per box.
     sources: Vec<Vec<usize>>,
     keyed: Option<KeyColumns>,
     village: Vec<usize>,
@@ -36,7 +36,7 @@ pub struct Layout {
     unknown: Vec<String>,
     pub(super) computes_sums: bool,
     /// The contest's options, used to check whether the `suara_pN` columns are ambiguous. Empty if the operator passed
-    /// `--vote-columns`.
+    /// `--vote-columns`, because that flag defines what N means.
     options_to_check: Vec<ContestOption>,
 }
 
@@ -44,7 +44,7 @@ pub struct Layout {
 struct KeyColumns {
     key: Vec<usize>,
     count: usize,
-    /// Maps the key in a row to the position of the box that the row fills; `None` if rows with that key are ignored.
+    /// Maps a row's key to the position of the form box that the row fills. Rows whose key maps to `None` are ignored.
     boxes: BTreeMap<String, Option<usize>>,
     absent_is_zero: bool,
 }
@@ -80,7 +80,8 @@ impl Layout {
         if numbering.is_some() {
             layout.options_to_check.clear();
         } else if !numbering::is_in_ballot_order(&contest.options) {
-            // Remove the ambiguous `suara_pN` names, so that a second header in the file cannot use them.
+            // Here N could be a position or a ballot number. Remove the `suara_pN` column names, so that a second
+            // header in the file cannot use them.
             for column in &mut layout.shape.columns {
                 column.names.retain(|name| !numbering::is_numbered(name));
             }
@@ -188,8 +189,8 @@ impl Layout {
         header.spelling(*self.sources.get(position)?.first()?)
     }
 
-    /// Refuses a header that would lose counts. That happens if it has a vote column for an unknown option, or if it
-    /// covers a part of the form with only some of that part's columns.
+    /// Refuses a header that would lose counts. There are two cases: the header has a vote column for an unknown
+    /// option, or a part of the form has some of its columns but not all.
     pub(super) fn check(&self, header: &Header) -> Result<(), Fault> {
         let is_vote = |name: &&str| {
             numbering::is_numbered(name) || normalised(name).trim_start_matches("form_").starts_with("votes_")
@@ -312,7 +313,7 @@ impl Layout {
         self.boxes.iter().map(|column| column.name.as_str())
     }
 
-    /// The name of a box's column, as the input file spells it.
+    /// The name of the column for the form field at `position`, as the input file spells it.
     pub fn column_name<'l>(&'l self, row: &'l Row, position: usize) -> &'l str {
         let own = || self.boxes.get(position).map(|column| column.feed_name.as_str());
         self.spelling(row.header(), position).or_else(own).unwrap_or_default()

@@ -7,7 +7,7 @@ use tally::station::CountKind;
 const STATE: &str = "state";
 const KIND: &str = "count_kind";
 const CONTEST: &str = "contest";
-/// KPU's abbreviations.
+/// The abbreviations that KPU (the election commission) uses for the kinds of count.
 const SHORT_KINDS: [(&str, CountKind); 5] = [
     ("psu", CountKind::Revote),
     ("pss", CountKind::DelayedVote),
@@ -47,8 +47,8 @@ pub(crate) fn counted_at_source(row: &Row) -> bool {
     counted.into_iter().any(|name| normalised(name) == state)
 }
 
-/// The contest that the row was exported from. `None` if the state cell is empty: such a file is not an export, so its
-/// `contest` column may mean anything.
+/// The contest that the row was exported from. Returns `None` if the row's `state` column is empty. In that case the
+/// file is not an export, so its `contest` column may mean anything.
 pub(crate) fn exported_contest(row: &Row) -> Option<&str> {
     Some(row.cell(CONTEST)).filter(|contest| !contest.is_empty() && !row.cell(STATE).is_empty())
 }

@@ -1,4 +1,4 @@
-//! A table of forms, read form by form.
+//! Reads forms from a table, one at a time.
 //!
 //! Invariant: a missing value is unknown, never zero. Each station yields one form.
 #![warn(clippy::arithmetic_side_effects, clippy::as_conversions)]
@@ -22,8 +22,8 @@ use tally::region::StationCode;
 pub use layout::Layout;
 pub use numbering::Numbering;
 
-/// Maximum number of rows for one form, which has at most one row per box. If a station has more rows, the extra rows
-/// start another form.
+/// Maximum number of input rows that are merged into one form. A form needs at most one row per box. A station's rows
+/// beyond this limit start another form.
 const FORM_ROWS_MAX: usize = 4_096;
 
 /// The result of parsing one station's rows.
@@ -34,7 +34,7 @@ pub enum Content {
     WithoutVotes,
     /// An earlier row has the same station and counts.
     Repeated(StationCode),
-    /// No station can have this code.
+    /// The row's station code is not valid.
     WrongStation(Fault),
     /// A cell is not a valid count, or a vote is missing.
     WrongCount(Fault),
@@ -44,9 +44,9 @@ pub enum Content {
     Malformed(Fault),
 }
 
-/// One form with its rows.
+/// One form, and the table rows that it was read from.
 pub struct Entry {
-    /// The form's rows: either a single row, or one row per box.
+    /// The form's rows in the table: either a single row, or one row for each number on the form.
     pub rows: Vec<Row>,
     pub content: Content,
 }
@@ -188,9 +188,11 @@ fn form(counts: &[Option<u32>], votes: Vec<u32>) -> Form {
     }
 }
 
-/// Marks the registered voters, the turnout or the vote sums as unknown if all their boxes are zero. KPU's 2024 feed
-/// writes zeros for data that it did not read. A turnout of zero is kept only if there are no votes and the registered
-/// voters are known.
+/// KPU's 2024 feed writes zeros for data that it did not read. So this function marks a part of the form as unknown if
+/// all its boxes are zero:
+/// - the registered voters, always;
+/// - the turnout, if the form has votes or its registered voters are unknown;
+/// - the valid, invalid and total votes, if any option has votes.
 fn forget_zeros(form: &mut Form) {
     form.registered = form.registered.filter(|people| *people != People::default());
     let voted = form.votes_sum() > 0;

@@ -86,7 +86,7 @@ pub(super) struct Sender<'s> {
     pub(super) before: u64,
 }
 
-/// Tells the operator at once that the disks are full. The import waits for disk space up to its usual timeout.
+/// Prints, once per process, that the disks are full and that the import waits up to `patience` for disk space.
 fn report_full_disks(patience: Duration) {
     static REPORT: std::sync::Once = std::sync::Once::new();
     let (cause, seconds) = (translations::disks_full(), patience.as_secs());
@@ -99,8 +99,8 @@ fn report_full_disks(patience: Duration) {
 }
 
 impl Submission {
-    /// The digest to compare with the stored form's digest. For an irregular count, such as a revote, this is an empty
-    /// string, which never matches. That is needed because a digest does not include the kind of count.
+    /// The digest to compare with the stored form's digest. A digest omits the kind of count, so a revote could match
+    /// an ordinary form. To prevent that, returns an empty string for any irregular count.
     fn comparable_digest(&self) -> &str {
         if self.irregular_kind().is_some() { "" } else { &self.digest }
     }
@@ -167,8 +167,8 @@ impl Sender<'_> {
     }
 
     /// Derives the idempotency key from the form, so that every run sends the same request. An import with corrections
-    /// uses random keys instead. Otherwise the cluster could replay an earlier run's receipt, although the stored form
-    /// has changed since then.
+    /// uses random keys instead. With a derived key, it could get an earlier run's receipt replayed, even though the
+    /// stored form has changed since that run.
     fn with_key(&self, mut submission: Submission) -> Submission {
         if self.plan.correction_reason.is_some() {
             return submission.with_fresh_key();
@@ -280,8 +280,8 @@ impl Sender<'_> {
             RowDecision::Ended { code: Some(code), .. } if code == "stale-revision" => {
                 return self.compare(submission, "linearizable").await;
             }
-            // This may be a replay of an old refusal, and the region, station or account that caused it may have been
-            // fixed since. So resend with a new idempotency key.
+            // The node may have replayed a refusal stored under this idempotency key. Its cause (a region, station or
+            // account) may have been fixed since, so resend with a new key.
             RowDecision::Ended { code: Some(_), .. } if !submission.fresh => {
                 return Ok(Step::Again(submission.with_fresh_key()));
             }

@@ -30,8 +30,9 @@ fn kind_of(entry: &HistoryEntry) -> CountKind {
     entry.count_kind.as_deref().and_then(CountKind::parse).unwrap_or_default()
 }
 
-/// Whether `form` repeats votes that were annulled by a revote or another irregular count. Importing an old file must
-/// not restore such votes. Always false if `kind` is given and the station's history has no count of that kind.
+/// Whether `form` repeats votes that a revote or another irregular count has annulled. Importing an old file must not
+/// restore such votes. `kind` is the form's kind of irregular count, if any. If the station's history has no count of
+/// that kind yet, the result is false.
 fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
     if kind.is_some_and(|kind| page.history.iter().all(|entry| kind_of(entry) != kind)) {
         return false;
@@ -42,8 +43,8 @@ fn is_annulled(page: &TallyPage, form: &Form, kind: Option<CountKind>) -> bool {
 }
 
 impl Sender<'_> {
-    /// Compares a form with the stored one. If the plan has a correction reason, a differing form is resent once as a
-    /// correction.
+    /// Compares a form with the stored one. If they differ and the import has a correction reason, the form is resent
+    /// once, as a correction.
     pub(super) async fn compare(&self, mut submission: Submission, freshness: &str) -> Result<Step, Failure> {
         let BatchItem { station, contest, .. } = &submission.item;
         let path = format!("/api/v1/stations/{station}/{contest}?consistency={freshness}");
@@ -69,8 +70,8 @@ impl Sender<'_> {
         }
         let mut completed = submission.item.form.clone();
         complete(&mut completed, stored);
-        // Fill the row's missing parts from the stored form only if both come from the same counting of the ballots. An
-        // incomplete row with different votes may be a second revote or recount.
+        // Fill the row's missing parts from the stored form only if both describe the same ballot count. If an
+        // incomplete row has different votes, it may describe another revote or recount.
         let is_same_count =
             kind.is_none() || (kind == stored_kind && (same_votes || completed == submission.item.form));
         if is_same_count {
@@ -78,8 +79,8 @@ impl Sender<'_> {
         }
         submission.changes = self.differences(&submission, stored);
         if is_same_count && kind.is_some() {
-            // Send an ordinary correction rather than a new revote or recount, so that the stored count keeps its
-            // photos.
+            // The row belongs to the revote or recount that is already stored. Send it as an ordinary correction, so
+            // that the stored form keeps its photos.
             submission.item.count_kind = None;
         } else if let Some(kind) = kind {
             let names = [stored_kind.unwrap_or_default().name(), kind.name()];

@@ -32,8 +32,8 @@ const PRIVATE_NETWORKS: [(IpAddr, u8); 6] = [
     (IpAddr::V6(Ipv6Addr::new(0xfc00, 0, 0, 0, 0, 0, 0, 0)), 7),
 ];
 
-/// The names and address ranges that an authority with name constraints always permits: `localhost`, loopback and
-/// private networks.
+/// Returns `localhost` and the loopback and private address ranges. A certificate authority with name constraints
+/// always permits these.
 pub(super) fn local() -> Vec<GeneralSubtree> {
     let networks = PRIVATE_NETWORKS
         .map(|(address, bits)| GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(address, bits)));
@@ -111,7 +111,7 @@ impl Authority {
         read(&X509Certificate::from_der(&certificate).ok()?.1)
     }
 
-    /// The names that this authority may sign; `None` if it has no constraints.
+    /// The names for which this authority may issue certificates; `None` if it has no name constraints.
     pub(super) fn permitted(&self) -> Option<Vec<GeneralSubtree>> {
         self.inspect(|certificate| {
             let subtrees = certificate.name_constraints().ok()??.value.permitted_subtrees.as_ref()?;
@@ -128,7 +128,7 @@ impl Authority {
         self.permitted().is_some()
     }
 
-    /// Rewrites the authority's certificate so that it permits these hosts. Returns those that were added.
+    /// Rewrites the authority's certificate to permit `hosts`. Returns the hosts that were not permitted before.
     pub fn permit(&mut self, directory: &Path, hosts: &[String]) -> Result<Vec<String>, Failure> {
         let Some(mut permitted) = self.permitted() else { return Ok(Vec::new()) };
         let added = widen(&mut permitted, hosts)?;

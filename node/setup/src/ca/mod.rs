@@ -1,6 +1,6 @@
-//! The cluster's certificate authority: a key and a certificate in a directory that the nodes do not need.
+//! The cluster's certificate authority: a key and a certificate in one directory. Nodes do not need that directory.
 //!
-//! Invariant: the authority's certificate names the cluster; a node's certificate names the cluster, the node id and
+//! Invariant: the authority's certificate names the cluster. A node's certificate names the cluster, the node id and
 //! the role. Keys are readable by their owner only and never leave the directory they are created in.
 
 mod constraints;
@@ -151,15 +151,15 @@ impl Authority {
         hosts: &[String],
     ) -> Result<(CertificateParams, CertificateParams), Failure> {
         let uri = node.to_string().try_into().map_err(|error| certificate_error(&error))?;
-        // Under name constraints, a peer certificate lists no hosts. Peers do not need the hosts, and a peer on a
-        // release before 0.3.0 would refuse a host that its copy of `ca.pem` does not permit.
+        // If the CA has name constraints, omit the hosts from the peer certificate. Peers do not need them. Releases
+        // before 0.3.0 would also refuse the certificate if their copy of `ca.pem` did not permit one of the hosts.
         let peer_hosts = if self.is_constrained() { &[] } else { hosts };
         let mut peer = leaf(&format!("rakit node {}", node.node.0), peer_hosts)?;
         peer.subject_alt_names.push(SanType::URI(uri));
         peer.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        // The subject must not be an IP address: OpenSSL would check an IPv4 address against the name constraints as if
-        // it were a DNS name.
+        // Do not use an IP address as the subject. OpenSSL would treat an IPv4 address there as a DNS name, and check
+        // it against the name constraints.
         let name = hosts.first().filter(|host| host.parse::<std::net::IpAddr>().is_err());
         let mut server = leaf(name.map_or("rakit server", String::as_str), hosts)?;
         server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
@@ -234,7 +234,7 @@ fn set_validity(parameters: &mut CertificateParams, span: jiff::Span) -> Result<
     Ok(())
 }
 
-/// The date `span` from today, as year, month and day.
+/// Adds `span` to today's date in UTC. Returns year, month and day.
 fn date_in(span: jiff::Span) -> Result<(i32, u8, u8), Failure> {
     let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date();
     let date = today.checked_add(span).map_err(|error| Failure::failed(error.to_string()))?;

@@ -1,6 +1,6 @@
 //! Certificates of operators, for an `ops` listener that is open to a network.
 //!
-//! Invariant: such a certificate names no node and no host, so neither peers nor browsers accept it.
+//! Invariant: an operator's certificate names no node and no host, so neither peers nor browsers accept it.
 
 use std::path::Path;
 

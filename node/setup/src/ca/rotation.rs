@@ -36,7 +36,7 @@ const LIST_YEARS: i64 = 20;
 struct RevocationRecord {
     /// CRL number of the last revocation list.
     number: u64,
-    /// Serial numbers, hexadecimal digits.
+    /// Serial numbers of the revoked certificates, in hexadecimal.
     serials: Vec<String>,
 }
 
@@ -132,7 +132,8 @@ impl Authority {
             serde_json::to_vec_pretty(&revoked).map_err(|error| Failure::failed(error.to_string()))?;
         save(directory, REVOKED, &bytes, Access::Everyone)?;
         let mut pem = signed_revocation_list(&revoked, &self.issuer)?;
-        // During a rotation both authorities have issued certificates, and each signs its own list.
+        // During a rotation, the old and the new authority have both issued certificates. So each signs a revocation
+        // list.
         if let Some(old) = previous_issuer(directory)? {
             pem.push_str(&signed_revocation_list(&revoked, &old)?);
         }

@@ -1,4 +1,4 @@
-//! Certificate requests of a new node, and their signing by the authority.
+//! Creates a new node's certificate requests, and signs them with the certificate authority.
 //!
 //! Invariant: a request only proves that its sender holds the key; its other fields are ignored. The certificate gets
 //! the id that the cluster assigned and the names that the operator allowed.
@@ -63,7 +63,7 @@ pub struct Requests {
 }
 
 impl Requests {
-    /// Parses both requests and verifies that the sender holds their keys.
+    /// Parses the peer and server certificate requests (PEM). Verifies that the sender holds their private keys.
     pub fn read(peer: &str, server: &str) -> Result<Self, Failure> {
         let read = |pem: &str| {
             CertificateSigningRequestParams::from_pem(pem).map_err(|error| {

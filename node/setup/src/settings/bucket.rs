@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::failure::Failure;
 use crate::text;
 
-/// Minimum value of `keep_unnamed_s`. A node checks that an attachment exists and then commits its form. This value
-/// must exceed the time between those two steps.
+/// Minimum value of `keep_unnamed_s`, in seconds. It must exceed the time between two steps of a write: checking that
+/// an attachment exists, and committing the form that refers to it.
 const KEEP_UNNAMED_S_MIN: u64 = 10;
 const KEEP_UNNAMED_S_MAX: u64 = 366 * 24 * 60 * 60;
 
@@ -35,7 +35,7 @@ pub struct Bucket {
     pub instance_credentials: bool,
     /// The URL at which a CDN serves the objects under `url` to browsers; empty for none.
     pub cdn_url: String,
-    /// Seconds until an upload that no form references moves to the trash. It stays in the trash for the same time.
+    /// An upload that no form references moves to the trash after this many seconds, and stays there equally long.
     pub keep_unnamed_s: u64,
 }
 

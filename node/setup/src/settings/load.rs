@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::settings::scanner_address::ScannerAddress;
 use crate::text;
 
-/// If a key starts with one of these prefixes, an override for that key is parsed as an integer if possible.
+/// Prefixes of the keys of integer settings. An override for such a key is parsed as an integer if possible.
 const INTEGER_PREFIXES: [&str; 7] =
     ["limits.", "log.", "scrub.", "attachments.", "scanner.", "bucket.keep_", "telemetry.otlp_percent"];
 const BOOLEAN_KEYS: [&str; 6] = [
@@ -139,7 +139,7 @@ fn apply(table: &mut Table, change: &Override) -> Result<(), Failure> {
     let mut place = table;
     for section in sections.split('.') {
         let below = place.entry(section).or_insert_with(|| Value::Table(Table::new()));
-        // The file has a plain value in place of this section. Deserialising the table reports that error later.
+        // The file has a plain value where this section should be. Deserialisation reports the mistake later.
         let Value::Table(below) = below else { return Ok(()) };
         place = below;
     }

@@ -16,8 +16,8 @@ pub fn check_filter(filter: &str) -> Result<(), Failure> {
     })
 }
 
-/// Parses the filter. openraft logs a warning in debug format for each failed heartbeat. So its events are turned off,
-/// unless the filter gives openraft a level more verbose than `warn`.
+/// Parses the filter. Turns off openraft's events, unless the filter sets openraft to a level more verbose than `warn`.
+/// Otherwise openraft would log a warning in debug format for every failed heartbeat.
 pub fn parse(filter: &str) -> Result<EnvFilter, String> {
     EnvFilter::try_new(filter).map_err(|error| error.to_string())?;
     let is_library = |directive: &&str| directive.trim().starts_with(RAFT_LIBRARY);

@@ -60,7 +60,7 @@ pub struct Listeners {
     pub officer: Option<ProxiedListener>,
     /// The listener for other nodes, over mutual TLS.
     pub peer: Peer,
-    /// For operators: on loopback, or over mutual TLS.
+    /// The listener for operators, on loopback or over mutual TLS.
     pub ops: Listener,
 }
 
@@ -83,7 +83,7 @@ impl Listeners {
     }
 }
 
-/// A listener that speaks HTTP to operators.
+/// An HTTP listener for operators.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listener {
@@ -132,7 +132,7 @@ pub struct Tls {
     /// The authority's revocation list, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crl: Option<PathBuf>,
-    /// The officers' URL that all nodes share.
+    /// The URL that officers use. It is the same for all nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub common_url: Option<String>,
     /// The certificate for the host of `common_url`, with its chain. It must come from an authority that phones trust.
@@ -184,7 +184,7 @@ pub struct Limits {
     /// Limit for failed sign-ins to one account in ten minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sign_in_failures_per_account: Option<u32>,
-    /// Limit for complaints from one address in ten minutes.
+    /// Maximum number of complaints that one address may submit in ten minutes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub complaints_per_address: Option<u32>,
 }
@@ -235,14 +235,14 @@ impl Default for Log {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Scrub {
-    /// Seconds between the starts of two passes.
+    /// Seconds from the start of one scrub pass to the start of the next.
     pub interval_s: u64,
     pub rows_per_second: u64,
 }
 
 impl Default for Scrub {
     fn default() -> Self {
-        // A pass over a whole country's rows takes less than a minute, and runs twice a day.
+        // The scrub runs twice a day. At this rate, one pass over a whole country's rows takes less than a minute.
         Self { interval_s: 43_200, rows_per_second: 200_000 }
     }
 }
@@ -332,8 +332,8 @@ pub struct Telemetry {
     /// URL of an OpenTelemetry collector that takes traces over HTTP, such as `http://127.0.0.1:4318`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub otlp_endpoint: Option<String>,
-    /// Percentage of traces to send; all nodes sample the same ones. Default: 100. Not written while unset, because
-    /// earlier releases refuse this key.
+    /// Percentage of traces to send (default: 100). All nodes sample the same traces. If unset, the key is omitted from
+    /// the file, because earlier releases refuse it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub otlp_percent: Option<u8>,
 }

@@ -23,7 +23,7 @@ pub struct TlsAccept {
 /// The kind of client that a listener serves.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Side {
-    /// Officers: no client certificate; accounts control access.
+    /// Officers need no client certificate. Their accounts control access.
     Officers,
     /// Operators: a client certificate of this cluster is required.
     Operators,

@@ -32,7 +32,7 @@ fn cause<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e rustls::Error> {
     if let Some(found) = error.downcast_ref() {
         return Some(found);
     }
-    // `io::Error::source` skips the error that it wraps.
+    // `io::Error::source` does not return the wrapped error itself, so use `get_ref` to reach it.
     match error.downcast_ref::<io::Error>().and_then(io::Error::get_ref) {
         Some(wrapped) => cause(wrapped),
         None => cause(error.source()?),
@@ -91,7 +91,7 @@ pub fn of_peer(error: &io::Error) -> String {
     }
 }
 
-/// Why a command's connection failed, if a certificate is the cause.
+/// Explains why a `rakit` command could not connect to a node. Returns `None` unless a certificate is the cause.
 pub fn of_command(error: &(dyn Error + 'static)) -> Option<String> {
     let now = date(now_s());
     Some(match fault(error)? {

@@ -46,7 +46,7 @@ impl NodeName {
         (parts.next().is_none() && name.to_string() == uri).then_some(name)
     }
 
-    /// Reads the name from a certificate. Does not verify the signature.
+    /// Reads the node's identity from a certificate. Does not verify the signature.
     pub fn of_certificate(certificate: &CertificateDer<'_>) -> Option<Self> {
         let uris = uris(certificate)?;
         let mut ours = uris.iter().filter(|uri| uri.starts_with(SCHEME));

@@ -131,7 +131,7 @@ impl NodeTls {
             .with_single_cert(server, server_key)
             .map_err(config_error(&files.server_key))?;
         operators.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        // A resumed session would skip the check of the client certificate.
+        // Send no session tickets, because a resumed session would skip the check of the client certificate.
         operators.send_tls13_tickets = 0;
         Ok(Self {
             name,
@@ -152,7 +152,7 @@ impl NodeTls {
     }
 }
 
-/// Fails while a file of `[tls]` is missing.
+/// Returns an error if a file named in the `[tls]` settings is missing.
 pub fn present(files: &settings::Tls) -> Result<(), Failure> {
     let Some(missing) = files.paths().find(|path| matches!(path.try_exists(), Ok(false))) else {
         return Ok(());
@@ -238,7 +238,7 @@ pub fn plain_client_config() -> Result<ClientConfig, Failure> {
     Ok(builder.with_root_certificates(RootCertStore::empty()).with_no_client_auth())
 }
 
-/// The name of the cluster that an authority is for.
+/// Reads the cluster's name from the CA certificate in the file `ca`.
 pub fn authority_name(ca: &Path) -> Result<String, Failure> {
     let authority = certificates(ca)?;
     authority.first().and_then(identity::common_name).ok_or_else(|| foreign_authority_error(ca))

@@ -1,4 +1,4 @@
-//! Chooses between the node's own certificate and the common one, which phones trust and all nodes share.
+//! Chooses between two certificates: the node's own, and a common certificate that all nodes share and phones trust.
 //!
 //! Invariant: a client that asks for one of the node's own names gets the node's certificate, issued by the cluster's
 //! authority. So `rakit` commands need to trust only that authority.
@@ -27,7 +27,8 @@ fn certified(certificate: &Path, private_key: &Path) -> Result<Arc<CertifiedKey>
 }
 
 impl SniResolver {
-    /// Reads the certificates. If there is a certificate that all nodes share, adds its expiry to `ends`.
+    /// Loads this node's certificate, and the optional one that all nodes share. Adds the shared one's expiry to
+    /// `ends`.
     pub(super) fn load(files: &settings::Tls, ends: &mut Vec<CertificateEnd>) -> Result<Self, Failure> {
         let own = certified(&files.server_certificate, &files.server_key)?;
         let Some((path, private_key)) = files.common_certificate.as_ref().zip(files.common_key.as_ref())
@@ -50,7 +51,7 @@ impl SniResolver {
 impl ResolvesServerCert for SniResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let common = self.common.as_ref().zip(hello.server_name()).filter(|((pair, name), asked)| {
-            // A shared wildcard certificate may also cover the node's own name. The node's certificate wins then.
+            // If both a shared wildcard and the node's certificate cover the requested name, use the node's.
             asked.eq_ignore_ascii_case(name) || (covers(&pair.cert, asked) && !covers(&self.own.cert, asked))
         });
         Some(Arc::clone(common.map_or(&self.own, |((pair, _), _)| pair)))

@@ -1,4 +1,4 @@
-//! When certificates are valid, by this machine's clock.
+//! The validity periods of certificates, checked against this machine's clock.
 
 use cluster::{Clock as _, SystemClock};
 use rustls_pki_types::CertificateDer;
@@ -58,8 +58,8 @@ pub fn date(at_s: i64) -> String {
     shown.unwrap_or_else(|_| at_s.to_string())
 }
 
-/// Returns advice on renewing a certificate of this `kind`. The advice is a command for the operator, except for
-/// `common`, which only its issuer can renew.
+/// Returns the command that renews a certificate of this `kind`. The certificate that all nodes share (kind `common`)
+/// has no such command: the operator must ask its issuer for a new one.
 pub fn renewal(kind: &str, node: u64) -> String {
     match kind {
         "authority" => "rakit ca rotate --dir CA".to_owned(),

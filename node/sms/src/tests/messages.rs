@@ -1,4 +1,4 @@
-//! Duplicates, parts, and which messages get an answer.
+//! Tests of duplicate messages, multipart messages, and the rules for which messages get an answer.
 
 use super::{NOW, OFFICER, PARTS, TYPED, message, result};
 use crate::backlog::Backlog;
@@ -11,8 +11,8 @@ fn empty() -> Messages {
     Messages::new(State::default(), 3, false)
 }
 
-/// Passes a new message to `messages`, and simulates a node's result that has this `cause`. Returns whether an answer
-/// was queued.
+/// Passes a new message to `messages`, and simulates that a node returns a result with this `cause`. Returns whether an
+/// answer to the sender was queued.
 fn is_answered(messages: &mut Messages, sender: &str, cause: &str, now: u64) -> bool {
     let (id, before) = (messages.state().totals.received.to_string(), messages.state().answers.len());
     let number = messages.receive(message(&id, sender, TYPED), 0, now).unwrap();

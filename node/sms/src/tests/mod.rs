@@ -28,7 +28,7 @@ fn message(id: &str, sender: &str, text: &str) -> Message {
     Message { identity, route: Route::Gammu, sender, text: text.to_owned(), sent_at: None, segment: None }
 }
 
-/// A node's result with this cause. An empty cause means accepted.
+/// Builds a node's result for an SMS. An empty `cause` means that the SMS was accepted.
 fn result(cause: &str) -> SmsResult {
     SmsResult {
         outcome: match cause {

@@ -1,4 +1,4 @@
-//! Tests of providers' requests, using the fields from each provider's documentation.
+//! Tests of the HTTP requests that SMS providers send. The fields come from each provider's documentation.
 
 use http::request::Parts;
 use http::{Request, StatusCode};

@@ -212,7 +212,8 @@ async fn all_pages<P: DeserializeOwned, T>(
     }
 }
 
-/// A new one-time code. While SMS is enabled, an officer without a second factor also gets an SMS code.
+/// The codes to print: a new one-time code, and possibly an SMS code. An officer without a second factor gets the SMS
+/// code if SMS is enabled.
 #[derive(Serialize)]
 struct NewCodes<'a> {
     #[serde(flatten)]

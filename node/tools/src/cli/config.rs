@@ -127,8 +127,8 @@ fn check_bucket(settings: &Settings) -> Result<(), Failure> {
     })
 }
 
-/// Peer addresses by node id. They come from the founding plan. If there is no plan, they come from the local node, if
-/// it is running.
+/// Returns the peer address of each node id, taken from the founding plan. Without a plan, asks the local node. That
+/// works only while the node is running.
 fn members(settings: &Settings, name: NodeName) -> Option<BTreeMap<u64, String>> {
     if let Some(plan) = Founding::load(&settings.node.data).ok()? {
         return Some(plan.members.into_iter().map(|member| (member.id, member.peer_address)).collect());

@@ -98,7 +98,7 @@ pub(super) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The responses of each ops listener, or the errors.
+/// Fetches `ENDPOINTS` from each ops listener. A failed request yields its error text instead of a response.
 async fn collect_responses(operator: &Operator) -> Result<Vec<(String, Vec<u8>)>, Failure> {
     let (mut entries, transport) = (Vec::new(), operator.transport()?);
     for (position, (_, url)) in operator.endpoints()?.into_iter().enumerate() {

@@ -21,7 +21,7 @@ pub struct Arguments {
     directory: PathBuf,
 }
 
-/// Exits 3 on any finding, 5 if there is no data or a node has it open.
+/// Exits with 3 on any finding. Exits with 5 if the directory has no data or a running node is using it.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let report = store::fsck::fsck(&arguments.directory);
     let mut report = report.map_err(|error| Failure::precondition(error.to_string()))?;

@@ -102,7 +102,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A hint on how other commands find the new cluster.
+/// Builds the text that explains to the operator how other commands will find the new cluster.
 pub(super) fn finding_hint(context: &Path, is_default: bool, tunnels: &[String]) -> String {
     let shown = context.display();
     let mut lines = vec![String::new()];

@@ -1,8 +1,8 @@
 //! `rakit join`: adds this machine to a running cluster as a new node.
 //!
 //! Invariant: private keys are generated on this machine and never leave it. They are on disk before the join request
-//! is sent, so a rerun can resume if the command is killed at any point. The new data directory gets the same
-//! incarnation number that the request sent to the cluster.
+//! is sent, so a rerun can resume if the command is killed at any point. The join request and the new data directory
+//! carry the same incarnation number.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,7 @@ use tally::units;
 const ASK_MAX: Duration = Duration::from_secs(15);
 /// Interval between polls for the operator's answer to the join request.
 const ASK_PAUSE: Duration = Duration::from_millis(500);
-/// Longest wait for the operator's answer.
+/// Maximum time to wait for the operator to answer the join request.
 const ANSWER_MAX: Duration = Duration::from_mins(10);
 
 #[derive(Debug, Args)]
@@ -221,7 +221,7 @@ fn client(invitation: &InvitationFile) -> Result<Client<HttpTransport>, Failure>
     Ok(client)
 }
 
-/// Polls until the operator has answered.
+/// Polls until the operator has answered the join request.
 async fn await_answer(client: &Client<HttpTransport>, request: &JoinBody) -> Result<JoinAnswer, Failure> {
     let asking = async {
         loop {

@@ -16,7 +16,7 @@ use serde_json::json;
 
 use crate::rollout::{Answers, NodePoller};
 
-/// Timeout of a request to raise the level. The request waits for a majority.
+/// Timeout of a request to raise the feature level. The request waits for a majority.
 const RAISE_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Args)]
@@ -67,7 +67,7 @@ struct MemberLevels {
 }
 
 impl Levels {
-    /// Uses the response of the node with the highest applied index.
+    /// Takes the active feature level from the node with the highest applied index.
     fn of(answers: &Answers) -> Result<Self, Failure> {
         let newest = answers.newest().ok_or_else(|| {
             Failure::unavailable(text!("tidak ada simpul yang menjawab", "no node answered"))
@@ -82,15 +82,15 @@ impl Levels {
         Ok(Self { active: newest.level, members: members.collect() })
     }
 
-    /// The highest level that all members support.
+    /// The highest feature level that all members support.
     fn possible(&self) -> u32 {
         let newest =
             self.members.iter().map(|member| member.levels.map_or(self.active, |levels| levels.newest));
         newest.min().unwrap_or(self.active)
     }
 
-    /// The highest level that the cluster can be raised to, if any. A cluster at level 0 is not founded yet and cannot
-    /// be raised.
+    /// The highest feature level that the cluster can be raised to, if any. Level 0 means that the cluster is not
+    /// initialised yet, so its level cannot be raised.
     fn available(&self) -> Option<u32> {
         Some(self.possible()).filter(|possible| self.active > 0 && *possible > self.active)
     }
@@ -103,7 +103,7 @@ impl Levels {
     }
 }
 
-/// The highest level that all members support, if it is above the one in force.
+/// The highest feature level that all members support. `None` unless it is above the cluster's current level.
 pub(super) fn available(answers: &Answers) -> Option<u32> {
     Levels::of(answers).ok()?.available()
 }
@@ -170,7 +170,7 @@ fn raise(all: bool, yes: bool, operator: &Operator, output: &Output) -> Result<(
         });
         return Ok(());
     }
-    // A higher level exists, so this cannot overflow.
+    // The addition cannot overflow, because a feature level above `active` exists.
     let next = levels.active + 1;
     let lacks = |member: &&MemberLevels| member.levels.is_none_or(|levels| levels.newest < next);
     if let Some(MemberLevels { id, levels, .. }) = levels.members.iter().find(lacks) {

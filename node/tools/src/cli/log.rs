@@ -37,7 +37,7 @@ pub struct Arguments {
     operator: Operator,
 }
 
-/// Applies the change to every node that answers, even if another node fails.
+/// Shows or changes the log settings. If one node fails, the others still get the change.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     arguments.filter.as_deref().map_or(Ok(()), check_filter)?;
     let change = LogSettings { filter: arguments.filter.clone(), format: arguments.format.clone() };

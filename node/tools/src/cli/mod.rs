@@ -203,13 +203,13 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => {
-            // Help and version go to standard output and are no failure.
+            // clap returns `--help` and `--version` as errors too. They print to standard output and are not failures.
             let failed = error.use_stderr();
             let printed = error.print().is_ok();
             return exit_code(if failed || !printed { Some(Exit::Usage) } else { None });
         }
     };
-    // `serve` and `config` report misspelt variables in their own format.
+    // Warn of misspelt environment variables, except for `serve` and `config`, which do so in their own format.
     if !matches!(cli.verb, Verb::Serve(_) | Verb::Config(_)) {
         for line in node_setup::settings::misspelt_variables() {
             node_setup::messages::print_error(&line);

@@ -20,8 +20,8 @@ use crate::rollout::{Addresses, Lock, NodePoller, Remote, Restarter, StateFile, 
 use crate::upgrade::{self, Concern, Goal, Rollout, RolloutError, RolloutOutcome, RolloutTiming, Survey};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// If a rollout of settings or certificates has been stopped for longer than this, it continues only with `--resume`,
-/// because the operator may have a newer change in mind.
+/// After a pause longer than this, a rollout of settings or certificates needs `--resume` to continue. The operator may
+/// want to roll out a newer change instead, and resuming skips the finished nodes.
 const FORGOTTEN_AFTER: Duration = Duration::from_hours(1);
 
 #[derive(Debug, Args)]
@@ -162,9 +162,8 @@ fn choose(
     }
 }
 
-/// Resumes or restarts an unfinished rollout. Nodes that are already done are skipped, and are listed for the operator
-/// to confirm: the command can verify a node's release, but not that the node has the intended settings or
-/// certificates.
+/// Resumes or restarts an unfinished rollout. Finished nodes are skipped, and are listed for the operator to confirm.
+/// The command can verify a node's release, but it cannot verify that a node has the intended settings or certificates.
 fn resume_or_restart(
     mut saved: Rollout,
     arguments: &Arguments,
@@ -172,7 +171,7 @@ fn resume_or_restart(
 ) -> Result<Rollout, Failure> {
     let is_checked = matches!(saved.goal, Goal::Release(_));
     if arguments.start_over && !is_checked {
-        // The node that was in progress stays the current node, because it may still be drained.
+        // Keep `saved.current`: the interrupted rollout may have left that node drained.
         (saved.done, saved.restarting) = Default::default();
         saved.before.retain(|node, _| Some(*node) == saved.current && saved.goal == Goal::Settings);
     }
@@ -226,7 +225,7 @@ fn refuse_below_level(release: &str, file: &StateFile, level: u32) -> Result<(),
 
 fn rollback(saved: &Rollout, level: u32) -> Result<Rollout, Failure> {
     match saved.goal {
-        // The state file already describes a rollback, so the error advises a new rollout to go forward again.
+        // The saved rollout is itself a rollback. If it cannot continue, advise the operator to start a new rollout.
         Goal::Back => saved.back(level).map_err(|(level, release)| {
             Failure::precondition(text!(
                 "tidak ada jalan kembali lagi: tingkat {level} berlaku dan rilis {release} tidak mengenalnya; maju dengan --apply dan --state lain",

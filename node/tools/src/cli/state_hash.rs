@@ -37,7 +37,8 @@ pub struct Arguments {
 /// A node's URL and its response or error.
 type NodeHashes = (String, Result<HashPoints, Failure>);
 
-/// Exits 3 if a node differs, is quarantined or does not respond, 4 if nothing could be compared.
+/// The exit code is 3 if a node has a different hash, is quarantined or does not respond. It is 4 if no hashes could be
+/// compared.
 pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
     let mut clients = arguments.operator.each(ANSWER_MAX)?;
     if !arguments.all {
@@ -86,7 +87,7 @@ struct HashComparison {
     index: Option<u64>,
     /// The most frequent hash among the nodes; `None` on a tie.
     hash: Option<String>,
-    /// The nodes whose hash differs from `hash`, as positions in the list of responses.
+    /// Positions in the response list of the nodes whose hash differs from `hash`.
     differing: Vec<usize>,
     /// The quarantined nodes, as positions in the list of responses.
     quarantined: Vec<usize>,

@@ -82,7 +82,7 @@ impl Screen {
         tokio::time::sleep(interval).await;
         let answers = poller.poll().await;
         let survey = answers.survey();
-        // If the operator names only some nodes, do not report the other members as silent.
+        // The operator may name only some nodes. The other members are not polled, so their silence is no alarm.
         let unasked = answers.unasked();
         let reported = answers.newest().and_then(|reported| reported.leader).map(NodeId);
         let leader = survey.leader().or(reported.filter(|_| !unasked.is_empty()));

@@ -63,7 +63,7 @@ impl Remote {
             .env("RAKIT_OPS", &found.ops)
             .env("RAKIT_RELEASE", release.unwrap_or_default())
             .stdin(self.lock.shared().map_err(|error| error.to_string())?)
-            // Standard output is reserved for the command's result, which may be JSON.
+            // Send the hook's output to stderr. Stdout is reserved for the rollout's result, which may be JSON.
             .stdout(Stdio::from(std::io::stderr()))
             // Give the hook its own process group, so that its children can be killed with it.
             .process_group(0);
@@ -148,7 +148,7 @@ fn note(rollout: &Rollout, waiting: &[NodeId], event: Event<'_>, line: &str) -> 
         Goal::Certificates => "certificates".to_owned(),
     };
     let halted = matches!(event, Event::Halted(_));
-    // Truncate to the length that nodes accept. The message for a halted rollout ends with advice, which can be long.
+    // Truncate to the length that nodes accept. A halted rollout's message can exceed it, because it includes advice.
     let step = line.get(..line.floor_char_boundary(TEXT_BYTES_MAX)).unwrap_or_default().to_owned();
     Note {
         goal,

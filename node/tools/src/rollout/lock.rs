@@ -1,7 +1,7 @@
 //! The lock that allows one rollout command at a time.
 //!
-//! Invariant: each state file has one lock, and only its holder restarts nodes. The holder is a `rakit rollout`
-//! command, or the `--restart` hook that a killed command left running.
+//! Invariant: each state file has one lock, and only the lock's holder restarts nodes. A `rakit rollout` command holds
+//! the lock. If that command is killed while its `--restart` hook runs, the hook keeps the lock.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::PathBuf;
@@ -62,7 +62,8 @@ impl Lock {
         }
     }
 
-    /// The empty lock file, for use as a hook's standard input. The lock stays held while the hook has the file open.
+    /// Duplicates the handle of the empty lock file. A hook that gets it as standard input holds the lock while it is
+    /// open.
     pub(super) fn shared(&self) -> std::io::Result<Stdio> {
         self.0.try_clone().map(Stdio::from)
     }

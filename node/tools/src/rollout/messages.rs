@@ -10,7 +10,7 @@ use tally::ids::NodeId;
 
 use crate::upgrade::{Concern, Event, Goal, Rollout, RolloutError};
 
-/// A short, stable name for a concern, for use in scripts.
+/// A short, stable name for a problem found in the cluster, for use in scripts.
 pub const fn code(concern: &Concern) -> &'static str {
     match concern {
         Concern::Silent { .. } => "silent",

@@ -109,7 +109,7 @@ impl NodePoller {
         &self.found
     }
 
-    /// The addresses of a node that has responded before or is listed in `cluster.json`.
+    /// A node's addresses. `None` unless the node has responded before or is listed in `cluster.json`.
     pub fn address_of(&self, node: NodeId) -> Option<NodeAddress> {
         let named = || {
             let (_, url) = self.endpoints.iter().find(|(known, _)| *known == Some(node.0))?;
@@ -162,8 +162,8 @@ impl Answers {
         )
     }
 
-    /// Members that were not queried because the operator gave no address for them. The list is empty if some address
-    /// did not answer and its node id is unknown: that address may belong to any member.
+    /// Members that were not queried because the operator gave no address for them. Returns an empty list if an address
+    /// with an unknown node id did not answer, because that address could belong to any member.
     pub fn unasked(&self) -> Vec<NodeId> {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
             return Vec::new();
@@ -173,7 +173,7 @@ impl Answers {
         members.map(|(member, _)| member.id).filter(|id| !silent(*id)).map(NodeId).collect()
     }
 
-    /// The error for a node whose address the operator did not give, or that does not respond.
+    /// The error for a node that was not reached: either it does not respond, or the operator did not give its address.
     fn missing_node(&self, id: u64) -> Failure {
         if self.silent.iter().any(|(node, ..)| node.is_none()) {
             let why = self.unknown_address_error();
@@ -224,7 +224,7 @@ impl Answers {
             .collect()
     }
 
-    /// All members with their responses. For a member that did not respond, the details come from its peers.
+    /// Lists each member with its response, if any. If a member did not respond, its details come from a peer.
     pub fn members(&self) -> Vec<(&Member, Option<&Cluster>)> {
         let known = self.newest().map(|reported| reported.nodes.as_slice()).unwrap_or_default();
         let mut members = Vec::new();

@@ -1,6 +1,6 @@
-//! The state file of a rollout, so that the same command resumes after Ctrl-C or a lost terminal.
+//! The state file of a rollout. It lets the operator rerun the command and resume after Ctrl-C or a lost terminal.
 //!
-//! Invariant: the file is written atomically. An unknown version is refused.
+//! Invariant: the file is written atomically. A file with an unknown version is refused.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -32,7 +32,7 @@ struct RolloutRecord {
     current: Option<u64>,
     #[serde(default)]
     restarting: bool,
-    /// Each node's addresses, for resuming while a node is down.
+    /// Each node's addresses. They are saved so that the rollout can resume while a node is down.
     addresses: BTreeMap<u64, NodeAddress>,
     finished: bool,
 }

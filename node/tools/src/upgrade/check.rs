@@ -48,7 +48,7 @@ pub enum Concern {
     Certificate {
         node: NodeId,
         name: String,
-        /// Whole days left.
+        /// Whole days until the certificate expires; negative if it has expired.
         days: i64,
     },
     /// A member's release does not support the active feature level.
@@ -102,7 +102,7 @@ pub fn current_concerns(survey: &Survey) -> Vec<Concern> {
     concerns
 }
 
-/// Lists what would break if `gone` stopped now, and the existing problems of the other members.
+/// Lists what would break if the node `gone` stopped now. Also lists the problems that the other members already have.
 pub fn concerns_without(survey: &Survey, gone: NodeId) -> Vec<Concern> {
     let mut concerns: Vec<Concern> = Vec::new();
     if survey.leader().is_none() {

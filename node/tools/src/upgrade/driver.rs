@@ -20,7 +20,7 @@ const ABORT_MAX: Duration = Duration::from_secs(10);
 pub trait Fleet: Send {
     /// Collects the status of all members.
     fn survey(&mut self) -> impl Future<Output = Survey> + Send;
-    /// Drains a node: it transfers leadership and reports that it is not ready.
+    /// Drains a node. The node transfers leadership and reports that it is not ready.
     fn drain(&mut self, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
     fn resume(&mut self, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
     /// Restarts a node, or installs its new certificates. `release` is the release it must run afterwards.
@@ -43,7 +43,7 @@ pub trait Fleet: Send {
 pub enum Event<'a> {
     /// Checking whether the cluster can do without this node.
     Checking(NodeId),
-    /// Waiting for blocking concerns to clear.
+    /// Waiting for the listed problems to clear, because they block the rollout.
     Holding(NodeId, &'a [Concern]),
     Draining(NodeId),
     /// Waiting for load balancers to notice the drain.
@@ -78,15 +78,15 @@ pub enum RolloutOutcome {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum RolloutError {
-    /// The other nodes did not become healthy in time.
+    /// The cluster is not healthy enough to stop this node. The list gives the reasons.
     Unhealthy(NodeId, Vec<Concern>),
     NoResponse,
     /// The next node does not answer, although this rollout has not touched it.
     Silent(NodeId, String),
     /// The drain failed, and the node was resumed.
     Drain(NodeId, String),
-    /// The restart hook failed. The `bool` is true if the node's old process still runs and the rollout has ended the
-    /// node's drain.
+    /// The restart hook failed. The `bool` is true if the node is back in service: its old process still runs, and it
+    /// is not drained.
     Restart(NodeId, String, bool),
     /// The node came back with the wrong release.
     Release(NodeId, String),
@@ -137,8 +137,8 @@ pub async fn abort<F: Fleet>(fleet: &mut F, rollout: &mut Rollout) -> RolloutErr
         };
         let error = match in_progress.and_then(|node| Some((node, survey.node(node)?))) {
             Some((node, Ok(report))) if rollout.runs_as_before(report) => {
-                // Aborting the rollout also cancelled the restart hook. So if the node restarts later, this rollout did
-                // not cause the restart.
+                // The abort also cancelled the hook that restarts the node. Any later restart is therefore not caused
+                // by this rollout.
                 rollout.restarting = false;
                 let kept = fleet.save(rollout).map_err(RolloutError::Save);
                 let used = fleet.resume(node).await.map_err(|why| RolloutError::StillDrained(node, why));
@@ -181,7 +181,7 @@ struct Turn<'a, F: Fleet> {
     pace: &'a RolloutTiming,
     node: NodeId,
     rest: &'a [NodeId],
-    /// Whether this `Turn` has asked the node to drain, so that the node may be drained.
+    /// Whether this `Turn` has sent the node a drain request. If so, the drain may still be in effect.
     drained: bool,
 }
 
@@ -193,7 +193,7 @@ impl<F: Fleet> Turn<'_, F> {
             let why = survey.node(node).and_then(|answer| answer.as_ref().err().cloned());
             return Err(RolloutError::Silent(node, why.unwrap_or_default()));
         }
-        // A killed run may have left the node drained.
+        // If an earlier run of this rollout was killed, it may have left the node drained.
         let resumed = self.rollout.restarts() && self.rollout.current == Some(node);
         self.rollout.begin(node, report);
         let has_reached_goal = report.is_some_and(|report| self.rollout.has_reached_goal(report));
@@ -221,7 +221,7 @@ impl<F: Fleet> Turn<'_, F> {
             return Ok(false);
         }
         self.wait_until_safe().await?;
-        // Survey again: the node may have restarted during the wait, or its earlier answer may have been lost.
+        // Poll again: the node may have restarted during the wait, or it may not have answered the earlier poll.
         let survey = poll(self.fleet, self.node).await;
         let report = survey.report_of(self.node);
         self.rollout.begin(self.node, report);
@@ -252,7 +252,7 @@ impl<F: Fleet> Turn<'_, F> {
         Instant::now() + self.pace.patience
     }
 
-    /// Waits until the cluster can do without the node.
+    /// Waits until the node can be stopped without harm to the cluster. Fails at the deadline.
     async fn wait_until_safe(&mut self) -> Result<(), RolloutError> {
         let (node, deadline) = (self.node, self.deadline());
         self.notify(Event::Checking(node)).await;
@@ -281,7 +281,7 @@ impl<F: Fleet> Turn<'_, F> {
         self.fleet.drain(node).await.map_err(|why| RolloutError::Drain(node, why))?;
         self.notify(Event::Settling(node)).await;
         time::sleep(self.pace.settle).await;
-        // Another node may have failed meanwhile, and then the cluster needs this one.
+        // Check health again: if another node failed during the wait, the cluster needs the drained node.
         let concerns = blockers(self.rollout, &self.fleet.survey().await, node);
         if concerns.is_empty() { Ok(()) } else { Err(RolloutError::Unhealthy(node, concerns)) }
     }
@@ -296,7 +296,7 @@ impl<F: Fleet> Turn<'_, F> {
         self.notify(Event::Restarting(node)).await;
         let release = self.rollout.release_for(node).map(str::to_owned);
         let Err(mut why) = self.fleet.restart(node, release.as_deref()).await else { return Ok(()) };
-        // The restart hook failed. So if the node restarts later, this rollout did not cause the restart.
+        // The restart hook failed. Record this, so that a later restart of the node is not attributed to this rollout.
         self.rollout.restarting = false;
         if let Err(save_error) = self.fleet.save(self.rollout) {
             why.extend(["; ", &save_error]);
@@ -344,11 +344,12 @@ impl<F: Fleet> Turn<'_, F> {
             return Ok(Some("it has not changed".to_owned()));
         }
         if self.rollout.replaces_expired(survey) {
-            // Count the node as done: it may be unable to reach its peers until they have new certificates too.
+            // Count the node as done without waiting for it to be ready. It may be unable to reach its peers until
+            // their expired certificates are replaced too.
             return Ok(None);
         }
         if survey.leader().is_none() && self.rest.first().is_some_and(|next| survey.is_down(*next)) {
-            // Count this node as done: without a leader, it cannot become ready until the next node is started too.
+            // Count this node as done. It needs a leader to become ready, and an election needs the next node to start.
             return Ok(None);
         }
         if report.draining && self.resume().await.is_err() {

@@ -18,7 +18,7 @@ pub enum Goal {
     Release(String),
     /// The previous release (rollback). Applies only to nodes that the rollout has touched.
     Back,
-    /// New settings, which a node reads at startup.
+    /// Every node runs with new settings. A node reads its settings at startup.
     Settings,
     /// New certificates, which a node loads without a restart.
     Certificates,
@@ -27,8 +27,8 @@ pub enum Goal {
 /// The state of a node just before the rollout began to work on it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct NodeBaseline {
-    /// Run id of the process that the restart must replace. The id is updated when the rollout is retried or rolled
-    /// back.
+    /// Identifies the node process that the restart must replace. This id is updated when the rollout is retried or
+    /// rolled back.
     pub run: String,
     pub release: String,
     /// Feature levels that the release supports.
@@ -57,10 +57,10 @@ fn certificates(report: &NodeReport) -> Vec<String> {
 pub struct Rollout {
     pub cluster: String,
     pub goal: Goal,
-    /// The earlier state of each node that the rollout has begun to work on.
+    /// The state that each node had when the rollout first reached it. Nodes not reached yet have no entry.
     pub before: BTreeMap<NodeId, NodeBaseline>,
     pub done: BTreeSet<NodeId>,
-    /// The node in progress.
+    /// The node that the rollout is working on.
     pub current: Option<NodeId>,
     /// Whether the restart hook for the current node has started and has not failed.
     pub restarting: bool,
@@ -78,11 +78,11 @@ impl Rollout {
         }
     }
 
-    /// Returns the rollback of this rollout: every touched node returns to its previous release. For a rollback,
-    /// returns the same rollback, so that it continues.
+    /// Plans a rollback, which returns every touched node to its previous release. If `self` is already a rollback,
+    /// returns it unchanged so that it can resume.
     ///
     /// # Errors
-    /// If a previous release does not support the active feature level, returns that level and that release.
+    /// Fails if a previous release does not support the active feature level. The error holds that level and release.
     pub fn back(&self, level: u32) -> Result<Self, (u32, String)> {
         let barred = self.before.values().find(|before| !before.levels.has(level));
         if let Some(before) = barred {
@@ -96,7 +96,7 @@ impl Rollout {
             goal: Goal::Back,
             before: self.before.clone(),
             done: BTreeSet::new(),
-            // A node that failed to come back is rolled back first.
+            // If a node did not come back after its restart, roll that node back first.
             current: self.current,
             restarting: false,
         })
@@ -125,8 +125,8 @@ impl Rollout {
         self.goal == Goal::Certificates && survey.reports().any(ended)
     }
 
-    /// The feature levels that `release` supports. `None` unless some node was running that release when the rollout
-    /// began to work on it.
+    /// The feature levels that `release` supports. They are known only if a node ran that release before the rollout
+    /// reached that node. Otherwise returns `None`.
     pub fn levels_of(&self, release: &str) -> Option<Levels> {
         self.before.values().find(|before| before.release == release).map(|before| before.levels)
     }
@@ -142,7 +142,7 @@ impl Rollout {
             Goal::Release(_) | Goal::Back => {
                 self.release_for(report.node).is_some_and(|wanted| wanted == report.release)
             }
-            // Only a restart by the hook counts: after a crash or a manual restart the node may have the old settings.
+            // The hook must have done the restart. After a crash or a manual restart, the old settings may remain.
             Goal::Settings => {
                 let asked = self.restarting && self.current == Some(report.node);
                 asked && before.is_some_and(|before| before.run != report.run)
@@ -151,8 +151,8 @@ impl Rollout {
         }
     }
 
-    /// The remaining nodes in order: the current node, non-voters, voters, the leader. In a rollback, nodes that are
-    /// down or not ready come first.
+    /// The remaining nodes in rollout order: the node in progress, non-voters, followers that vote, then the leader. In
+    /// a rollback, nodes that are down or not ready come first.
     pub fn waiting(&self, survey: &Survey) -> Vec<NodeId> {
         let leader = survey.leader();
         let place = |node: NodeId, role: NodeRole| match role {
@@ -182,7 +182,7 @@ impl Rollout {
             return true;
         }
         if self.done.contains(&node) {
-            // The rollout must process a finished node again if the node runs a release other than the required one.
+            // A finished node needs to be processed again if it runs the wrong release.
             let running = survey
                 .report_of(node)
                 .map(|report| report.release.as_str())
@@ -192,12 +192,13 @@ impl Rollout {
         if self.goal == Goal::Back && !self.before.contains_key(&node) {
             return false;
         }
-        // Skip a node that reached the goal outside this rollout, unless it is drained.
+        // Skip a node that reached the goal outside this rollout. Do not skip it if it is still drained.
         !matches!(survey.node(node), Some(Ok(report)) if self.has_reached_goal(report) && !report.draining)
     }
 
     /// Begins or resumes work on a node. The first call for a node records its previous release, which a rollback
-    /// needs. Each call updates the run id of the process to replace, until the node has reached the goal.
+    /// needs. Until the node reaches the goal, each call also records its current run id, which identifies the process
+    /// to replace.
     pub(super) fn begin(&mut self, node: NodeId, report: Option<&NodeReport>) {
         if self.current.replace(node) != Some(node) {
             self.restarting = false;

@@ -12,19 +12,19 @@ use tally::ids::NodeId;
 pub struct NodeReport {
     pub node: NodeId,
     pub cluster: String,
-    /// Run id of its process. Changes with every restart.
+    /// Run id of the node's process. It changes with every restart.
     pub run: String,
     pub release: String,
     /// Feature levels that the release supports.
     pub levels: Levels,
-    /// The active feature level in its applied state.
+    /// The active feature level, according to the node's applied state.
     pub level: u32,
     pub term: u64,
     pub leader: Option<NodeId>,
     pub applied: u64,
     pub committed: u64,
     pub draining: bool,
-    /// Reasons why it is not ready, one line each.
+    /// Reasons why the node is not ready, one line each.
     pub not_ready: Vec<String>,
     pub log_key_damaged: bool,
     pub disk: DiskState,
@@ -38,7 +38,7 @@ pub struct Certificate {
     /// `authority`, `peer` or `server`.
     pub name: String,
     pub sha256: String,
-    /// Whole days until it expires. Negative after expiry.
+    /// Whole days until the certificate expires. Negative after expiry.
     pub days: i64,
 }
 
@@ -58,8 +58,8 @@ pub struct Survey {
 }
 
 impl Survey {
-    /// Builds a survey from the answers of all addresses. The node with the highest applied index defines the
-    /// membership. `silent` holds the error for each unreachable node whose id is known. The other missing members get
+    /// Builds a survey from the nodes' answers. The member list comes from the answer with the highest applied index. A
+    /// member that did not answer gets its error from `silent`. If `silent` has no entry for that member, the error is
     /// `unknown_address_error`.
     pub fn new(
         answers: Vec<NodeReport>,
@@ -100,8 +100,8 @@ impl Survey {
         self.node(node)?.as_ref().ok()
     }
 
-    /// Whether neither this command nor any responding member can reach the node. A broken SSH tunnel on the operator's
-    /// side therefore does not make a node count as down.
+    /// Whether the node is down: this command cannot reach it, and no responding member can. So a broken SSH tunnel on
+    /// the operator's side does not make a node count as down.
     pub fn is_down(&self, node: NodeId) -> bool {
         let mut listed = self.reports().flat_map(|report| &report.members).filter(|peer| peer.node == node);
         matches!(self.node(node), Some(Err(_))) && listed.all(|peer| !peer.reachable)

@@ -47,8 +47,8 @@ impl Layout<'_> {
         self.block("ringkas", &expected)
     }
 
-    /// Checks the notes below the vote bars, and returns the axis that the bars must use. The parties' electoral
-    /// threshold is not in the log, so it is taken from the page.
+    /// Checks the notes below the vote bars, and returns the axis that the bars must use. The electoral threshold for
+    /// parties is read from the page, because the transparency log does not contain it.
     pub(super) fn axis(
         &self,
         region: RegionCode,

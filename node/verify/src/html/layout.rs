@@ -155,7 +155,7 @@ impl<'l> Layout<'l> {
         label.map_or(&line.option.name, |label| &label.short_name).clone()
     }
 
-    /// The lists with exactly this many votes.
+    /// The ballot lists (parties or standalone options) that have exactly `votes` votes.
     pub(super) fn with_votes(&self, numbers: &Numbers, votes: u64) -> Vec<List<'l>> {
         self.lists.iter().copied().filter(|list| list.votes(numbers) == votes).collect()
     }

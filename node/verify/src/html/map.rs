@@ -1,4 +1,4 @@
-//! Compares the map of provinces and its legend.
+//! Checks a page's map of provinces, and the map's legend, against the expected numbers.
 
 use api_contract::dto::text::grouped;
 

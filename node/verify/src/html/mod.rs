@@ -1,8 +1,8 @@
 //! Compares the HTML page of a region with the recount.
 //!
-//! Invariant: the expected texts of each block of the page are computed from the recount, and the page must show them
-//! in the same order. This module uses none of the code that renders pages, except names and colours. It takes a value
-//! from the page only if the log lacks it, such as the number of stations.
+//! Invariant: this module computes the expected texts of each page block from the recount. The page must show them in
+//! the same order. The module shares only names and colours with the code that renders pages. It trusts a value on the
+//! page only if the log lacks that value, such as the number of stations.
 
 mod headline;
 mod layout;
@@ -27,8 +27,8 @@ use super::pages::{Numbers, check_rows};
 
 const PREVIEW_OPTIONS_MAX: usize = 4;
 
-/// Compares the HTML page of a region above village level with the recount. For an election's page, `election` is set
-/// and `contest` is that election's summary.
+/// Compares an HTML page with the recount. The page's region must be above village level. If the page shows a whole
+/// election, pass that election as `election` and its summary as `contest`.
 pub(crate) fn compare(
     page: &PageText,
     contest: &Contest,
@@ -77,7 +77,7 @@ impl Layout<'_> {
                 grouped(votes) + " suara",
                 "100%"
             ]);
-            // Release 0.3.0 draws each bar twice, the second time with a pattern.
+            // Pages of release 0.3.0 have no headline. They draw each bar twice, the second time with a pattern.
             let bar = share.map_or_else(|| width(None), length);
             bars.extend(std::iter::repeat_n(bar, if self.page.has_headline { 1 } else { 2 }));
             bars.extend(axis.line.into_iter().flat_map(|line| [length(line), length(line)]));

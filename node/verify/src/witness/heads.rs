@@ -22,19 +22,19 @@ struct SiteHead<'s> {
     witnesses: Vec<ListedWitness>,
 }
 
-/// The consistent checkpoints of a round.
+/// The checkpoints that one witness round has read and found consistent with each other.
 pub(super) struct Heads<'s> {
-    /// `best` and `tiles` hold the signed files and the tiles from the URL that serves the newest totals.
+    /// The signed files from the URL that serves the newest totals. `tiles` reads from the same URL.
     pub(super) best: LogView,
     pub(super) tiles: Tiles<'s>,
-    /// The URLs that serve this log, as positions in the list of sites.
+    /// Indexes into the list of sites, one for each site that serves this log.
     pub(super) positions: Vec<usize>,
-    /// The key list that the witness trusts from now on, if the checkpoint in `best` passes all checks.
+    /// The key list that the witness will trust once the newest checkpoint (in `best`) passes all checks.
     pub(super) keys: KeyList,
 }
 
-/// Returns the key list for verifying a site's checkpoints, normally the pinned list. Returns the site's own list if
-/// none is pinned, or if the site has a new log and the pinned list belongs to the former log.
+/// Returns the key list that verifies a site's checkpoints. This is normally the pinned list. The site's own list is
+/// used in two cases: no list is pinned, or the pinned list belongs to a log that the site has replaced.
 fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
     let witnessed = state.last().map(|last| last.statement.origin.as_str());
     let is_of_former_log =
@@ -42,8 +42,8 @@ fn trusted<'k>(state: &'k State, view: &'k LogView) -> &'k KeyList {
     state.keys().filter(|keys| !is_of_former_log(keys)).unwrap_or(&view.keys)
 }
 
-/// Reads the checkpoints of one URL. `None` if the URL serves a log that the witness has stopped following. Also `None`
-/// if the checkpoints predate a key change, so that the pinned keys cannot verify them.
+/// Reads the checkpoints of one URL. Returns `None` if the URL serves a log that the witness has stopped following.
+/// Also returns `None` if the checkpoints are older than a key change and the pinned keys cannot verify them.
 async fn read<'s>(
     position: usize,
     site: &'s Site,
@@ -68,7 +68,7 @@ async fn read<'s>(
     Ok(LogView::read(site, accept).await?.map(|view| SiteHead { position, site, view, witnesses }))
 }
 
-/// Reads the checkpoints of all URLs. Fails if no URL has usable ones.
+/// Reads the checkpoints from each URL. Fails if none of the URLs serves a usable checkpoint.
 async fn read_all<'s>(
     sites: &'s [Site],
     state: &State,
@@ -137,7 +137,8 @@ async fn new_log(head: &SiteHead<'_>, last: &SignedCheckpoint) -> Result<(Findin
     Ok((finding.with_note(&last.note).with_note(&checkpoint.note), missing))
 }
 
-/// Checks that all URLs serve the witnessed log. With `accept_new`, keeps only the URLs that serve a new log, if any.
+/// Checks that all URLs serve the witnessed log. If some serve a new log and `accept_new` is set, drops the URLs that
+/// still serve the old one.
 async fn one_origin(
     heads: &mut Vec<SiteHead<'_>>,
     last: Option<&SignedCheckpoint>,
@@ -170,14 +171,14 @@ async fn one_origin(
     Err(finding.with_note(&first.view.checkpoint.note).with_note(&other.view.checkpoint.note).into())
 }
 
-/// Whether two checkpoints give different totals for the same entries.
+/// Whether two checkpoints cover the same log entries but state different vote totals.
 fn totals_differ(one: &SignedCheckpoint, other: &SignedCheckpoint) -> bool {
     let (one, other) = (&one.statement, &other.statement);
     one.head == other.head && one.totals.zip(other.totals).is_some_and(|(one, other)| one != other)
 }
 
-/// Whether the checkpoint `other` is consistent with a URL's checkpoint. `None` if `other` has a larger tree and the
-/// URL lacks the tiles of that tree.
+/// Whether the checkpoint `other` is consistent with the checkpoint in `head`. Returns `None` if `other` has a larger
+/// tree and the site of `head` lacks that tree's tiles.
 async fn is_consistent(
     head: &SiteHead<'_>,
     tiles: &Tiles<'_>,
@@ -192,8 +193,8 @@ async fn is_consistent(
     Ok(larger.extends(&tiles.head).await.ok())
 }
 
-/// Compares the largest tree with the checkpoint that this witness last verified, and with the checkpoints of all URLs
-/// and all other witnesses.
+/// Checks that the largest Merkle tree is consistent with the other checkpoints. These are the one that this witness
+/// last verified, those of all URLs, and those of all other witnesses.
 async fn one_tree(
     heads: &[SiteHead<'_>],
     largest: &SiteHead<'_>,
@@ -243,7 +244,8 @@ async fn one_tree(
     Ok(())
 }
 
-/// Adds a notice for each URL that is behind the witnessed checkpoint. Fails if even the most recent URL is behind.
+/// Compares each URL's checkpoint with `last`, the last witnessed checkpoint. Adds a notice for each URL that serves an
+/// older one. Fails if even `best`, the URL with the newest totals, is behind `last`.
 fn not_behind(
     heads: &[SiteHead<'_>],
     best: &SiteHead<'_>,
@@ -272,7 +274,7 @@ fn not_behind(
     Ok(())
 }
 
-/// Reads and checks the checkpoints of all URLs. Replaces the report's notices.
+/// Reads and checks the checkpoint of every site. Clears `report.notices` first.
 pub(super) async fn check<'s>(
     sites: &'s [Site],
     state: &State,

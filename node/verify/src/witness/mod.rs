@@ -1,7 +1,7 @@
 //! An outside witness of the transparency log.
 //!
-//! Invariant: it cosigns only a checkpoint that extends the one in its state file, after it has recounted the totals
-//! and flushed that checkpoint to the file. It opens connections and accepts none.
+//! Invariant: the witness cosigns a checkpoint only if it extends the one in the state file. Before it cosigns, it
+//! recounts the totals and flushes the new checkpoint to that file. It makes only outbound connections.
 
 mod cosign;
 mod heads;

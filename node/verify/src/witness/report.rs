@@ -1,4 +1,4 @@
-//! The result of one round, as text and as JSON.
+//! The witness's report on one round of checks, as text and as JSON.
 
 use std::path::PathBuf;
 
@@ -26,7 +26,7 @@ pub(crate) enum Outcome {
 #[derive(Debug, Default, Serialize)]
 pub struct RoundReport {
     pub(crate) outcome: Outcome,
-    /// This field and the next three describe the checkpoint that the round examined.
+    /// `origin`, `size`, `index` and `time` describe the checkpoint that the round examined.
     origin: Option<String>,
     size: Option<u64>,
     index: Option<u64>,
@@ -41,7 +41,7 @@ pub struct RoundReport {
     pub(super) faults: Vec<Finding>,
     pub(super) notices: Vec<Finding>,
     pub(super) evidence: Option<PathBuf>,
-    /// Number of previously witnessed entries that a new log lacks.
+    /// If a new transparency log has replaced the witnessed one: how many witnessed entries the new log lacks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) missing: Option<u64>,
     /// The cause, if the outcome is `Unreachable` or `Refused`.

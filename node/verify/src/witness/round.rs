@@ -1,6 +1,6 @@
 //! One round of a witness: check the checkpoints, recount, compare the served totals, cosign.
 //!
-//! Invariant: the recount in memory is dropped after a fault in its input, so the next round starts from entry 0.
+//! Invariant: if the recount finds a fault in the log, the recount is discarded and the next round starts at entry 0.
 
 use std::collections::BTreeMap;
 use std::hash::RandomState;
@@ -29,10 +29,10 @@ use crate::walk::Selection;
 
 /// A report lists at most this many differences and this many faults for each URL.
 const DIFFERENCES_MAX: usize = 100;
-/// Pages that are newer than the signed totals are kept for later rounds, but at most this long. The limit is needed
-/// because a page may claim an index that the log never reaches.
+/// How long a page that is newer than the signed totals is kept for later rounds. The limit is needed because a page
+/// may claim an index that the log never reaches.
 const UNCOVERED_MAX: Duration = Duration::from_mins(10);
-/// An outdated page in the random sample restarts the recount, but at most once in this interval.
+/// Minimum interval between restarts of the recount, if the cause is an outdated page in the random sample.
 const RESTART_PAUSE: Duration = Duration::from_mins(10);
 
 pub struct WitnessSettings {
@@ -53,23 +53,23 @@ pub struct Witness {
     /// The contests of each site.
     ballots: Vec<Ballots>,
     memory: Memory,
-    /// If a random sample of pages had faults, this is its seed. The next check draws the same sample to confirm the
-    /// faults.
+    /// The seed of a random sample of pages that had faults. The next check reuses the seed, so that it draws the same
+    /// pages and can confirm the faults.
     recheck: Option<RandomState>,
 }
 
-/// What the witness keeps between rounds: the recount so far, and some pages.
+/// What the witness keeps between rounds: the recount so far, and the pages that the next round needs.
 #[derive(Default)]
 struct Memory {
     origin: String,
     replay: Replay,
-    /// The top pages of the last round that passed. A cache may serve them again.
+    /// The top-level pages (`Page::is_top`) from the last successful round. An HTTP cache may serve them again.
     verified: Vec<Page>,
-    /// Pages that were newer than the last round's signed totals, and their fetch time. The next round reuses them.
-    /// Otherwise, if the interval between signed totals exceeds `patience`, freshly fetched pages would always be too
-    /// new to check.
+    /// Pages that were newer than the last round's signed totals, and their fetch time. The next round checks these
+    /// pages instead of fetching new ones. New pages would always be too new to check if totals are signed at intervals
+    /// longer than `patience`.
     uncovered: Option<(Instant, PagesByUrl)>,
-    /// The last time that an outdated page caused a restart of the recount.
+    /// When the recount last had to start over because a page was outdated.
     restarted: Option<Instant>,
 }
 
@@ -196,8 +196,8 @@ fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, repor
 }
 
 impl Memory {
-    /// If the last round kept pages that were newer than its signed totals, puts them back into `checks` and returns
-    /// their fetch time.
+    /// Puts the pages that the last round saved back into `checks`, and returns the time they were fetched. A round
+    /// saves pages that are newer than the signed totals.
     fn resume(&mut self, origin: &str, checks: &mut Vec<SiteCheck<'_>>) -> Option<Instant> {
         let is_recent =
             |(fetched, _): &(Instant, _)| self.origin == origin && fetched.elapsed() < UNCOVERED_MAX;
@@ -209,7 +209,7 @@ impl Memory {
         Some(fetched)
     }
 
-    /// Fails if any page is newer than the signed totals, and keeps all such pages for the next round.
+    /// Fails if any page is newer than the signed totals. Saves those pages so that the next round can check them.
     fn keep_uncovered(&mut self, fetched: Instant, checks: &[SiteCheck<'_>]) -> Result<(), Failure> {
         let waiting = || checks.iter().filter_map(|check| Some((check, check.awaited_index()?)));
         let Some((url, index)) = waiting().next().map(|(check, index)| (check.site.name(), index)) else {
@@ -224,8 +224,9 @@ impl Memory {
         )))
     }
 
-    /// Saves the top pages (`Page::is_top`) after a round has passed. Returns a notice for each URL with a stale top
-    /// page. A page is stale if it lacks log entries and its index is below `signed_before`.
+    /// After a successful round, saves the home page and each contest's top-region page (`Page::is_top`). Returns a
+    /// notice for each site where one of these pages is stale. A page is stale if its log index is below
+    /// `signed_before` and the log has newer entries for its region.
     fn keep_verified(
         &mut self,
         checks: &[SiteCheck<'_>],
@@ -252,9 +253,11 @@ impl Memory {
         notices
     }
 
-    /// Handles outdated pages (older than the recount). The recount cannot rewind, so an outdated page restarts the
-    /// recount, unless that page was verified before. Outdated pages in the random sample cause at most one restart per
-    /// `RESTART_PAUSE`, and are otherwise dropped. Returns the outdated top pages that were verified before.
+    /// Handles outdated pages, which are older than the recount. The recount cannot rewind, so it restarts if an
+    /// outdated page has not been verified yet. A top page (`is_top`) always causes that restart. A randomly sampled
+    /// page causes it only if `RESTART_PAUSE` has passed since the last restart.
+    ///
+    /// Without a restart, removes all outdated pages from `checks` and returns the top pages among them.
     fn prepare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> PagesByUrl {
         let totals = &heads.best.totals.statement;
         if self.origin != totals.origin || self.replay.size() > totals.head.size {
@@ -290,7 +293,7 @@ impl Memory {
         repeated
     }
 
-    /// Recounts up to the signed totals, and compares each page when the recount reaches its index.
+    /// Recounts up to the signed totals. Each page is compared with the recount at that page's log index.
     async fn compare(&mut self, heads: &Heads<'_>, checks: &mut [SiteCheck<'_>]) -> Result<(), AuditError> {
         let totals = &heads.best.totals;
         let mut reached = |index, replay: &mut Replay| {

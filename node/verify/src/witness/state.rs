@@ -62,7 +62,7 @@ fn unusable(path: &Path, fault: &dyn std::fmt::Display) -> Failure {
     Failure::precondition(format!("{}: {fault}", path.display()))
 }
 
-/// Locks a separate lock file, because the state file is replaced on each write.
+/// Locks `<path>.lock`. The state file itself cannot hold the lock, because each write replaces that file.
 fn lock(path: &Path) -> Result<File, Failure> {
     let lock = with_suffix(path, ".lock");
     let file = OpenOptions::new().write(true).create(true).truncate(false).open(&lock);

@@ -105,7 +105,7 @@ macro_rules! choice {
             }
 
             fn encode_fields<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-                // `encoder` would be unused if no variant had fields.
+                // Avoids an unused-variable warning for an enum whose variants have no fields.
                 let _ = &encoder;
                 match self {
                     $(Self::$variant $({ $($field),* })? $(($inner))? => {
@@ -182,7 +182,7 @@ macro_rules! choice {
 
 pub(in crate::codec) use {choice, record};
 
-/// Values that are stored as they are.
+/// Implements `Stored` for types that need no conversion to be stored.
 macro_rules! plain {
     ($($kind:ty),* $(,)?) => {$(
         impl Stored<$kind> for $kind {

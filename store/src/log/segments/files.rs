@@ -1,9 +1,9 @@
-//! The files of the segments: writing, prefilling and recycling.
+//! Writes, prefills and recycles segment files.
 //!
 //! Segments are prefilled, because overwriting allocated blocks changes no metadata that a flush must wait for. On a
 //! file system with a journal, a flush takes several times as long if the file has grown.
 //!
-//! Invariant: old data in a spare file is never valid in the segment that reuses it. Segments are removed oldest first.
+//! Invariant: when a segment reuses a spare file, the old data never reads as valid. Segments are removed oldest first.
 
 use std::io;
 
@@ -16,12 +16,12 @@ use crate::engine::disk::DataFile;
 const SPARE_PREFIX: &str = "spare-";
 /// Maximum number of spare files. Further purged segments are deleted instead of recycled.
 const SPARES_MAX: usize = 16;
-/// Size of one write while prefilling, in bytes. Larger writes would make the page cache use larger units, so each
-/// later flush of the log would write more data.
+/// Size of one write while prefilling, in bytes. After larger writes, the page cache would hold the file in larger
+/// blocks. Each later flush of the log would then write more data.
 const FILL_BYTES: usize = 4_096;
-/// Bytes between two flushes while prefilling, so that a flush of the log never waits behind a large write.
+/// Prefilling flushes after this many bytes, so that a flush of the log never waits behind a large write.
 const FILL_UNSYNCED_BYTES: u32 = 256 * 1024;
-/// Minimum free disk space, in bytes. Below it, the log creates no optional files and keeps at most one spare.
+/// With fewer free bytes on disk, the log creates no optional files and keeps at most one spare segment file.
 const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
 /// Whether the disk has space for spares and other optional files.
@@ -58,8 +58,8 @@ impl Spares {
         Ok(())
     }
 
-    /// Creates a zero-filled spare if none is left. Failure is harmless: the next segment file then grows with each
-    /// write, which is slower.
+    /// Creates a zero-filled spare segment file if none is left. Failure is harmless: the next segment file then grows
+    /// with each write, which is slower.
     pub(in crate::log) fn refill<D: Disk>(&self, disk: &D, segment_bytes: u32) {
         if !self.0.lock().is_empty() || !has_free_space(disk) {
             return;
@@ -74,7 +74,7 @@ impl Spares {
         }
     }
 
-    /// Durably renames a spare to `segment`. If there is no spare, creates an empty file.
+    /// Durably renames a spare segment file to `segment`. If there is no spare file, creates an empty one.
     fn take<D: Disk>(&self, disk: &D, segment: &str) -> io::Result<()> {
         // Hold the lock during the rename, so that `refill` cannot reuse the spare's name before it is free.
         let mut spares = self.0.lock();
@@ -115,7 +115,8 @@ impl SegmentWriter {
             Some(_) | None => {
                 let path = path(segment);
                 if disk.exists(&path)? {
-                    // A killed process may have renamed the file without flushing its directory.
+                    // Sync the existing file. A process may have been killed after renaming it but before syncing the
+                    // directory.
                     disk.sync_file(&path)?;
                 } else {
                     spares.take(disk, &path)?;

@@ -98,7 +98,7 @@ pub(in crate::log) struct DiskRead {
 }
 
 impl DiskRead {
-    /// Plans one read from the start of `entries`. The read may cover only a part of the range.
+    /// Plans one disk read that begins at the first index in `entries`. The read may end before the range does.
     pub(in crate::log) fn of(index: Option<&SegmentIndex>, entries: Range<u64>) -> Self {
         let in_database =
             |end: u64| Self { entries: entries.start..entries.end.min(end), locations: Vec::new() };

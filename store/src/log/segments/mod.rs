@@ -28,7 +28,7 @@ pub(super) struct SealedGroup {
     pub(super) bytes: Vec<u8>,
     pub(super) sequence: u64,
     pub(super) positions: LogPositions,
-    /// Whether all entries in the log database are obsolete once this group is durable.
+    /// If true, the log database holds only obsolete entries once this `SealedGroup` is durable.
     pub(super) frees_database: bool,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct SealedGroup {
 pub(super) struct Appender {
     pub(super) index: SegmentIndex,
     group: OpenGroup,
-    /// Where `group` will be written.
+    /// The segment and offset at which the entries collected in `group` will be written.
     place: Place,
     /// Everything before this position is on disk.
     flushed: Place,
@@ -46,7 +46,7 @@ pub(super) struct Appender {
 }
 
 impl Appender {
-    /// Continues after the recovered segments, or starts the first segment if there are none.
+    /// Creates an appender that writes after the recovered data. If nothing was recovered, it starts at segment 1.
     pub(super) fn new(
         recovered: Option<RecoveredSegments>,
         incarnation: [u8; 16],
@@ -69,7 +69,7 @@ impl Appender {
         self.index.place_of(index).is_none_or(|place| place < self.flushed)
     }
 
-    /// Seals the open group for writing. Computes `positions.first_segment` itself, ignoring the value passed.
+    /// Closes the open group so that it can be written. Ignores `positions.first_segment` and computes that value.
     pub(super) fn seal(&mut self, positions: LogPositions) -> SealedGroup {
         let (place, first) = (self.place, self.index.first());
         let first_segment = first.and_then(|first| self.index.place_of(first)).unwrap_or(place).segment;
@@ -94,7 +94,7 @@ impl Appender {
         (first.map_or(last, |place| place.segment.min(last)).max(1)..=last).map(path).collect()
     }
 
-    /// Records that all sealed groups are on disk.
+    /// Records that all groups of log entries sealed so far have been flushed to disk.
     pub(super) const fn note_flushed(&mut self) {
         self.flushed = self.place;
     }

@@ -16,21 +16,21 @@ use crate::engine::Disk;
 use crate::entry::LogId;
 use crate::error::StoreError;
 
-/// The state of the log as of its last intact group.
+/// The state of the log up to its last intact group. A group holds the entries of one flush.
 pub(in crate::log) struct RecoveredSegments {
     pub(in crate::log) index: SegmentIndex,
     pub(in crate::log) positions: LogPositions,
     pub(in crate::log) sequence: u64,
-    /// Where the last intact group begins, and its length.
+    /// The start position and the length of the last intact group of entries.
     last_group: (Place, usize),
-    /// Where the last intact group ends.
+    /// Where the last intact write group (the data of one flush) ends.
     pub(super) end: Place,
-    /// The number of the segment that holds the oldest recovered group.
+    /// The number of the segment that holds the oldest recovered group of entries.
     first_segment: u64,
 }
 
 impl RecoveredSegments {
-    /// The path of the segment file that holds the last group.
+    /// The path of the segment file that holds the last intact group of log entries.
     pub(in crate::log) fn last_file(&self) -> String {
         path(self.end.segment)
     }
@@ -67,7 +67,7 @@ impl RecoveredSegments {
     }
 }
 
-/// Replays the segments without changing them. `None` if they hold no group.
+/// Replays the segments without changing them. Returns `None` if they hold no flushed group of entries.
 pub(in crate::log) fn recover<D: Disk>(
     disk: &D,
     incarnation: &[u8; 16],

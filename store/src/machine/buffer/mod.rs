@@ -16,7 +16,7 @@ pub(super) use self::table::Chunk;
 use self::table::Table;
 use crate::engine::{Direction, EngineError, KeyRange, Reader, SortedRow, Visit, VisitAll, without_break};
 
-/// The part of a table that one clone of the buffer sees.
+/// Clones of the buffer share their tables. A `Part` records how much of one table is visible to one clone.
 #[derive(Clone)]
 struct Part {
     table: Arc<Table>,
@@ -58,13 +58,13 @@ impl Buffer {
         Ok(())
     }
 
-    /// Closes the current tables, so that [`Self::forget`] can drop them. Later changes go to a new table.
+    /// Marks the current tables read-only, so that [`Self::forget`] can drop them. Later changes go to a new table.
     pub(super) fn close(&mut self) {
         self.parts.iter_mut().for_each(|part| part.is_closed = true);
     }
 
-    /// Drops the tables that this buffer shares with `stored`, an earlier clone on which `close` was called. Call it
-    /// once the rows of those tables are in the database.
+    /// Drops the tables that this buffer shares with `stored`. `stored` must be an earlier, closed clone of this
+    /// buffer. Call this only after the rows of those tables are in the database.
     pub(super) fn forget(&mut self, stored: &Self) {
         self.parts.retain(|part| !stored.parts.iter().any(|old| Arc::ptr_eq(&old.table, &part.table)));
     }
@@ -99,7 +99,7 @@ impl Buffer {
     }
 }
 
-/// A database with a buffer on top.
+/// Reads the database as if the buffered rows were already written to it.
 pub(super) struct BufferedReader<'a, R> {
     buffer: &'a Buffer,
     stored: &'a R,

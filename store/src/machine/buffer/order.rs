@@ -16,7 +16,7 @@ fn prefix(key: &[u8]) -> Prefix {
 }
 
 impl Table {
-    /// Returns sorted runs that cover at least the first `chunks` chunks.
+    /// Returns the keys of at least the first `chunks` chunks, as sorted runs.
     fn runs(&self, chunks: usize) -> Arc<Runs> {
         let known = self.order.load_full();
         if known.chunks >= chunks {
@@ -41,8 +41,8 @@ impl Table {
         sorted
     }
 
-    /// The keys from `lower` (included) to `upper` (excluded), as one iterator per sorted run. The result covers the
-    /// first `chunks` chunks, and may include keys of later chunks too.
+    /// Returns the keys from `lower` (included) to `upper` (excluded), as one iterator per sorted run. `chunks` is the
+    /// number of table chunks that the reader can see. Keys from later chunks may be returned too.
     pub(super) fn keys<'a>(
         &'a self,
         chunks: usize,

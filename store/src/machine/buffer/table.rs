@@ -1,7 +1,7 @@
-//! A hash table with the rows of many apply rounds.
+//! A hash table with the rows of many apply rounds. Rows are added in batches, called chunks.
 //!
-//! Invariant: only one thread adds rows at a time, and a row never changes. A reader takes no lock. It specifies how
-//! many chunks are visible to it, and row versions in later chunks are skipped.
+//! Invariant: only one thread adds rows at a time, and a row never changes. Readers take no lock. Each reader specifies
+//! how many chunks it may see, and its lookups skip the row versions in later chunks.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -104,7 +104,7 @@ pub(super) type Prefix = [u64; 5];
 
 pub(super) type Run = Vec<(Prefix, Place)>;
 
-/// The keys of the first `chunks` chunks, in sorted runs. The module `order` builds them.
+/// The keys of the table's oldest chunks (`chunks` of them), in sorted runs. The `order` module builds the runs.
 #[derive(Default)]
 pub(super) struct Runs {
     pub(super) chunks: usize,
@@ -175,7 +175,7 @@ impl Table {
         Some(self.version(place)?.value)
     }
 
-    /// Adds the next chunk, which must fit. Returns how many of its keys are new.
+    /// Adds the next chunk. The table must have capacity for it. Returns the number of new keys.
     pub(super) fn push(&self, number: usize, Chunk { mut bytes, rows }: Chunk) -> Option<usize> {
         let mut keys = Vec::with_capacity(rows);
         keys.extend(Version::all(&bytes).map(|(offset, version)| (offset, self.hash(version.key), None)));

@@ -15,13 +15,13 @@ impl<E: Engine> Machine<E> {
         self.build_unless(|newest| newest == self.applied().id)
     }
 
-    /// Returns the newest snapshot if it includes `entry` and can therefore replace the log up to that entry. Otherwise
-    /// builds one, like [`Self::build_snapshot`].
+    /// Returns a snapshot that includes `entry`, so it can replace the log up to that entry. Reuses the newest snapshot
+    /// if possible. Otherwise builds one, like [`Self::build_snapshot`].
     pub fn snapshot_through(&self, entry: LogId) -> Result<SnapshotHandle<E>, StoreError> {
         let reaches = |newest: Option<LogId>| newest >= Some(entry);
         let newest = self.current_snapshot().filter(|newest| reaches(newest.manifest().meta.applied));
-        // `build_unless` repeats the check under the build lock, because another thread may have built a snapshot
-        // meanwhile.
+        // Another thread may be building a snapshot too, so `build_unless` evaluates `reaches` again under the build
+        // lock.
         newest.map_or_else(|| self.build_unless(reaches), Ok)
     }
 

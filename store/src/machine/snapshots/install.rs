@@ -25,7 +25,7 @@ impl<E: Engine> Machine<E> {
         // The commit point: a restart finds the old state before this call, and the new state after it.
         point_to(disk, &directory).map_err(failed())?;
         let applied = self.replace(engine, directory)?;
-        // The new state is sound: the snapshot's hash was recomputed from its rows on receipt.
+        // The quarantine can end, because the snapshot's hash was verified against its rows on receipt.
         self.end_quarantine()?;
         self.snapshots().publish(manifest.clone())?;
         disk.remove_tree(&path(&[STAGING, &manifest.id])).map_err(failed())?;

@@ -32,9 +32,9 @@ pub struct IncomingSnapshot<E: Engine> {
 /// A snapshot received and verified, ready for [`Machine::install_snapshot`].
 pub struct VerifiedSnapshot<E: Engine> {
     pub(super) manifest: Manifest,
-    /// The receiving state machine. Its identity is written into the snapshot's database.
+    /// The state machine that receives the snapshot. This node's `Identity` is written into the snapshot's database.
     pub(super) machine: Machine<E>,
-    /// The claim on the staging directory, held until the snapshot is installed or dropped.
+    /// Marks the staging directory as in use until the snapshot is installed or dropped.
     pub(super) claim: Arc<()>,
 }
 
@@ -169,7 +169,8 @@ impl<E: Engine> IncomingSnapshot<E> {
                 return refused(format!("{} did not arrive", file.name));
             }
             self.flush(&path)?;
-            // An earlier process may have received the file and exited after a failed flush, so bypass the page cache.
+            // Verify the bytes on disk, not those in the page cache. The two can differ if an earlier process received
+            // the file, failed to flush it and exited.
             disk.evict(&path).map_err(failed())?;
             if digest(disk, &path, &file.name)? != *file {
                 disk.remove_tree(&path).map_err(failed())?;

@@ -98,8 +98,8 @@ pub(super) struct Acceptance<'a> {
     pub(super) differences: Vec<Field>,
 }
 
-/// Replaces the stored form with the numbers that two reviewers both read. If these numbers break a rule, the
-/// reviewers' agreement counts as the confirmation.
+/// Replaces the stored form with the numbers that two reviewers agree on. Numbers that break a rule normally need a
+/// confirmation; here the reviewers' agreement serves as one.
 pub(super) fn accept_reading(
     case: &Case<'_>,
     draft: &mut Draft,
@@ -179,8 +179,8 @@ fn store(
     Ok(write(case, draft, target, step)?)
 }
 
-/// Whether a correction stays held because the previous revision used another station's photo (R26). It stays held if
-/// it has no photo of its own.
+/// Whether a correction stays on hold under rule R26 (photo of another station). It does if the previous revision was
+/// held under that rule and the correction brings no photo of its own.
 fn held_for_attachment(level: u32, before: Option<&Tally>, named: &[AttachmentId]) -> bool {
     let held = |flag: &Flag| flag.rule == SAME_ELSEWHERE && flag.severity == Severity::Hold;
     level >= ATTACHMENT_HOLD_LEVEL
@@ -259,8 +259,8 @@ fn refuse_if_any(mut problems: Vec<FormProblem>) -> Result<(), Refusal> {
     if problems.is_empty() { Ok(()) } else { Err(Refusal::InvalidForm(problems)) }
 }
 
-/// Refuses a form that breaks a rule without the required confirmation, reason or photo. The refusal lists all flags,
-/// so the officer sees every consequence at once.
+/// Refuses a form that breaks a rule and lacks the confirmation, reason or photo that the rule requires. The refusal
+/// lists all flags, so that the officer sees every consequence at once.
 fn check_confirmations(
     contest: &Contest,
     submission: &Submission,

@@ -1,4 +1,4 @@
-//! `Attach`: adds photos to a form that was submitted with its photos still to follow (R31).
+//! `Attach`: adds photos to a form that was submitted ahead of its photos (rule R31).
 //!
 //! Invariant: a form accepts photos only while it waits for them, and only once. The form's numbers, revision and
 //! readings do not change.
@@ -40,8 +40,8 @@ pub(super) fn decide(
     }
     let flags = flags_with_attachments(case, &found, before, attachments)?;
     let holds = |flag: &Flag| flag.severity == Severity::Hold;
-    // A certified form stays counted even if its photo belongs to another station (R26). Likewise, it stays counted if
-    // a later change to the station's number of registered voters makes it break R16.
+    // A certified form stays counted even if its photo belongs to another station (R26). It also stays counted if it
+    // breaks R16 only because the station's number of registered voters changed later.
     let newly_held =
         before.certified.is_none() && flags.iter().any(|flag| flag.rule == SAME_ELSEWHERE && holds(flag));
     let held_by_rule = newly_held || (before.held_by_rule && flags.iter().any(holds));
@@ -51,9 +51,9 @@ pub(super) fn decide(
     Ok(restate(case, draft, seen.target, by, change)?)
 }
 
-/// Returns the form's flags after its photos have arrived. The R31 flag (photos to follow) is dropped. R26 (duplicate
-/// of another station) is evaluated again if a new photo belongs to another station, or if the form has a `Hold` flag
-/// for R26.
+/// Returns the form's flags after its photos have arrived. Drops the flag for rule R31 (photos to follow). Evaluates
+/// rule R26 (duplicate of another station) again in two cases: a new photo belongs to another station, or R26 has
+/// already flagged the form with `Hold`.
 fn flags_with_attachments(
     case: &Case<'_>,
     found: &TargetRows<'_>,

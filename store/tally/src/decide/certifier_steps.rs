@@ -16,8 +16,8 @@ type Transition = fn(before: &Tally, by: &Account) -> Result<(EventKind, Tally),
 
 /// Takes a counted form out of the sums until it is released.
 pub(super) fn hold(before: &Tally, _: &Account) -> Result<(EventKind, Tally), Stop> {
-    // A certifier cannot hold a form that a rule already holds, and must release it first. The form's history then
-    // shows both holds.
+    // If a rule already holds the form, the certifier must release it before holding it manually. That way the form's
+    // history shows both the rule's hold and the manual one.
     if !before.state.counted() {
         return Err(invalid_state(before));
     }
@@ -43,7 +43,7 @@ pub(super) fn approve(before: &Tally, by: &Account) -> Result<(EventKind, Tally)
     Ok((EventKind::Approval, Tally { approval_pending: false, ..before.clone() }))
 }
 
-/// Runs the checks that all three commands share, applies `transition`, and writes the event.
+/// Runs the checks that hold, release and approve share. Then applies `transition` and writes the event.
 pub(super) fn decide(
     case: &Case<'_>,
     caller: &Caller<'_>,

@@ -1,8 +1,8 @@
-//! `Certify`: election committees certify a form level by level: first the district committee (PPK), then the KPU of
-//! the regency, province and nation.
+//! `Certify`: election committees certify a form level by level. The district committee (PPK) comes first, then the KPU
+//! of the regency, province and nation.
 //!
-//! Invariant: a certified form is neither disputed nor held. It has its photo if one is required, and it has no
-//! unapproved large correction. No level certifies twice, and a lower level cannot certify after a higher one.
+//! Invariant: a certified form is not disputed, and not held out of the sums. It has its photo if one is required, and
+//! no unapproved large correction. No level certifies twice, and a lower level cannot certify after a higher one.
 
 use crate::account::{Account, Role, Scope};
 use crate::flag::Severity;

@@ -1,4 +1,4 @@
-//! Correct: replaces the revision that the officer saw. The old form stays in the history.
+//! The `Correct` command replaces the revision that the officer saw. The old form stays in the history.
 
 use crate::account::Role;
 use crate::station::{Submission, TallyState};

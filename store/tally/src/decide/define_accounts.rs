@@ -1,7 +1,7 @@
 //! `DefineAccounts`: creates or changes accounts by name.
 //!
-//! Invariant: the last active super admin cannot be removed. A new credential or deactivation ends all sessions of the
-//! account. A caller can create, change or take over only accounts that it governs.
+//! Invariant: the last active super admin cannot be removed. Deactivating an account or giving it a new credential ends
+//! all its sessions. A caller can create, change or take over only accounts whose role and scope it may manage.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -85,7 +85,7 @@ fn stored(case: &Case<'_>, username: &str) -> Result<Option<Account>, Stop> {
     Ok(Some(case.rows.account(id)?.ok_or(Contradiction::Username)?.clone()))
 }
 
-/// The password hash and one-time code that a credential sets. Setting one clears the other.
+/// Converts a credential to an account's password hash and one-time code. At most one of the two is `Some`.
 fn secrets(credential: &NewCredential) -> (Option<String>, Option<ActivationCode>) {
     match credential {
         NewCredential::Kept => (None, None),

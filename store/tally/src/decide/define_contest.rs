@@ -47,7 +47,7 @@ pub(super) fn decide(
             count.created();
         }
         Some(before) if *before == (Contest { index: before.index, ..defined }) => count.unchanged(),
-        // An amended contest keeps its stored order of options, so this comparison ignores the order.
+        // The stored options of an amended contest may be in a different order, so ignore their order here.
         Some(before) if before.status.index > 0 && contest_changes(before, contest).is_empty() => {
             count.unchanged();
         }

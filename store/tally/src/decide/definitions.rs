@@ -1,5 +1,5 @@
-//! Helpers for the commands that define master data. They check a list's length, number its items and count the
-//! affected rows.
+//! Helpers for the commands that define master data. They check a list's length, assign numbers to its items, and count
+//! the affected rows.
 
 use crate::command::DEFINITIONS_MAX;
 use crate::outcome::{DefinitionProblem, Outcome, Refusal};

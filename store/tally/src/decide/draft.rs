@@ -30,12 +30,12 @@ pub struct ItemPosition {
     pub index: u64,
     /// Raft term of the entry.
     pub term: u64,
-    /// Position of the item within the log entry, from 0. Each event written by an earlier amendment in the entry also
-    /// uses one position.
+    /// Position of the item within the log entry, from 0. If an amendment comes earlier in the entry, each event that
+    /// it wrote also takes up one position.
     pub item: u16,
 }
 
-/// The input of a decision: rows, log position, header and log time.
+/// The input for deciding one command: the rows, its log position, the proposal's header and the current time.
 pub(super) struct Case<'a> {
     pub(super) rows: Rows<'a>,
     /// The ledger before the decision.
@@ -66,10 +66,10 @@ impl Draft {
         case.rows.with(&self.rows)
     }
 
-    /// Allocates an extra change feed position after the position of the current item. Used by commands that change
-    /// several forms.
+    /// Allocates one more change feed position for the current item. A command that changes several forms needs these
+    /// extra positions, which follow the item's own.
     pub(super) fn further_item(&mut self, place: &ItemPosition) -> Result<u16, Refusal> {
-        // Cannot overflow: the command ends as soon as `item` exceeds `EVENT_ITEM_MAX`.
+        // This counter cannot overflow, because the command is refused as soon as `item` exceeds `EVENT_ITEM_MAX`.
         self.further_items += 1;
         let item = place.item.checked_add(self.further_items).filter(|item| *item <= EVENT_ITEM_MAX);
         item.ok_or(Refusal::DefinitionConflict(DefinitionProblem::Length))
@@ -97,7 +97,7 @@ impl Draft {
         }
     }
 
-    /// The change feed entry drafted at this position, if any.
+    /// The change feed entry that this draft holds for the log index and item number in `place`, if any.
     pub(super) fn change(&self, place: &ItemPosition) -> Option<Change> {
         let key = RowKey::Change(place.index, place.item);
         self.rows

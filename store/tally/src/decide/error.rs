@@ -14,7 +14,7 @@ pub enum DecideError {
     Contradiction(#[from] Contradiction),
 }
 
-/// How rows can contradict each other.
+/// The kinds of inconsistency between stored rows.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum Contradiction {
     /// A sum would fall below zero: a form is subtracted that was never added.
@@ -31,7 +31,6 @@ pub enum Contradiction {
     /// A user name points to a missing account.
     #[error("a user name points to no account")]
     Username,
-    /// A form has no last event.
     #[error("the last event of a form is missing")]
     LastEvent,
     /// An idempotency record points to a missing event.
@@ -39,12 +38,12 @@ pub enum Contradiction {
     RememberedEvent,
     #[error("the queue of remembered requests has a gap")]
     RequestQueueGap,
-    /// The stored Merkle tree of the transparency log has too few subtree hashes for its number of leaves.
+    /// The stored Merkle tree of the transparency log lacks a subtree hash that a tree of its size must have.
     #[error("a subtree of the transparency log is missing")]
     Subtree,
 }
 
-/// Ends a command early.
+/// The reason why a command ends early.
 pub(super) enum Stop {
     Refused(Refusal),
     Failed(DecideError),
@@ -86,5 +85,5 @@ impl From<Contradiction> for Stop {
     }
 }
 
-/// The result of a command, before it is stored under the request key.
+/// The result of a command, before it is stored under the request's idempotency key.
 pub(super) type CommandResult = Result<Outcome, Stop>;

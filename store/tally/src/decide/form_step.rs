@@ -43,8 +43,8 @@ fn rehearsal_allows(draft: &Draft, step: &FormStep) -> Result<(), Obstacle> {
     if is_rehearsal(step) && (master_data.rehearsal.is_none() || master_data.clearing()) {
         return Err(Obstacle::RehearsalOver);
     }
-    // A rehearsal form from an offline phone or a hand-typed SMS may not be marked as one. So also refuse a form whose
-    // `observed_at` is before the end of the rehearsal.
+    // An offline phone or a hand-typed SMS may send a rehearsal form without the rehearsal mark. So also refuse any
+    // form whose `observed_at` is before the end of the rehearsal.
     let observed_at = step.submission().and_then(|submission| submission.observed_at);
     if observed_at.zip(master_data.rehearsal_ended_at).is_some_and(|(observed, ended)| observed < ended) {
         return Err(Obstacle::RehearsalOver);

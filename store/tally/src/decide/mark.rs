@@ -1,4 +1,4 @@
-//! Mark: advances log time and does nothing else.
+//! The `Mark` command. It only advances `LogTime`, the clock that the leader stamps on Raft entries.
 
 use crate::outcome::Outcome;
 

@@ -1,8 +1,8 @@
 //! Dispatch: every command passes through [`decide()`], which calls the module for that command.
 //!
-//! Order of checks: feature level, request key, session (401), existence (404), role and scope (403), revision (412),
-//! state (409), and last the form, rules and confirmations (422). A refusal changes only log time and the idempotency
-//! record. A replay changes only log time.
+//! Order of checks: feature level, idempotency key, session (401), existence (404), role and scope (403), revision
+//! (412), state (409), and last the form, rules and confirmations (422). A refused command changes only the log's
+//! latest timestamp and the idempotency record. A repeated request changes only that timestamp.
 
 mod acceptance;
 mod allocate_node;
@@ -63,8 +63,8 @@ pub use error::{Contradiction, DecideError};
 use read::{Reader, Rows};
 use tallying::Target;
 
-/// Decides one item of a proposal, changes the state, and moves `place` to the next item. After an error the state
-/// must be discarded.
+/// Decides one item of a proposal and applies it to `state`. `place` is the item's position, and is advanced to the
+/// next item. After an error, the caller must discard `state`.
 pub fn decide(
     state: &mut dyn State,
     place: &mut ItemPosition,
@@ -88,7 +88,7 @@ fn draft_decision(
     let ledger = rows.ledger()?.unwrap_or(&unfounded);
     let case = Case { rows, ledger, place, header, now: log_time(ledger.log_time, header.proposed_at) };
     let mut draft = Draft::new(&case);
-    // This refusal is not stored under the request key: a retry may succeed after the level is raised.
+    // Do not store this refusal under the request key: a retry may succeed once the feature level is raised.
     if let Some(answer) = refusal_at_level(ledger.level, header, &item.command) {
         return Ok((draft, answer));
     }
@@ -125,7 +125,7 @@ pub fn refusal_at_level(level: u32, header: &Header, command: &Command) -> Optio
 
 fn changed_master_data(command: &Command, outcome: &Outcome) -> bool {
     let Outcome::Defined { created, changed, unchanged } = *outcome else { return false };
-    // The command that finishes a rehearsal changes master data, although all three of its counts are zero.
+    // Finishing a rehearsal changes master data, but reports zero for `created`, `changed` and `unchanged`.
     (created > 0 || changed > 0 || unchanged == 0) && !matches!(command, Command::DefineAccounts(_))
 }
 
@@ -158,7 +158,7 @@ const fn level_required(command: &Command) -> u32 {
     }
 }
 
-/// Whether an item comes from an SMS principal or defines an SMS gateway account.
+/// Whether the command was sent by SMS, or defines an account for an SMS gateway.
 fn needs_sms(header: &Header, command: &Command) -> bool {
     let defines_gateway = matches!(
         command,

@@ -1,4 +1,4 @@
-//! `Observe`: writes requests that a node rejected to the audit log.
+//! The `Observe` command adds an audit log record for requests that a node has rejected.
 
 use crate::account::USERNAME_BYTES_MAX;
 use crate::audit::{AuditEvent, Observation};

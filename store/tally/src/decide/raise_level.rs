@@ -7,8 +7,9 @@ use super::draft::Draft;
 use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
 
-/// Does not check which levels this build knows, because all releases must decide an entry alike. The leader proposes a
-/// level only when every member knows it. A node that does not know the level stops before applying the entry.
+/// Raises the feature level by one. It does not check that this build supports the level, because all releases must
+/// reach the same result for an entry. The leader proposes a level only when every member supports it. A node that does
+/// not support the level stops before applying the entry.
 pub(super) fn decide(caller: &Caller<'_>, draft: &mut Draft, level: u32) -> CommandResult {
     caller.housekeeping()?;
     let active = draft.ledger.level;

@@ -23,7 +23,7 @@ use crate::seats::SeatPlan;
 use crate::state::{RowError, State};
 use crate::station::{Event, Station, Tally};
 
-/// Initial capacity of a `Reader`: the number of rows that are read to decide a form without photos.
+/// Initial capacity of a `Reader`, in rows. The decision on a form without photos reads this many rows.
 const FORM_ROWS: usize = 12;
 
 /// Reads the state for one decision. It keeps every row that it has returned, so that the rules can hold references.
@@ -84,7 +84,7 @@ pub(super) struct Rows<'a> {
     changed: Option<&'a RowMap<Option<Arc<Row>>>>,
 }
 
-/// Defines a method for each kind of row. It returns `None` if there is no row.
+/// Defines a getter for each kind of row. A getter returns `None` if the row does not exist.
 macro_rules! typed_rows {
     ($($name:ident($($part:ident: $part_type:ty),*) -> $row:ty = $kind:ident, $key:expr;)*) => {$(
         pub(super) fn $name(self, $($part: $part_type),*) -> Result<Option<&'a $row>, RowError> {

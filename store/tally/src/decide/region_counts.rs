@@ -18,7 +18,7 @@ use super::error::{Contradiction, Stop};
 pub(super) struct RegionCounts(BTreeMap<RegionCode, Difference>);
 
 impl RegionCounts {
-    /// Replaces the counts of `before` with those of `after`.
+    /// Records a station's change in its village's counts: subtracts the counts of `before` and adds those of `after`.
     pub(super) fn replace(&mut self, before: Option<&Station>, after: &Station) -> Result<(), Contradiction> {
         let difference = self.0.entry(after.code.village()).or_default();
         difference.lost.add(before.map(Counts::of).unwrap_or_default())?;

@@ -1,4 +1,4 @@
-//! Report: the first form of a station.
+//! Decides the `Report` command, which submits the first form of a station.
 
 use crate::account::Role;
 use crate::outcome::Refusal;

@@ -15,12 +15,12 @@ use crate::station::{Event, EventKind};
 use super::draft::{Case, Draft};
 use super::error::{Contradiction, DecideError};
 
-/// A key lives at least this long, in milliseconds of log time: 48 hours.
+/// Minimum lifetime of an idempotency key: 48 hours, in milliseconds, measured by the Raft log's timestamps.
 pub const REQUEST_AGE_MS_MIN: u64 = 48 * 60 * 60 * 1000;
 /// An idempotency key is kept until at least this many newer keys have been stored.
 pub const REQUESTS_KEPT_MIN: u64 = 1_000_000;
-/// Maximum number of idempotency records that one decision deletes. It is above 1 so that the queue shrinks after a
-/// burst.
+/// Maximum number of expired idempotency records that one decision deletes. It is above 1 so that a backlog of such
+/// records shrinks after a burst of requests.
 pub const REQUESTS_EXPIRED_MAX: u64 = 4;
 
 /// The sequence numbers of the next idempotency records to expire. The newest `REQUESTS_KEPT_MIN` records are never

@@ -1,6 +1,6 @@
-//! `Review`: a second account enters its own reading of the form (R18). If it differs from the stored form, the form is
-//! disputed. A third reading settles the dispute if it equals the stored form or the second reading. In the latter
-//! case, it is stored as a correction.
+//! `Review`: a second account enters its own reading of the form (R18). If that reading differs from the stored form,
+//! the form is disputed. A third reading settles the dispute if it equals the stored form or the second reading. A
+//! third reading that equals the second is stored as a correction.
 //!
 //! Invariant: an account counts at most once among the readers of a form.
 
@@ -24,13 +24,13 @@ use super::tallying::{Remarks, StateChange, Target, TargetRevision, current, fin
 
 /// From this feature level on, a reviewer can read each revision only once, whatever the result.
 const READ_ONCE_LEVEL: u32 = 2;
-/// Maximum number of events scanned to find a revision's earlier reviewers. The limit is higher than the number of
-/// events (readings, holds and releases) expected for one revision.
+/// Maximum number of events scanned to find a revision's earlier reviewers. One revision is expected to have fewer
+/// events than this, counting readings, holds and releases from hold.
 const EVENTS_MAX: u32 = 256;
 /// Maximum number of boxes listed as differences between two readings.
 const DIFFERENCES_MAX: usize = 200;
 
-/// The numbers of a form's latest events, newest first, at most `EVENTS_MAX` of them.
+/// The sequence numbers of a form's latest events, newest first. Returns at most `EVENTS_MAX` numbers.
 fn events_of(tally: &Tally) -> impl Iterator<Item = u32> + use<> {
     (1..=tally.events).rev().zip(0..EVENTS_MAX).map(|(event, _)| event)
 }

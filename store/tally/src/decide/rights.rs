@@ -72,8 +72,8 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// Checks that the caller may manage accounts with this role and scope. The system and operators always may. An
-    /// account may if its own role governs `role` and its own scope contains `scope`.
+    /// Checks that the caller may manage accounts with this role and scope. The system and operators always pass. An
+    /// account passes if its own role governs `role` and its own scope contains `scope`.
     pub(super) fn governs(&self, role: Role, scope: Scope) -> Result<(), Refusal> {
         match self {
             Self::System | Self::Operator => Ok(()),

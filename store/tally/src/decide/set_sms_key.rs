@@ -1,7 +1,7 @@
 //! `SetSmsKey`: gives an officer's account its random SMS key.
 //!
-//! Invariant: a key is not replaced until the account's sessions are ended. So a retry or a second phone does not
-//! invalidate the SMS secrets derived from the key.
+//! Invariant: the key can be replaced only after the account's sessions have been revoked. So a retry or a second phone
+//! does not invalidate the SMS secrets derived from the key.
 
 use crate::account::{Account, Role, SmsKey};
 use crate::outcome::{Outcome, Refusal};

@@ -1,5 +1,5 @@
-//! Maintains the regions' sums and the village summaries. Removing a form from the regions above its station is the
-//! exact inverse of adding it (P5).
+//! Maintains the regions' sums and the village summaries. Subtracting a form from the sums of its station's regions
+//! exactly undoes adding it.
 #![warn(clippy::arithmetic_side_effects)]
 
 use alloc::sync::Arc;
@@ -21,13 +21,13 @@ pub(super) struct Target {
     pub(super) station: StationCode,
 }
 
-/// A change to the sums of the regions that contain a station, or to the summary of its village's forms
-/// (`Neighbourhood`).
+/// A change that one station causes. It affects either the sums of the station's regions, or the summary of the forms
+/// in its village (`Neighbourhood`).
 pub(super) enum SumsChange {
     /// Subtracts `before` from the sums and adds `after`. `events` counts the new events in the station's history.
     Replace { target: Target, before: Option<Aggregate>, after: Option<Aggregate>, events: u32 },
-    /// Subtracts a rehearsal form from the sums, and `events` from their event count. A region's row is deleted when
-    /// its event count reaches zero.
+    /// Subtracts a rehearsal form from the sums, and lowers their event count by `events`. A region's row is deleted
+    /// when its event count reaches zero.
     Forget { target: Target, counted: Option<Aggregate>, events: u32 },
     /// Sets or removes the station's entry in its village's summary.
     Neighbour(Target, Option<NeighbourForm>),
@@ -102,7 +102,7 @@ fn empty_sums(options: usize) -> Aggregate {
     Aggregate { totals: Totals::zero(options), ..Aggregate::default() }
 }
 
-/// The sums of one form. A held form counts as reported but adds nothing to the totals.
+/// One form's contribution to the sums. A form in state `Held` counts as reported, but its votes are not added.
 fn sums_of_form(tally: &Tally) -> Aggregate {
     let options = tally.form.votes.len();
     Aggregate {

@@ -1,6 +1,6 @@
-//! Shared by all steps on a form: finds the station and its form, and writes an event with its consequences.
+//! Code that all actions on a form share. It finds the station and its form, and writes an event and its effects.
 //!
-//! Invariant: a form's row, its event, its change feed entry and the sums above it change together.
+//! Invariant: a form's row, its event, its change feed entry and the sums of its regions change together.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -36,7 +36,7 @@ impl Target {
     }
 }
 
-/// The contest and station of a target. Both exist, and the contest is held at the station (R01).
+/// The contest and the station that a `Target` names. Both exist, and the contest is held at the station (rule R01).
 pub(super) struct TargetRows<'a> {
     pub(super) contest: &'a Contest,
     pub(super) station: &'a Station,
@@ -120,7 +120,7 @@ pub(super) struct Step<'a> {
     pub(super) remarks: Remarks,
 }
 
-/// Writes a step: the form's row, its event, the change feed and the sums of all regions above.
+/// Stores one action on a form: updates the form's row, its history, the change feed and all regional sums above it.
 pub(super) fn write(
     case: &Case<'_>,
     draft: &mut Draft,
@@ -174,7 +174,7 @@ pub(super) fn write(
     Ok(outcome)
 }
 
-/// Writes a step that leaves the form's numbers unchanged, and derives the form's new state.
+/// Records a change of a form's status, and derives the form's new state. The form's numbers do not change.
 pub(super) fn restate(
     case: &Case<'_>,
     draft: &mut Draft,
@@ -189,7 +189,7 @@ pub(super) fn restate(
     write(case, draft, target, step)
 }
 
-/// A step that changes a form's status but not its numbers.
+/// An event that changes a form's status but not its numbers.
 pub(super) struct StateChange<'a> {
     pub(super) kind: EventKind,
     pub(super) before: &'a Tally,
@@ -198,7 +198,7 @@ pub(super) struct StateChange<'a> {
 }
 
 impl Remarks {
-    /// Remarks that hold only a reason.
+    /// Creates `Remarks` with only the reason set.
     pub(super) fn because(reason: &str) -> Self {
         Self { reason: Some(reason.into()), ..Self::default() }
     }

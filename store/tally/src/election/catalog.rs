@@ -91,7 +91,7 @@ impl Catalog {
         mut contests: Vec<Arc<Contest>>,
         region: impl Fn(RegionCode) -> Result<Option<Region>, E>,
     ) -> Result<(), E> {
-        // Add in log order, so that all nodes agree: of two overlapping contests, the earlier one joins the election.
+        // Add contests in log order, so that all nodes agree. If two overlap, the earlier one joins the election.
         contests.sort_by_key(|contest| (contest.index, contest.id));
         for contest in contests {
             self.version = self.version.max(contest.index).max(contest.status.index);
@@ -112,8 +112,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Splits the election with this identifier into single contests. A contest and an election with the same
-    /// identifier would share their URLs, and the contest takes precedence.
+    /// If an election has the identifier `id`, splits it into standalone contests. This frees the identifier for a
+    /// contest that has the same one. Otherwise the contest and the election would have the same URLs.
     fn dissolve(&mut self, id: ContestId) {
         if let Some(election) = self.elections.remove(&id) {
             let contests =

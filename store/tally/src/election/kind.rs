@@ -2,7 +2,7 @@
 
 use crate::region::Level;
 
-/// A kind of contest that is held in many constituencies at once.
+/// A kind of election that consists of many simultaneous contests, one per constituency.
 #[derive(Debug, Eq, PartialEq)]
 pub struct Kind {
     /// The value of `Contest::kind` in contests of this kind. It is also the identifier of their election.

@@ -14,17 +14,18 @@ use crate::ids::ContestId;
 use crate::options::Options;
 use crate::region::RegionCode;
 
-/// A contest as part of an election.
+/// One contest of an election, with a mapping from the contest's options to the election's parties.
 #[derive(Debug, Eq, PartialEq)]
 pub struct Constituency {
     pub contest: Arc<Contest>,
     parties: Vec<usize>,
-    /// The number of parties that the election had right after this contest was added to it.
+    /// The number of parties in this contest and in the contests that were added to the election before it.
     party_count: usize,
 }
 
 impl Constituency {
-    /// Adds up the options' votes for each party. The list omits parties that joined the election after this contest.
+    /// Adds up the options' votes for each party. The result has an element only for the parties that the election had
+    /// right after this contest was added. Parties that were added later have none.
     pub fn by_party(&self, votes: impl IntoIterator<Item = u64>) -> Vec<u64> {
         let mut sums = vec![0_u64; self.party_count];
         for (party, count) in self.parties.iter().zip(votes) {
@@ -40,7 +41,7 @@ impl Constituency {
         &self.parties
     }
 
-    /// Whether the party at this position of the election is on the ballot.
+    /// Whether a party is on this ballot. `position` is the party's index in the election's list of parties.
     pub fn has_party(&self, position: usize) -> bool {
         self.parties.contains(&position)
     }
@@ -53,7 +54,7 @@ pub(super) struct Layout {
     pub(super) constituencies: BTreeMap<ContestId, Arc<Constituency>>,
     /// The constituency of each area (a region that a contest is defined for).
     pub(super) areas: BTreeMap<RegionCode, Arc<Constituency>>,
-    /// Maps each ancestor of the regions in `areas` to the constituencies within it, sorted by identifier.
+    /// For each region above an area: the constituencies that lie within that region, sorted by identifier.
     above: BTreeMap<RegionCode, Vec<Arc<Constituency>>>,
 }
 
@@ -125,9 +126,9 @@ impl Layout {
         parties
     }
 
-    /// The position of a party; adds the party if it is new. It matches a known party only if both ballot number and
-    /// name agree. A missed match is safer than a wrong one: the public would notice a party listed twice, but not two
-    /// parties merged by mistake.
+    /// Returns a party's position, and adds the party if it is new. Two parties are the same only if both ballot number
+    /// and name agree. A missed match is safer than a wrong one: the public would notice a party listed twice, but not
+    /// two parties merged by mistake.
     fn party(&mut self, line: &ContestOption) -> usize {
         let parties = &mut self.summary.options;
         let same = |party: &ContestOption| party.order == line.order && same_name(&party.name, &line.name);

@@ -1,4 +1,4 @@
-//! One election: its stations and its sums by party, region by region.
+//! One election's stations and its vote totals per party, for each region.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -12,7 +12,7 @@ use crate::region::{Level, Region, RegionCode};
 use super::kind::Kind;
 use super::layout::{Constituency, Layout};
 
-/// Sums are kept down to this region level. Smaller regions have few constituencies, so their sums are computed on
+/// The lowest region level whose sums are kept. Smaller regions have few constituencies, so their sums are computed on
 /// demand.
 pub(super) const SUMMED_LEVEL: Level = Level::Regency;
 
@@ -27,13 +27,13 @@ pub struct Coverage {
 }
 
 impl Coverage {
-    /// All stations of a region.
+    /// The coverage that includes all stations of `region`.
     pub const fn of(region: &Region) -> Self {
         let Region { stations, registered, stations_registered, .. } = *region;
         Self { stations, registered, stations_registered }
     }
 
-    /// Adds the stations of a region.
+    /// Adds a region's numbers of stations and registered voters to these sums.
     pub fn add(&mut self, region: &Region) {
         self.shift(region, &u64::strict_add);
     }
@@ -53,8 +53,8 @@ pub(super) type Step<'a> = &'a dyn Fn(u64, u64) -> u64;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Election {
     pub(super) layout: Arc<Layout>,
-    /// The counts of participating stations, by region. Only ancestors of the constituencies' own regions have an
-    /// entry.
+    /// The counts of participating stations, by region. A region has an entry only if it is above a region that belongs
+    /// to a constituency.
     pub(super) coverage: Arc<BTreeMap<RegionCode, Coverage>>,
     /// The sums of regions, grouped by province so that a change copies only one province's map.
     pub(super) sums: Arc<BTreeMap<RegionCode, Arc<RegionSums>>>,
@@ -102,8 +102,8 @@ impl Election {
         }
     }
 
-    /// The sums of a region, with votes by party; `None` before its first form. `stored` reads the sums of one
-    /// contest in that region, and is called only for districts and villages.
+    /// Returns a region's sums, with votes by party. `None` if the region has no form yet. `stored` must read one
+    /// contest's sums in that region. It is called only if the region is a district or a village.
     pub fn aggregate<E>(
         &self,
         region: RegionCode,

@@ -49,8 +49,8 @@ impl Recorder {
         if choice < 0x50 {
             let rare = rare_command(&self.world).filter(|_| choice < 0x10);
             let (principal, command) = rare.or_else(|| later_command(script, &self.world))?;
-            // Add a report to the same entry, to test that the command's events shift the report's position in the
-            // change feed.
+            // Add a report after the command, in the same entry. This tests that the command's events shift the
+            // report's position in the change feed.
             self.entry(principal, [item(command), item(report(script, ppwp())?)].into());
             return Some(());
         }
@@ -65,7 +65,7 @@ impl Recorder {
     }
 }
 
-/// The log entries that create the sample country at a feature level, followed by the entries that `data` describes.
+/// Builds log entries. The first ones set up test master data at feature `level`; the rest are generated from `data`.
 pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
     let (mut script, country) = (Script::of(data), world::country());
     let mut recorder = Recorder { world: World::empty(), proposals: Vec::new() };
@@ -126,7 +126,7 @@ fn rare_command(world: &World) -> Option<(Principal, Command)> {
     waiting.next().map(|command| (certifier, command))
 }
 
-/// A command or principal that needs feature level 3 or higher.
+/// Generates a command and its sender. At least one of the two needs feature level 3 or higher.
 fn later_command(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
     let (choice, contest) = (script.byte()?, named("pdpr-1101"));
     let command = match choice % 16 {

@@ -1,6 +1,7 @@
-//! Fuzz targets for the rules. `tests/fuzz` drives them, and the tests below replay the saved corpus.
+//! Fuzz targets for the tally logic. `tests/fuzz` drives them, and the tests below replay the saved corpus.
 //!
-//! Invariant: no input may cause a panic. A panic means that a guarantee is violated. Nodes never call this module.
+//! Invariant: a target panics only if a guarantee is violated, so no input may cause a panic. Nodes never call this
+//! module.
 #![allow(clippy::missing_panics_doc, reason = "fuzz targets panic when a property fails")]
 
 mod history;
@@ -28,7 +29,7 @@ use script::Script;
 const UNAUTHENTICATED: Outcome = Outcome::Refused(Refusal::Unauthenticated);
 /// Maximum steps per history: enough to reach every state, few enough for many runs a second.
 const STEPS_MAX: usize = 60;
-/// All invariants are checked once in this many steps.
+/// Number of steps between two checks of all invariants.
 const STEPS_UNCHECKED: usize = 8;
 
 /// Runs a history of commands in the sample country and checks the model's invariants, including a recount of the sums.
@@ -61,10 +62,11 @@ pub fn commands(data: &[u8]) {
     assert_eq!(world.model.violations(), [], "at the end");
 }
 
-/// Checks that a retry changes only log time, and that the same key with another fingerprint is refused.
+/// Checks that a retry returns the first outcome and changes no row except the ledger. Also checks that a different
+/// request with the same idempotency key is refused.
 fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &Outcome) {
     let Some(item) = items.first() else { return };
-    // These two refusals are not stored under the idempotency key, so a retry may succeed.
+    // The two refusals below are not stored under the idempotency key, so a retry after either may succeed.
     let is_stored =
         !matches!(first, Outcome::Refused(Refusal::Unauthenticated | Refusal::LevelTooLow { .. }));
     let Some(request) = item.request.filter(|_| is_stored) else { return };
@@ -73,7 +75,7 @@ fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &
     // If the caller's session has ended, a retry gets `Unauthenticated` instead of the stored outcome.
     let same = |outcome: &Outcome, expected: &Outcome| outcome == expected || *outcome == UNAUTHENTICATED;
     assert!(again.iter().all(|answer| same(&answer.outcome, first)), "{item:?}: {first:?}, then {again:?}");
-    // Reuse the key with a fingerprint that no generated step has.
+    // Send the same idempotency key with a different request fingerprint. This must be refused as a mismatch.
     let other = RequestIdentity { fingerprint: Fingerprint(*b"another request!"), ..request };
     let other = world.entry(principal, Vec::from([Item { request: Some(other), ..item.clone() }]));
     let mismatch = Outcome::Refused(Refusal::IdempotencyMismatch);

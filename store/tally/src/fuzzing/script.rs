@@ -30,13 +30,13 @@ impl<'a> Script<'a> {
         Some(self.byte()? >= 0xe0)
     }
 
-    /// A box value up to 65535; 0 after the end of the script.
+    /// Reads a number for a box of a form, up to 65535. Returns 0 once the script is used up.
     fn figure(&mut self) -> u32 {
         let (high, low) = (self.byte().unwrap_or(0), self.byte().unwrap_or(0));
         u32::from(u16::from_be_bytes([high, low]))
     }
 
-    /// Any number at all.
+    /// An arbitrary `u32`, from the full range.
     fn number(&mut self) -> u32 {
         let (high, low) = (self.figure(), self.figure());
         high.wrapping_shl(16) | low

@@ -27,7 +27,7 @@ pub(super) struct Step {
     pub(super) principal: Principal,
     pub(super) request: Option<RequestIdentity>,
     pub(super) command: Command,
-    /// Whether the item appears twice in its entry.
+    /// Whether the command is put into the same log entry twice.
     pub(super) twice: bool,
     /// Whether the request is retried afterwards.
     pub(super) retried: bool,
@@ -49,19 +49,19 @@ pub(super) fn next(script: &mut Script<'_>, world: &World) -> Option<Step> {
     };
     let kind = script.byte()?;
     let command = command(script, world, kind)?;
-    // Only the public may complain.
+    // Only the public may file a complaint, so send complaints as `Principal::Public`.
     let principal = if matches!(command, Command::OnForm { step: FormStep::Complain { .. }, .. }) {
         Principal::Public
     } else {
         principal
     };
     let key = script.byte()?;
-    // As in the API, the fingerprint depends on the command.
+    // The request fingerprint varies with the kind of command, because real API fingerprints depend on the command.
     let request = (key < 0xc0).then(|| RequestIdentity {
         key: RequestKey([key % 48; 16]),
         fingerprint: Fingerprint([kind.wrapping_add(key / 48); 16]),
     });
-    // The wait before a `Mark` is sometimes long enough for sessions to expire.
+    // Before a `Mark` command, sometimes wait long enough for sessions to expire.
     let wait_ms = if matches!(command, Command::Mark) { u64::from(key) * 600_000 } else { 0 };
     Some(Step { principal, request, command, twice: who >= 0xf0, retried: key % 4 == 1, wait_ms })
 }

@@ -34,7 +34,7 @@ pub const TEXT_BYTES_MAX: usize = 4_096;
 pub struct FeedPosition {
     /// The Raft log index.
     pub index: u64,
-    /// The item within that log entry.
+    /// The position of the item within the log entry at `index`.
     pub item: u16,
 }
 
@@ -104,6 +104,6 @@ impl LogState {
 pub struct LogNode {
     /// Its root.
     pub hash: Hash,
-    /// The position in the change feed of the subtree's last event.
+    /// The change feed position of the last event in this subtree.
     pub last: FeedPosition,
 }

@@ -11,10 +11,10 @@ use crate::ids::{LogTime, NodeId};
 /// What a checkpoint covers.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum CheckpointKind {
-    /// Covers only the Merkle tree. Such a checkpoint is cheap, so one covers the event of a new receipt within
-    /// seconds.
+    /// Covers only the Merkle tree. These checkpoints are cheap to make, so a new receipt's event is covered by a
+    /// checkpoint within seconds.
     Tree,
-    /// Covers the Merkle tree and the vote totals of its entries. Witnesses cosign checkpoints of this kind.
+    /// Covers the Merkle tree and the vote totals computed from the tree's entries. Witnesses cosign this kind.
     Totals,
 }
 
@@ -42,7 +42,7 @@ pub struct SignedText {
     pub text: String,
     /// The key list whose hash appears in `text`.
     pub keys: String,
-    /// At most one signature per voter, sorted by node.
+    /// At most one signature per Raft voter, sorted by node.
     pub signatures: Vec<NodeSignature>,
 }
 
@@ -81,7 +81,7 @@ pub struct Cosigned {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Witness {
-    /// The name that readers see.
+    /// The witness's display name.
     pub name: String,
     pub key: String,
     /// Its newest cosignature in the current log.
@@ -133,8 +133,8 @@ pub enum LogCommand {
         /// See [`Signatures::generation`].
         generation: u64,
         kind: CheckpointKind,
-        /// If true, the checkpoint becomes the new draft, provided that it is newer than the stored checkpoints. Only
-        /// the leader sets this.
+        /// If true, this checkpoint becomes the draft (the one that is collecting signatures), provided that it is
+        /// newer than the stored checkpoints. Only the leader sets this flag.
         opens: bool,
         /// The checkpoint with the new signatures.
         checkpoint: SignedText,

@@ -1,7 +1,7 @@
 //! Invariants of complaints.
 //!
-//! Invariant: a form's complaints are numbered from 1 without gaps. Its counts of all complaints and of open ones stay
-//! within their limits. The stored count of open complaints equals the number of unanswered ones.
+//! Invariant: a form's complaints are numbered from 1 without gaps. A form never exceeds the limit on total complaints
+//! or the limit on open complaints. The stored count of open complaints equals the number of unanswered ones.
 
 use crate::complaint::{COMPLAINTS_MAX, COMPLAINTS_OPEN_MAX, Complaints};
 use crate::ids::ContestId;

@@ -7,7 +7,7 @@ use crate::station::{Event, EventKind, Tally};
 
 use super::source::Source;
 
-/// A form's revision and its number of events. This works even if the station is withdrawn.
+/// Returns a form's revision and its number of events. Also finds the forms of withdrawn stations.
 pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCode) -> Option<(u32, u32)> {
     let row = rows
         .row(&RowKey::Tally(contest, station))
@@ -16,8 +16,8 @@ pub(super) fn extent<S: Source>(rows: &S, contest: ContestId, station: StationCo
     Some((tally.revision, tally.events))
 }
 
-/// Whether `event` is a copy of the event that `in_feed` points to. Such copies arise when a station moves to a new
-/// code, because its history is copied.
+/// Whether `event` is a copy of the event that the change feed entry `in_feed` points to. When a station moves to a new
+/// code, its events are copied to that code.
 pub(super) fn is_copy<S: Source>(rows: &S, own: Change, event: &Event, in_feed: Change) -> bool {
     let original = rows.row(&RowKey::Event(own.contest, in_feed.station, own.event));
     in_feed == Change { station: in_feed.station, ..own }

@@ -1,8 +1,8 @@
 //! Invariants of the whole state, checked over all rows.
 //!
-//! Invariant: each guarantee that the rows can violate has its own [`Violation`] variant. In a state without
-//! violations, the sums are correct at every level (P5), history is complete (P7), and no request has more than one
-//! idempotency record (P2).
+//! Invariant: each guarantee that the rows can violate has its own [`Violation`] variant. Without violations, every
+//! region's sums are correct (guarantee P5), history is complete (P7), and no request has more than one idempotency
+//! record (P2).
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -40,7 +40,7 @@ pub struct Check<'a, S: Source> {
     rows: &'a S,
     ledger: Ledger,
     recount: Recount,
-    /// For each region that has children: its stored sums, and the total of its children's sums.
+    /// Two values for each parent region: the sums stored for it, and the sums recomputed from its children.
     kept: BTreeMap<(ContestId, RegionCode), (Aggregate, Aggregate)>,
     /// Stored counts of regions.
     regions: BTreeMap<RegionCode, RegionCounts>,
@@ -57,7 +57,7 @@ pub struct Check<'a, S: Source> {
 }
 
 impl<'a, S: Source> Check<'a, S> {
-    /// Starts a check. It uses `rows` to look up related rows.
+    /// Starts a check of the state's invariants. The check looks up related rows in `rows`.
     pub fn new(rows: &'a S) -> Self {
         let ledger = match rows.row(&RowKey::Ledger).as_deref() {
             Some(Row::Ledger(ledger)) => ledger.clone(),
@@ -126,15 +126,15 @@ impl<'a, S: Source> Check<'a, S> {
         self.rows.row(key).is_some()
     }
 
-    /// Whether two aggregates are equal. While a rehearsal's forms are being removed, `index` and `updated_at` are
-    /// ignored, because they may refer to a removed event.
+    /// Whether two aggregates are equal. Ignores `index` and `updated_at` during the removal of a rehearsal's forms,
+    /// because these fields may then refer to a removed event.
     fn same_sums(&self, one: &Aggregate, other: &Aggregate) -> bool {
         let untimed = |sums: &Aggregate| Aggregate { index: 0, updated_at: LogTime(0), ..sums.clone() };
         one == other || (self.ledger.master_data.clearing() && untimed(one) == untimed(other))
     }
 
-    /// Checks a region's stored sums against the recount. Also records them, so that `finish` can compare each parent
-    /// with its children (P5).
+    /// Checks a region's stored sums against the recount. Also records them, so that `finish` can check that each
+    /// parent's sums equal the total of its children's sums.
     fn sums(&mut self, contest: ContestId, region: RegionCode, aggregate: &Aggregate) {
         let counted = self.recount.aggregates.remove(&(contest, region));
         self.require(
@@ -261,8 +261,8 @@ impl<'a, S: Source> Check<'a, S> {
     /// within the form's event count.
     fn event(&mut self, listed: Change, event: &Event) {
         let Change { contest, station, event: sequence } = listed;
-        // A rehearsal's forms are removed one by one. A feed entry or photo of this form may already be deleted, if a
-        // removed form shared it.
+        // While a rehearsal is being cleared, its forms are removed one by one. Forms can share a feed entry or a
+        // photo, so this form's may already have been deleted with another form.
         let clearing = self.ledger.master_data.clearing();
         let change = self.rows.row(&RowKey::Change(event.index, event.item));
         let in_feed = if let Some(Row::Change(change)) = change.as_deref() { Some(*change) } else { None };
@@ -332,7 +332,7 @@ impl<'a, S: Source> Check<'a, S> {
         self.require(whole, Violation::History(contest, station));
     }
 
-    /// Checks the form of a withdrawn station: its history must end in `Held`, and the station has no current form.
+    /// Checks a withdrawn station. Its form's history must end in `Held`, and it must have no current form.
     fn set_aside(&mut self, contest: ContestId, station: StationCode, tally: &Tally) {
         let held = Tally { state: TallyState::Held, ..tally.clone() };
         let whole = history::walk(self.rows, contest, station, &held).is_some();

@@ -7,7 +7,8 @@ use crate::row::{Change, Ledger};
 use crate::station::Event;
 
 pub(super) struct LogCheck {
-    /// The stored log; `None` if there is none, or if the end of a rehearsal removed its events from the feed.
+    /// The stored transparency log; `None` if there is none. Also `None` if the log's events were removed from the
+    /// change feed when a rehearsal ended.
     stored: Option<LogState>,
     current: bool,
     tree: Frontier,

@@ -37,7 +37,7 @@ pub struct Model {
     rows: Rows,
 }
 
-/// The state for one decision. Reads can ignore `changed`, because a decision finishes reading before it writes.
+/// The state for one decision. A decision does all its reads before its first write, so reads can ignore `changed`.
 struct ItemState<'a> {
     rows: &'a Rows,
     changed: BTreeMap<RowKey, Option<Arc<Row>>>,

@@ -28,11 +28,11 @@ pub struct RegionCounts {
 pub struct Recount {
     /// Sums by contest and region; only where something was reported.
     pub aggregates: BTreeMap<(ContestId, RegionCode), Aggregate>,
-    /// Counts by region; only where there are stations.
+    /// The counts of each region. Regions without stations are omitted.
     pub regions: BTreeMap<RegionCode, RegionCounts>,
 }
 
-/// Counts everything from the rows of forms, events and stations.
+/// Recomputes all sums and station counts from the rows of forms, events and stations.
 pub fn recount(rows: &Rows) -> Recount {
     let mut recount = Recount::default();
     for (key, row) in rows {
@@ -107,7 +107,7 @@ fn count_form(sums: &mut Aggregate, tally: &Tally) {
 }
 
 fn count_event(sums: &mut Aggregate, event: &Event) {
-    // A region whose forms are all withdrawn still has a zero for each option.
+    // Keep a total for each option, so that a region has zeros even if all its forms are withdrawn.
     let options = event.form.as_ref().map_or(0, |form| form.votes.len());
     sums.totals.votes.resize(sums.totals.votes.len().max(options), 0);
     add(&mut sums.version, 1);

@@ -1,4 +1,4 @@
-//! The rows that the checks read, from memory or from a store.
+//! Gives the model's checks access to rows, which may be in memory or in a store.
 
 use alloc::borrow::Cow;
 use alloc::collections::BTreeMap;

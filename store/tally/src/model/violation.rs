@@ -1,6 +1,6 @@
 //! The invariant violations that a state can have.
 //!
-//! Invariant: each guarantee that rows can violate has one variant here. Only the `invariants` module creates
+//! Invariant: each guarantee about the stored rows has one variant here. Only the `invariants` module creates
 //! violations.
 
 use crate::ids::{AccountId, AttachmentId, ContestId, SessionId};
@@ -30,16 +30,16 @@ pub enum Violation {
     /// A form's stored digest differs from the digest computed from the form.
     #[error("digest of {0} at {1} is not that of its form")]
     Digest(ContestId, StationCode),
-    /// The change feed and the events differ.
+    /// The change feed does not match the events in a form's history.
     #[error("the change feed differs from the history of {0} at {1}")]
     Change(ContestId, StationCode),
     /// The transparency log and the events differ.
     #[error("the transparency log is not that of the change feed")]
     Log,
-    /// A counter of the ledger is wrong.
+    /// A counter in the state's `Ledger` row is wrong.
     #[error("the ledger's {0} are wrong")]
     Ledger(&'static str),
-    /// An account and the index of user names disagree.
+    /// An account's row does not match the lookup table of user names.
     #[error("account {0:?} and its name differ")]
     Account(AccountId),
     #[error("session {0:?} belongs to no account")]
@@ -53,7 +53,7 @@ pub enum Violation {
     /// A village's summary does not match the forms of its stations.
     #[error("the forms of {0} in {1} differ from their village's summary")]
     Neighbourhood(ContestId, RegionCode),
-    /// The village summaries list more or fewer forms than exist.
+    /// The number of forms in the village summaries differs from the number of stored forms.
     #[error("the village summaries do not list every form exactly once")]
     Neighbours,
     /// A form's complaints do not match its stored complaint counts.

@@ -11,16 +11,16 @@ use crate::row::{Row, RowKey};
 
 #[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
 pub struct AuditPosition {
-    /// Log index.
+    /// Index of the Raft log entry that produced the audit record.
     pub index: u64,
     /// Position of the item in the log entry.
     pub item: u16,
-    /// The record's number among the audit records of that item.
+    /// One item can produce several audit records. This is the record's number among them.
     pub number: u32,
 }
 
 impl AuditPosition {
-    /// Reads what `Display` writes.
+    /// Parses the `Display` format, `index.item.number`.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.split('.');
         let position = Self {

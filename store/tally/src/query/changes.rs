@@ -47,7 +47,8 @@ pub(super) fn changes<Q: StateQueries + ?Sized>(
                 return ControlFlow::Continue(());
             };
             let begins_another = found.last().is_some_and(|(last, _)| *last != index);
-            // End a full page only where a new log index begins.
+            // Once the page has `limit` events, end it before the next log index. One index is never split across
+            // pages.
             if begins_another && found.len() >= limit {
                 cut = found.last().map(|(last, _)| *last);
                 return ControlFlow::Break(());
@@ -76,8 +77,8 @@ fn entry<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<ChangeEn
     Ok(ChangeEntry { contest, station, sequence, event, form: form.unwrap_or_default() })
 }
 
-/// If the page has more than `limit` events, drops those with the last log index. Drops nothing if all events have the
-/// same index.
+/// Shortens a page that has more than `limit` events, by dropping all events of its last log index. Does nothing if
+/// that would leave the page empty.
 fn drop_overflow(found: &mut Vec<(u64, Change)>, limit: usize, cut: &mut Option<u64>) {
     if found.len() <= limit {
         return;

@@ -134,8 +134,8 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Ledger)?, Ledger).unwrap_or_default())
     }
 
-    /// The transparency log, which exists from level 7 on. `None` unless it is for the current epoch or rehearsal and
-    /// holds every event.
+    /// The state of the transparency log (feature level 7 and later). `None` if there is no log, if the log lacks
+    /// events, or if it belongs to another epoch or rehearsal.
     fn log(&self) -> Result<Option<LogState>, Self::Error> {
         let ledger = self.ledger()?;
         Ok(of_kind!(self.row(&RowKey::Log)?, Log).filter(|log| log.is_current(&ledger)))
@@ -164,7 +164,7 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Tally(*contest, station))?, Tally))
     }
 
-    /// The current forms of a village's stations, by code.
+    /// The current forms of a village's stations, sorted by station code.
     fn tallies_of(
         &self,
         contest: &ContestId,
@@ -294,8 +294,8 @@ pub trait StateQueries {
         Ok(of_kind!(self.row(&RowKey::Complaints(station, *contest))?, Complaints).unwrap_or_default())
     }
 
-    /// A page of at most `limit` events after a log index. The events of one log index are never split across pages, so
-    /// a page with a single index may exceed `limit`.
+    /// Returns a page of up to `limit` events after the log index `after`. Events with the same log index are never
+    /// split across pages, so a page may exceed `limit`.
     fn changes(&self, after: u64, limit: usize) -> Result<ChangePage, Self::Error> {
         changes::changes(self, after, limit)
     }

@@ -1,9 +1,9 @@
 //! How often each digit was misread as each other digit.
 //!
-//! The counts come from 625 boxes of the presidential election of February 2024. For each box, the value shown some
-//! weeks later differed from the earlier value in one digit.
+//! The counts come from 625 boxes on forms of the February 2024 presidential election. In each of these boxes, one
+//! digit of the displayed value had changed some weeks later.
 
-/// Indexed first by the digit that was read, then by the digit on paper.
+/// `READ_FOR[read][written]` counts how often the digit `written` on paper was misread as `read`.
 const READ_FOR: [[u8; 10]; 10] = [
     [0, 10, 3, 4, 3, 4, 4, 3, 7, 1],
     [0, 0, 6, 0, 2, 0, 1, 3, 0, 0],

@@ -1,7 +1,7 @@
 //! Generates candidate edits that each undo one reading or typing error.
 //!
-//! Invariant: an edit undoes one error in the boxes of a broken sum. If the sum determines a box's value, only that
-//! value is tried. So the work is linear in the number of boxes, however many options a contest has.
+//! Invariant: each edit targets a sum that does not add up. If the sum determines a box's value, only that value is
+//! tried. So the work is linear in the number of boxes, however many options a contest has.
 
 use alloc::collections::BTreeSet;
 use alloc::string::ToString as _;
@@ -38,8 +38,8 @@ pub(super) struct Edit {
     pub(super) weight: u32,
 }
 
-/// The weight (relative frequency) of an extra leading digit. Of 933 wrong numbers, 358 had such a digit, which is
-/// about 40 for each of the digits 1 to 9.
+/// The weight (relative frequency) of one specific extra leading digit. Of 933 wrong numbers, 358 had an extra leading
+/// digit. Divided among the digits 1 to 9, that is about 40 each.
 const EXTRA_FIRST_DIGIT: u32 = 40;
 /// The next three weights are estimates: these errors were seen occasionally but not counted.
 const EXTRA_DIGIT: u32 = 5;
@@ -97,7 +97,7 @@ struct Votes {
 }
 
 impl Votes {
-    /// Whether R07 holds if one option's votes change from `before` to `after`.
+    /// Whether the options' votes add up to the valid votes (rule R07) if one option changes from `before` to `after`.
     fn fit(&self, before: u32, after: u32) -> bool {
         let sum = self.sum - u64::from(before) + u64::from(after);
         self.valid == Some(sum)
@@ -110,7 +110,7 @@ pub(super) fn edits(form: &Form, named: &BTreeSet<Field>, count_max: u32) -> Vec
     let votes = Votes { sum: form.votes_sum(), valid: form.valid.map(u64::from) };
     let one_digit = form.boxes().filter(|(field, _)| named.contains(field)).flat_map(|(field, count)| {
         let mut edits = one_digit(field, count);
-        // R07 is the only sum that includes an option's votes, so an edit of those votes must satisfy R07.
+        // Keep an edit of an option's votes only if it satisfies rule R07. No other sum includes those votes.
         let may_hold = |after: u32| field.option_position().is_none() || votes.fit(count, after);
         edits.retain(|edit| edit.boxes.iter().all(|(_, after)| *after <= count_max && may_hold(*after)));
         edits
@@ -136,7 +136,7 @@ fn one_digit(field: Field, count: u32) -> Vec<Edit> {
         for written in (0..10).filter(|digit| *digit != read) {
             let mut changed = digits.clone();
             changed.iter_mut().skip(position).take(1).for_each(|digit| *digit = written);
-            // Add one, because a misreading that was never observed is still possible.
+            // Add 1 to the observed count, because a misreading that was never observed is still possible.
             let weight = digits::times(read, written) + 1;
             add(&changed, Slip::Misread { read, written }, weight);
         }
@@ -206,7 +206,7 @@ mod tests {
     fn edits_replace_remove_or_insert_one_digit() {
         let counts: Vec<u32> = one_digit(Field::VALID, 41).iter().map(|edit| edit.boxes[0].1).collect();
         assert!([91, 40, 4, 1, 141, 401, 410].iter().all(|count| counts.contains(count)), "{counts:?}");
-        // The value 1 is proposed only once. Changing 41 to "01" is skipped, because of the leading zero.
+        // Only removing the 4 gives the value 1. Replacing the 4 with 0 is skipped, because "01" has a leading zero.
         assert_eq!(counts.iter().filter(|count| **count == 1).count(), 1);
         let zero: Vec<u32> = one_digit(Field::VALID, 0).iter().map(|edit| edit.boxes[0].1).collect();
         assert!(zero.contains(&7) && zero.contains(&10));
@@ -234,7 +234,7 @@ mod tests {
                 Form { votes: vec![120; options], valid: Some(7), invalid: Some(9), ..Form::default() };
             edits(&form, &all_named(&form), 999).len()
         };
-        // No edit of an option's votes fixes the sum, so only edits of the valid and invalid votes remain.
+        // Editing an option's votes cannot fix this sum. So the number of edits does not depend on the options.
         assert_eq!(count(2_000), count(3));
         assert!(count(3) < 100, "{}", count(3));
     }

@@ -1,8 +1,8 @@
 //! Proposes likely repairs for a form whose sums do not add up: R19 (misread) and R20 (swapped).
 //!
 //! Invariant: a repair undoes one reading or typing error, fixes at least one broken sum and breaks none. It is only
-//! proposed, never applied, because it may be wrong. Among the forms of February 2024 with exactly one possible
-//! one-digit repair, that repair contradicted the paper in 9 % of cases.
+//! proposed, never applied, because it may be wrong. Some forms of February 2024 had exactly one possible one-digit
+//! repair. For 9 % of those forms, the repair contradicted the paper.
 
 mod digits;
 mod edits;
@@ -21,21 +21,21 @@ pub use edits::Slip;
 
 /// Maximum number of proposed repairs. A longer list would not help the reader.
 pub const REPAIRS_MAX: usize = 20;
-/// The rules that a repair can fix: the sums R07 to R13.
+/// The rules whose violations a repair can fix: R07 to R13, which check sums.
 const SUMS: core::ops::RangeInclusive<u8> = 7..=13;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Repair {
     /// Boxes with their proposed values.
     pub boxes: Vec<(Field, u32)>,
-    /// The assumed error.
+    /// The reading or typing error that this repair would undo.
     pub slip: Slip,
     /// The broken rules that it fixes, by number.
     pub rules: Vec<RuleId>,
 }
 
-/// At most [`REPAIRS_MAX`] repairs of a form, likeliest first. They are sorted by the number of sums fixed, then by the
-/// frequency of the error, then by box. For a misread digit, the frequency depends on which digit was read as which.
+/// Returns at most [`REPAIRS_MAX`] repairs, likeliest first. They are sorted by how many sums they fix, then by how
+/// common the error is, then by box. How common a misreading is depends on the two digits that were confused.
 pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair> {
     // A flag with severity `Note` is no reason to doubt the numbers.
     let is_serious = |flag: &&Flag| flag.severity > Severity::Note;
@@ -63,7 +63,7 @@ pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair>
         let Some(changed) = edit.apply(form) else { continue };
         let flags = rules::check(&changed, contest, station);
         let after = broken(&flags);
-        // Skip an edit that only moves the fault to another rule or row.
+        // Skip an edit that breaks another rule, or that breaks the same rule in another row or column.
         if after.0 & !before.0 != 0 || !places(&flags).is_subset(&places_before) {
             continue;
         }
@@ -119,7 +119,8 @@ mod tests {
 
     #[test]
     fn top_ranked_repair_fixes_the_most_sums() {
-        // The number of valid votes was misread, which breaks R07 and R08. Only a repair of that box fixes both.
+        // The number of valid votes is misread, so two sums are wrong (rules R07 and R08). Only a repair of that box
+        // fixes both.
         let form = Form { valid: Some(241), ..whole_form() };
         let found = repairs(&form, &contest(), &station());
         let numbers: Vec<u8> = found[0].rules.iter().map(|rule| rule.number()).collect();
@@ -144,8 +145,8 @@ mod tests {
 
     #[test]
     fn misread_turnout_is_repaired_despite_an_unrelated_wrong_sum() {
-        // The sum for disabled voters is wrong on paper. In addition, a turnout box is misread, which breaks one row
-        // sum and one column sum.
+        // The form has two unrelated errors. The total of disabled voters is wrong on the paper itself. One turnout box
+        // is misread, which breaks one row sum and one column sum.
         let mut form = whole_form();
         form.disabled.as_mut().unwrap().total += 1;
         let male = &mut form.turnout.as_mut().unwrap().dpt.male;
@@ -157,7 +158,7 @@ mod tests {
 
     #[test]
     fn repair_breaks_no_other_rule() {
-        // The form has 247 valid votes and a total of 253. A total of 256 would fix R08 but break R09 and R10.
+        // R08 fails: 247 valid + 9 invalid is 256, but the total is 253. Changing the total would break R09 and R10.
         let form = Form { invalid: Some(9), ..whole_form() };
         let found = repairs(&form, &contest(), &station());
         assert!(!found.is_empty());

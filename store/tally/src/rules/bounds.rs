@@ -1,4 +1,4 @@
-//! R03: no box exceeds what the paper allows at that kind of station. A form that breaks this rule is refused.
+//! R03: each count on a form must be within the limit for that kind of station. Otherwise the form is refused.
 
 use crate::form::Form;
 use crate::outcome::FormProblem;

@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn r27_flags_large_change_or_new_leading_option() {
-        // Station 2171101004176: 302, 404 and 849 were corrected to 103, 104 and 19.
+        // At station 2171101004176, the votes 302, 404 and 849 were corrected to 103, 104 and 19.
         assert_eq!(fields(&reported([302, 404, 849]), [103, 104, 19]), Some([256, 257, 258].into()));
         // Station 1310022008014: 59 was corrected to 69.
         assert_eq!(fields(&reported([42, 59, 2]), [42, 69, 2]), None);

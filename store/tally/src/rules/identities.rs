@@ -1,5 +1,5 @@
-//! R07 to R13: the sums on a form must add up. If one does not, the officer must fix it, or confirm that the paper has
-//! the same numbers.
+//! R07 to R13: the sums on a form must add up. If a sum is wrong, the officer must either correct the entered numbers
+//! or confirm that they match the paper form.
 
 use crate::flag::Severity;
 use crate::form::{Field, Form, People};
@@ -119,7 +119,7 @@ mod tests {
 
     #[test]
     fn r09_flags_fewer_votes_than_voters() {
-        // Station 1101012001001: 239 voters voted, but the total is 166 votes.
+        // Station 1101012001001: 239 people voted, but the form's total is only 166 votes.
         let row = [144, 19, 2, 284, 139, 145, 236, 110, 126, 1, 0, 1, 2, 2, 0, 239, 112, 127, 165, 1, 166];
         assert_eq!(serious_flags(row), [(9, Confirm, [14, 24].into())]);
     }
@@ -137,7 +137,7 @@ mod tests {
 
     #[test]
     fn r11_flags_wrong_turnout_column_sum() {
-        // Station 1101012001002: the women add up to 136 and the men to 117, but the form has 137 and 116.
+        // Station 1101012001002: the turnout rows sum to 136 women and 117 men, but the total row says 137 and 116.
         let row = [209, 37, 6, 296, 138, 158, 248, 115, 133, 2, 0, 2, 3, 2, 1, 253, 116, 137, 252, 1, 253];
         assert_eq!(serious_flags(row), [(11, Confirm, [3, 4, 6, 7, 9, 10, 12, 13].into())]);
     }
@@ -154,7 +154,7 @@ mod tests {
 
     #[test]
     fn r13_flags_wrong_ballot_sum() {
-        // Station 1101012001003, with a part II that accounts for only 298 of the 299 papers received.
+        // Station 1101012001003. Part II (ballot papers) below accounts for only 298 of the 299 papers received.
         let row = [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
         let mut form = published(row);
         form.ballots = Some(Ballots { received: 299, used: 253, returned: 1, unused: 44 });

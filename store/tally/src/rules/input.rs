@@ -15,7 +15,8 @@ use crate::station::{Station, Tally};
 pub struct Circumstances<'a> {
     /// The forms of the village.
     pub neighbours: Option<&'a Neighbourhood>,
-    /// The prefix of the form's digest that R26 compares, see [`crate::neighbourhood::NeighbourForm::likeness`].
+    /// The first 8 bytes of the form's digest, which rule R26 compares. See
+    /// [`crate::neighbourhood::NeighbourForm::likeness`].
     pub likeness: Option<u64>,
     /// The form that this one corrects.
     pub before: Option<&'a Tally>,

@@ -43,11 +43,11 @@ struct StationSize {
     option_votes_max: u32,
 }
 
-/// 2024: at most 300 listed voters per station, plus 2 % spare ballot papers.
+/// In the 2024 election, a station has at most 300 listed voters, and gets 2 % spare ballot papers.
 const STATION_SIZES: [StationSize; 1] =
     [StationSize { contest_kind: "ppwp", registered_max: 300, votes_max: 306, option_votes_max: 300 }];
 
-/// R17: an ordinary domestic station does not exceed the legal size.
+/// R17: checks that an ordinary domestic station is within the legal limits on voters and votes.
 pub(super) fn station_size(input: &RuleInput<'_>) -> Option<Finding> {
     if input.station.kind != StationKind::Home {
         return None;

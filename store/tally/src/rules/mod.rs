@@ -33,9 +33,9 @@ pub struct Rule {
     pub id: RuleId,
     /// A short name for documents and metrics; never shown to officers.
     pub name: &'static str,
-    /// Its usual severity.
+    /// The rule's usual severity.
     pub severity: Severity,
-    /// Its severity for a large violation.
+    /// The rule's severity for a large violation.
     pub severity_max: Severity,
     check: fn(&RuleInput<'_>) -> Option<Finding>,
 }
@@ -56,8 +56,8 @@ const CONFIRM: (Severity, Severity) = (Severity::Confirm, Severity::Confirm);
 const CONFIRM_TO_HOLD: (Severity, Severity) = (Severity::Confirm, Severity::Hold);
 const HOLD: (Severity, Severity) = (Severity::Hold, Severity::Hold);
 
-/// The rules, by number. R03 is in [`bounds`]. R01, R02, R04 and R05 are steps of the decision, and R18 results from a
-/// second reading ([`READINGS_DIFFER`]).
+/// The rules, sorted by number. Some rules are checked elsewhere: R03 in [`bounds`], and R01, R02, R04 and R05 while a
+/// command is decided. R18 is raised when a second reading differs from the form ([`READINGS_DIFFER`]).
 pub const RULES: &[Rule] = &[
     rule(7, "votes-valid", CONFIRM_TO_HOLD, identities::votes_sum_to_valid),
     rule(8, "valid-invalid-total", CONFIRM, identities::valid_and_invalid_are_total),
@@ -85,8 +85,8 @@ pub fn check(form: &Form, contest: &Contest, station: &Station) -> Vec<Flag> {
     check_in(form, contest, station, Circumstances::default())
 }
 
-/// Returns one flag per broken rule, in rule order, with its highest severity and all affected boxes. Skips a rule if
-/// the contest exempts the station's region from it.
+/// Returns one flag per broken rule, in rule order. A flag has the highest severity found for its rule, and all
+/// affected boxes. Skips a rule if the contest exempts the station's region from it.
 pub fn check_in(
     form: &Form,
     contest: &Contest,

@@ -73,7 +73,7 @@ fn median(numbers: &mut [u64]) -> Option<u64> {
 /// R26: another station submitted the same photo, or another station in the village submitted the same numbers.
 pub(super) fn same_elsewhere(input: &RuleInput<'_>) -> Option<Finding> {
     if input.circumstances.attachment_elsewhere {
-        // No single box is wrong, but `finding` needs at least one box. The vote boxes represent the whole form.
+        // `finding` needs at least one box, but this flag concerns the whole form. So name all the vote boxes.
         return finding(Severity::Hold, vote_fields(input.form));
     }
     let likeness = input.circumstances.likeness?;
@@ -129,7 +129,8 @@ mod tests {
 
     #[test]
     fn r25_flags_outlier_among_stations_of_a_village() {
-        // The village votes like station 2171101004176 (103, 104, 19). One form is misread in favour of option 3.
+        // The usual forms are close to the votes of station 2171101004176 (103, 104, 19). One form is misread in favour
+        // of option 3.
         let usual: Vec<Form> = (0..8).map(|off| votes([103 + off, 104 - off, 19 + off / 2])).collect();
         let misread = votes([30, 40, 184]);
         assert_eq!(found(&misread, &village(&usual), false), [(25, Severity::Note)]);
@@ -153,8 +154,8 @@ mod tests {
         let mut another = form.clone();
         another.disabled = None;
         assert_eq!(found(&another, &village(&[form]), false), []);
-        // R26 skips forms that may be equal by chance. These have at most fifty votes, or no known boxes other than the
-        // options' votes.
+        // Rule R26 (identical forms) skips a form that could match another by chance. Such a form has at most fifty
+        // votes, or has values only in its vote boxes.
         let few = published([1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 3, 0, 3]);
         assert!(!found(&few, &village(slice::from_ref(&few)), false).contains(&(26, Severity::Note)));
         let bare = votes([100, 60, 40]);

@@ -1,5 +1,5 @@
-//! R16: the voter list total on the form equals the register's. A small difference is only a note. A large one puts
-//! the form on hold, because the form may belong to another station.
+//! R16: the form's voter list total must equal the total in the register. A small difference only adds a note. A large
+//! difference puts the form on hold, because the form may belong to another station.
 
 use crate::amendment::AMENDMENTS_LEVEL;
 use crate::flag::Severity;
@@ -28,7 +28,7 @@ mod tests {
     use crate::station::Station;
     use crate::tests::fixtures::{contest, published, station};
 
-    /// Station 1101012001003 has 293 listed voters.
+    /// The form of station 1101012001003. Its voter list total is 293.
     const ROW: [u32; 21] =
         [202, 38, 7, 293, 138, 155, 248, 118, 130, 1, 0, 1, 4, 2, 2, 253, 120, 133, 247, 6, 253];
 
@@ -43,9 +43,9 @@ mod tests {
     fn r16_severity_depends_on_the_difference_from_the_register() {
         assert_eq!(found(293), None);
         assert_eq!(found(294), Some(Note));
-        // The form's 293 listed voters are 150.3 % of a register total of 195, and 149.5 % of 196.
+        // Above 150 % of the register, the form is held. Its 293 voters are 149.5 % of 196, and 150.3 % of 195.
         assert_eq!((found(196), found(195)), (Some(Note), Some(Hold)));
-        // The form's 293 listed voters are 67.05 % of a register total of 437, and 66.9 % of 438.
+        // The lower limit is 67 %. The form's 293 voters are 67.05 % of 437 registered voters, but 66.9 % of 438.
         assert_eq!((found(437), found(438)), (Some(Note), Some(Hold)));
         assert_eq!(found(0), Some(Hold));
     }

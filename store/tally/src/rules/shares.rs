@@ -21,12 +21,13 @@ pub(super) fn one_option_has_all(input: &RuleInput<'_>) -> Option<Finding> {
     finding(Severity::Note, all.map(|(field, _)| field))
 }
 
-/// R23: turnout is at least 100 % or below 30 % of the voter list.
+/// R23: adds a note if turnout is below 30 % of the voter list, or is 100 % or more.
 pub(super) fn turnout_is_usual(input: &RuleInput<'_>) -> Option<Finding> {
     let voted = u64::from(input.form.turnout?.total.total);
     let voter_list = u64::from(input.form.registered?.total);
     let rare = voted >= voter_list || voted * 10 < voter_list * 3;
-    // With an empty voter list, the turnout percentage is undefined. R21 covers forms with only zeros.
+    // Skip an empty voter list, because its turnout percentage is undefined. A form with only zeros is therefore
+    // skipped too; R21 flags it.
     let rare = rare && voter_list > 0 && (voted > 0 || input.circumstances.level >= AMENDMENTS_LEVEL);
     if rare { finding(Severity::Note, [Field::REGISTERED_TOTAL, Field::TURNOUT_TOTAL]) } else { None }
 }

@@ -29,7 +29,7 @@ mod tests {
     use crate::rules::{Circumstances, check_in};
     use crate::tests::fixtures::{contest, station, whole_form};
 
-    /// 14 February 2024, 13.00 WIB.
+    /// The time at which the polls closed: 14 February 2024, 13:00 WIB (UTC+7).
     const POLL_END: u64 = 1_707_890_400_000;
     const MIDNIGHT: u64 = POLL_END - 13 * 60 * 60 * 1_000;
 

@@ -19,7 +19,7 @@ use super::parts::{
 pub const STATIONS: [&str; 6] =
     ["1101012001001", "1101012001003", "1101012002001", "1201012001001", "1201012001901", "9949010001001"];
 
-/// The default accounts with role and scope, in the order of their numbers, from 1.
+/// Username, role and scope of each default account, in order of account number. Numbers start at 1.
 pub const ACCOUNTS: [(&str, Role, &str); 9] = [
     ("admin", Role::SuperAdmin, "0"),
     ("petugas", Role::Officer, "1101012001"),
@@ -36,16 +36,16 @@ pub const ACCOUNTS: [(&str, Role, &str); 9] = [
 /// large country.
 const DEFINITIONS_PER_COMMAND: usize = 500;
 
-/// The definition of a country. The default has [`STATIONS`], [`ACCOUNTS`] and the presidential contest.
+/// Master data for tests. The default has [`STATIONS`], [`ACCOUNTS`] and the presidential contest.
 #[derive(Clone, Debug)]
 pub struct Country {
-    /// Its stations. Their codes determine its regions.
+    /// The country's stations. The regions are derived from the station codes.
     pub stations: Vec<StationDefinition>,
     /// Its only contest.
     pub contest: Contest,
-    /// Its accounts, in the order of their numbers, from 1.
+    /// The country's accounts, in order of account number. Numbers start at 1.
     pub accounts: Vec<AccountDefinition>,
-    /// Lifetime and idle timeout of their sessions.
+    /// Lifetime and idle timeout of each account's sessions.
     pub session_ms: u64,
 }
 
@@ -83,7 +83,7 @@ impl Country {
     /// The commands that the operator sends to found the cluster and then define regions, stations and the contest.
     pub fn master_data(&self) -> Vec<Command> {
         let above = self.stations.iter().flat_map(|station| station.code.village().ancestry());
-        // Sorted as text, a parent comes before its children.
+        // Sorting the codes as text puts each parent region before its children.
         let codes: BTreeSet<String> =
             above.filter(|code| *code != RegionCode::NATION).map(|code| code.to_string()).collect();
         let regions: Vec<_> = codes.iter().map(|code| region_definition(code)).collect();
@@ -96,8 +96,8 @@ impl Country {
         commands
     }
 
-    /// The commands that `Principal::System` sends to define the accounts and to open a session for each account with a
-    /// password.
+    /// Returns commands that define all accounts, and then open a session for each account that has a password. Send
+    /// them as `Principal::System`.
     pub fn sign_in(&self) -> Vec<Command> {
         let mut commands = Vec::from([Command::DefineAccounts(self.accounts.clone())]);
         for (number, account) in (1..=u8::MAX).zip(&self.accounts) {

@@ -15,14 +15,14 @@ use crate::principal::Principal;
 use crate::region::{RegionCode, StationCode};
 use crate::station::StationKind;
 
-/// Log time of the founding: 14 February 2024, 13.00 WIB.
+/// The time at which the sample cluster is founded, in Unix milliseconds: 14 February 2024, 13.00 WIB.
 pub const FOUNDED_AT: u64 = 1_707_890_400_000;
 pub const CLUSTER: [u8; 16] = [7; 16];
 /// The super admin of every sample country.
 pub const ADMIN: Principal = signed_in(1);
 
 pub(super) const HOUR_MS: u64 = 60 * 60 * 1000;
-/// Lifetime and idle timeout of a session, unless the country sets another.
+/// Default lifetime and idle timeout of a session. `Country::session_ms` can override it.
 pub(super) const SESSION_MS: u64 = 12 * HOUR_MS;
 
 fn literal<T>(parse: fn(&str) -> Option<T>, text: &str) -> T {
@@ -125,7 +125,7 @@ pub const fn item(command: Command) -> Item {
     Item { request: None, command }
 }
 
-/// A proposal of node 1, made `after_ms` after the founding.
+/// A proposal from node 1, made `after_ms` milliseconds after the cluster was founded.
 pub const fn proposal(principal: Principal, after_ms: u64, items: Vec<Item>) -> Proposal {
     let proposed_at = LogTime(FOUNDED_AT + after_ms);
     Proposal { header: Header { principal, node: NodeId(1), proposed_at }, items }

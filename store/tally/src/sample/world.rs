@@ -11,7 +11,7 @@ use crate::principal::Principal;
 use super::country::Country;
 use super::parts::{FOUNDED_AT, item};
 
-/// A model with a log index and a clock.
+/// A `Model`, together with a log index and a simulated clock.
 #[derive(Clone, Debug)]
 pub struct World {
     pub model: Model,

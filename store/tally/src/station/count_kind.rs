@@ -1,12 +1,12 @@
 //! The kinds of vote count, such as a regular count, a recount or a repeated vote.
 //!
-//! Invariant: only a form's events store a count kind. The form is labelled with the kind of its last irregular count,
-//! so an ordinary correction keeps that label.
+//! Invariant: the count kind is stored in a form's events and nowhere else. The form is labelled with the kind of its
+//! last irregular count, so an ordinary correction keeps that label.
 
 /// The feature level from which [`CountKind::Unmarked`] is accepted.
 pub const UNMARKED_LEVEL: u32 = 9;
 
-/// The kind of a count (KPU's list). The stored numbers are frozen.
+/// The kind of a vote count, as the KPU classifies it. The stored number of each variant must never change.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum CountKind {
     /// A regular count (reguler).
@@ -22,10 +22,10 @@ pub enum CountKind {
     DelayedVote,
     /// A continued vote (pemungutan suara lanjutan).
     ContinuedVote,
-    /// A practice count (latihan), accepted only while a rehearsal runs. From level 4 on.
+    /// A practice count (latihan), accepted only while a rehearsal runs. Requires feature level 4.
     Rehearsal,
-    /// A regular count that removes the form's irregular label, such as "recount", left by an earlier revision. From
-    /// feature level 9 on.
+    /// A regular count that also clears the form's label. An earlier irregular count, such as a recount, set that
+    /// label. From feature level 9 on.
     Unmarked,
 }
 
@@ -83,8 +83,8 @@ impl CountKind {
         !matches!(self, Self::Regular | Self::Rehearsal | Self::Unmarked)
     }
 
-    /// The form's irregular count kind, if any, after an event of this kind. `before` is its irregular kind before the
-    /// event.
+    /// Returns the form's irregular label, such as "recount", after an event of this kind. `before` is the label before
+    /// the event. `None` means no label.
     pub const fn mark_after(self, before: Option<Self>) -> Option<Self> {
         if self.is_irregular() {
             Some(self)

@@ -13,7 +13,7 @@ use crate::form::{Field, Form};
 use crate::ids::{AccountId, AttachmentId, ContestId, FormDigest, LogTime, NodeId};
 use crate::region::{Level, StationCode};
 
-/// The kind of an event in a form's history. The stored numbers are frozen.
+/// The kind of an event in a form's history. Each kind is stored as a number, which must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum EventKind {
     /// The first form.
@@ -26,7 +26,7 @@ pub enum EventKind {
     Hold,
     /// The form was put back into the sums.
     Release,
-    /// Certified at a region level.
+    /// The form was certified at one region level.
     Certification,
     /// A correction approved by a second person.
     Approval,
@@ -35,11 +35,11 @@ pub enum EventKind {
     Withdrawal,
     /// Put back into the count, because the station was restored.
     Restoration,
-    /// Stored under the station's new code after a move.
+    /// The station was moved, and the form was stored under the station's new code.
     Move,
     /// Rule R16 (voter list total) was evaluated again, because the register changed.
     Reevaluation,
-    /// The form's late photos were attached. From level 5 on.
+    /// Photos were attached after the form was submitted. Requires feature level 5.
     Photos,
 }
 
@@ -108,7 +108,7 @@ pub struct Event {
     pub revision: u32,
     /// The form's state after the event.
     pub state: TallyState,
-    /// The account that caused it.
+    /// The account that caused the event.
     pub account: AccountId,
     /// The account's role at the time of the event.
     pub role: Role,
@@ -116,8 +116,8 @@ pub struct Event {
     /// Raft log index.
     pub index: u64,
     pub term: u64,
-    /// The event's position within its Raft log entry, from 0. Each command takes one position, but an amendment with
-    /// several events can take more.
+    /// The event's position within its Raft log entry, from 0. A command normally takes one position. An amendment that
+    /// creates several events can take several.
     pub item: u16,
     /// The node that proposed the event, as shown on the receipt.
     pub node: NodeId,
@@ -129,7 +129,7 @@ pub struct Event {
     pub form: Option<Form>,
     /// The rules that the form breaks. Set for a report, a correction, late photos or an amendment.
     pub flags: Vec<Flag>,
-    /// The broken rules for which the officer confirmed that the numbers match the paper form.
+    /// Rules that the form breaks, but where the officer confirmed that the paper form has the same numbers.
     pub confirm: RuleSet,
     pub reason: Option<String>,
     /// The photos submitted with the event.
@@ -141,7 +141,7 @@ pub struct Event {
     pub reading: Option<Form>,
     /// Boxes in which the reading differs from the form.
     pub differences: Vec<Field>,
-    /// The region level that certified the form. Set for a certification.
+    /// The region level that certified the form. Present only in a certification event.
     pub level: Option<Level>,
 }
 
@@ -165,6 +165,6 @@ pub struct Receipt {
     pub digest: FormDigest,
     /// Position among all accepted revisions.
     pub leaf_index: u64,
-    /// Node that proposed it.
+    /// The node that proposed the form's log entry.
     pub node: NodeId,
 }

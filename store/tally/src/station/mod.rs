@@ -23,7 +23,7 @@ pub use state::TallyState;
 /// Domestic stations with this number or a higher one are special locations.
 pub const SPECIAL_NUMBER_MIN: u16 = 900;
 
-/// The kind of a station. The stored numbers are frozen.
+/// The kind of a station. Each kind is stored as a number, which must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum StationKind {
     /// An ordinary domestic station.
@@ -78,7 +78,7 @@ impl StationKind {
         }
     }
 
-    /// Whether a station of this kind can have that code.
+    /// Whether `code` is valid for a station of this kind.
     pub const fn fits(self, code: StationCode) -> bool {
         let special = code.station_number() >= SPECIAL_NUMBER_MIN;
         match self {
@@ -103,7 +103,7 @@ impl StationKind {
 pub struct Station {
     pub code: StationCode,
     pub kind: StationKind,
-    /// Its own name, if any. Otherwise the API shows one such as `TPS 001`.
+    /// The station's name, if it has one. Without it, the API shows a default name such as `TPS 001`.
     pub name: Option<String>,
     /// Voters in the register, where known.
     pub registered: Option<u32>,
@@ -143,16 +143,16 @@ pub struct Reading {
 /// Whether a second account has read the form, and whether its reading agrees.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Readings {
-    /// Only the form's author has read it.
+    /// No account other than the author has read the form.
     One,
-    /// Another account read the same values.
+    /// A second account read the form and entered the same values as the author.
     Agreed,
     /// Another account read different values, and the dispute is open.
     Differ(Reading),
 }
 
 impl Readings {
-    /// The reading that differs from the form, if one does.
+    /// The second reading, if it differs from the form.
     pub const fn differing(&self) -> Option<&Reading> {
         match self {
             Self::One | Self::Agreed => None,
@@ -167,7 +167,7 @@ pub struct Tally {
     pub state: TallyState,
     /// Whether the form was put on hold manually. A correction does not lift such a hold.
     pub held_by_hand: bool,
-    /// Whether a broken rule put the form on hold and no official has released it since.
+    /// Whether the form is on hold because it broke a rule. Cleared when an official releases the form.
     pub held_by_rule: bool,
     /// How often the form was read, and whether the readings agree.
     pub readings: Readings,
@@ -187,7 +187,7 @@ pub struct Tally {
     pub flags: Vec<Flag>,
     /// Log index of the last event.
     pub index: u64,
-    /// Log time of the last event.
+    /// Timestamp of the last event, as assigned by the leader.
     pub at: LogTime,
 }
 
@@ -202,7 +202,7 @@ impl Tally {
         self.flags.iter().filter(|flag| flag.rule != PHOTOS_FOLLOW)
     }
 
-    /// Whether photos were announced and have not arrived (R31).
+    /// Whether the officer declared that photos will follow (R31), and they have not arrived yet.
     pub fn awaits_photos(&self) -> bool {
         self.flags.iter().any(|flag| flag.rule == PHOTOS_FOLLOW)
     }

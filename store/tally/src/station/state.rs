@@ -1,16 +1,16 @@
 //! The state of a station's form.
 
 /// The state of a station's form in a contest. The API's state `absent` has no variant: such a station has no `Tally`.
-/// The stored numbers are frozen.
+/// Each variant is stored as a number, which must never change.
 #[derive(Clone, Copy, Debug, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub enum TallyState {
     /// Reported or corrected, not reviewed yet.
     Reported,
-    /// A second reading agrees.
+    /// A reviewer's second reading matches the reported form.
     Reviewed,
-    /// A second reading differs; still counted.
+    /// A second reading of the form differs from the first. The form still counts in the sums.
     Disputed,
-    /// Left out of the sums, by a rule or by hand.
+    /// The form is excluded from the sums. A rule or an official put it on hold.
     Held,
     /// Certified. A correction is refused unless an official first puts the form on hold.
     Certified,

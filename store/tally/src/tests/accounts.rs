@@ -74,7 +74,7 @@ fn activation_code_gives_one_session_even_if_retried() {
     assert!(matches!(last_event(&world), AuditEvent::SignedIn { by_code: true, account: NEW, .. }));
     // A second activation attempt with the same code is refused, because it may come from another person.
     assert_eq!(world.refusal(Principal::System, activate(51, 2)), Refusal::Unauthenticated);
-    // A retry of the first activation attempt succeeds. It replaces the session whose token was lost.
+    // The first attempt may be retried, because its token may have been lost. The new session replaces the old one.
     world.accept(Principal::System, activate(52, 1));
     assert_eq!(world.refusal(in_session(50), report_of(HERE, whole())), Refusal::Unauthenticated);
     world.accept(in_session(52), report_of(HERE, whole()));
@@ -83,7 +83,7 @@ fn activation_code_gives_one_session_even_if_retried() {
         world.accept(Principal::System, Command::Mark);
     }
     assert_eq!(world.refusal(Principal::System, activate(53, 1)), Refusal::Unauthenticated);
-    // A new code makes the account usable again and ends its sessions.
+    // A new one-time code makes the account usable again. It also ends the account's sessions.
     let reset = AccountDefinition { credential: NewCredential::Code([5; 32]), ..with_code("kpps-1", HERE) };
     world.accept(ADMIN, define(reset));
     assert_eq!(world.refusal(in_session(52), Command::TouchSession), Refusal::Unauthenticated);
@@ -165,7 +165,7 @@ fn admin_manages_only_subordinate_accounts_in_scope() {
         ("lain", Role::Admin, "11"),
         ("lain", Role::SuperAdmin, "11"),
         ("lain", Role::Auditor, "11"),
-        // The admin may assign these roles, but may not manage the existing accounts with these names.
+        // Here the role and scope are allowed. But each name belongs to an account that the admin may not manage.
         ("auditor", Role::Officer, "11"),
         ("admin-aceh", Role::Officer, "11"),
         ("pembaca-kedua", Role::Reviewer, "11"),

@@ -1,4 +1,4 @@
-//! Complaints: rights, limits and validation. No complaint changes a number.
+//! Tests the rights, limits and validation of complaints. A complaint never changes the election results.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -27,7 +27,7 @@ use super::world::{
 const ELSEWHERE: &str = "1201012001001";
 const PUBLIC: Principal = Principal::Public;
 
-/// A country in which one station has reported.
+/// A test world in which one station has reported.
 fn reported() -> World {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));

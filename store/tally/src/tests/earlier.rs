@@ -1,4 +1,4 @@
-//! Totals of an earlier election.
+//! Tests for defining the totals of an earlier election.
 
 use alloc::borrow::ToOwned as _;
 

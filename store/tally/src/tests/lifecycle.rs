@@ -55,7 +55,7 @@ fn matching_second_reading_marks_form_reviewed() {
     assert_eq!((event.kind, event.revision, event.leaf_index), (EventKind::Review, 1, 0));
     assert_eq!(event.reading.as_ref(), Some(&read(202)));
     assert!(event.form.is_none() && world.tally(HERE).flags.is_empty());
-    // A correction resets the readings.
+    // A correction discards the earlier review, so the form is `Reported` again.
     world.accept(OFFICER, correction_of(HERE, 1, submission_of(201)));
     assert_eq!(state(&world), TallyState::Reported);
 }
@@ -96,7 +96,7 @@ fn dispute_stays_open_if_third_reading_matches_neither() {
     let mut world = reported();
     review(&mut world, 0, 207);
     assert_eq!(review(&mut world, 1, 203).0, TallyState::Disputed);
-    // The third reading (203) did not replace the second (207), so another reading of 207 settles the dispute.
+    // The second reading (207) still counts after the third (203). So a fourth reading of 207 settles the dispute.
     assert_eq!(review(&mut world, 2, 207).0, TallyState::Reviewed);
     assert_eq!(world.votes("0"), 207);
 }
@@ -111,7 +111,7 @@ fn review_requires_an_independent_reviewer_in_scope() {
     for other in [OFFICER, CERTIFIER, AUDITOR, Principal::Operator] {
         assert_eq!(world.refusal(other, review_of(HERE, 1, read(207))), Refusal::Forbidden);
     }
-    // This station is outside the reader's province.
+    // This station is outside the reviewer's province.
     world.accept(ADMIN, report_of("1201012001001", submission_of(203)));
     assert_eq!(world.refusal(READERS[0], review_of("1201012001001", 1, read(203))), Refusal::Forbidden);
 }
@@ -160,7 +160,7 @@ fn review_does_not_release_a_held_form() {
 #[test]
 fn recertification_requires_a_higher_administrative_level() {
     let mut world = reported();
-    // The certifier's scope is a province.
+    // The certifier's scope is a province, so certifying at the national level is forbidden.
     let above = world.refusal(CERTIFIER, certification_of(HERE, 1, Some(Level::Nation)));
     assert_eq!(above, Refusal::Forbidden);
     world.accept(CERTIFIER, certification_of(HERE, 1, Some(Level::District)));
@@ -219,7 +219,7 @@ fn only_large_correction_needs_approval() {
     assert!(matches!(refused, Refusal::InvalidState { .. }));
     world.accept(OFFICER, correction_of(HERE, 2, submission_of(142)));
     assert!(world.tally(HERE).approval_pending);
-    // R07 puts the form on hold. Once released, the form is counted, although the approval is still pending.
+    // Rule R07 has put the form on hold. After the release, the form counts even though its approval is still pending.
     world.accept(CERTIFIER, release_of(HERE, 3));
     assert_eq!((state(&world), world.votes("0")), (TallyState::Reported, 142));
     // A further small correction does not clear the pending approval.

@@ -98,7 +98,7 @@ proptest! {
             let command = world.with_revision(command);
             let item = Item { request: key.map(|key| request(key, place)), command };
             let answers = world.entry(*principal, [item.clone(), item].into());
-            // With a request key, the second item is a replay, or both items get the same refusal.
+            // With a request key, both items have the same outcome. The second is a replay unless both were refused.
             if key.is_some() {
                 prop_assert_eq!(&answers[0].outcome, &answers[1].outcome);
                 prop_assert!(answers[1].replay || refused(&answers[1].outcome));
@@ -146,7 +146,7 @@ proptest! {
         let corrected = last.len();
         last.extend(new.into_iter().take(corrected));
         let directly = reported(&last.into_iter().collect::<Vec<_>>());
-        // Ignore the flags. They differ, because R27 compares a correction with the form before it.
+        // Ignore the flags. Rule R27 compares a correction with the previous revision, so the flags may differ.
         prop_assert_eq!(unflagged(sums(&world)), unflagged(sums(&directly)));
     }
 
@@ -201,8 +201,8 @@ proptest! {
 
     #[test]
     fn idempotency_key_expires_only_past_both_age_and_count_limits(
-        // `since` is the number of simulated later requests. With more, expiry would read request queue rows that this
-        // test never wrote.
+        // `since` is the number of simulated later requests. If it exceeded `REQUESTS_KEPT_MIN`, expiry would read rows
+        // of the request queue that this test never wrote.
         since in REQUESTS_KEPT_MIN - 20..=REQUESTS_KEPT_MIN,
         age in REQUEST_AGE_MS_MIN - 20..REQUEST_AGE_MS_MIN + 20,
         marks in 0_usize..6,
@@ -220,8 +220,8 @@ proptest! {
             let key = RowKey::Request(AccountId::SYSTEM, RequestKey([place + 1; 16]));
             let kept = world.model.rows().contains_key(&key);
             prop_assert!(kept || may_go);
-            // Each `Command::Mark` removes up to four expired idempotency records, so four such commands are enough for
-            // all ten.
+            // Each `Command::Mark` removes up to four expired idempotency records. After four such commands, none of
+            // this test's ten records may be both expired and still stored.
             prop_assert!(marks < 4 || !kept || !may_go);
         }
     }

@@ -1,4 +1,4 @@
-//! Every refusal, and the order of the checks. No refusal changes the state.
+//! Tests every kind of refusal and the order of the checks. A refused command must not change the state.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -23,7 +23,7 @@ fn rules(numbers: &[u8]) -> RuleSet {
     numbers.iter().filter_map(|number| RuleId::new(*number)).collect()
 }
 
-/// A form that breaks R07: the options' votes add up to `missing` fewer than the number of valid votes.
+/// A form that breaks R07: the sum of the options' votes is too low by `missing`, compared with the valid votes.
 fn missing(missing: u32) -> Submission {
     let mut form = fixtures::whole_form();
     form.votes[0] -= missing;
@@ -160,7 +160,7 @@ fn revision_is_checked_before_the_state_of_the_form() {
 fn certified_form_rejects_correction() {
     let mut world = World::new();
     world.accept(OFFICER, report_of(HERE, whole()));
-    // The test writes the certified row directly, so the sums do not count the form as certified.
+    // Write the certified row directly. This bypasses the sums, which do not count the form as certified.
     let certified = Tally { state: TallyState::Certified, ..world.tally(HERE).clone() };
     world.model.put(RowKey::Tally(ppwp(), station(HERE)), Row::Tally(certified));
     let items = [item(correction_of(HERE, 1, missing(60)))];
@@ -279,7 +279,7 @@ fn contest_can_require_a_photo_to_confirm_a_flagged_form() {
     };
     assert!(photo_missing && !reason_missing);
     world.accept(OFFICER, report(&[AttachmentId([1; 32])]));
-    // A form without broken rules needs no photo.
+    // A form that passes all rules needs no photo.
     let other = FormStep::Report { submission: whole() }.on(id, station("1101012001001"));
     world.accept(OFFICER, other);
 }

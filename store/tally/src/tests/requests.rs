@@ -1,5 +1,5 @@
 //! Request deduplication: a retried request has one effect and one answer. An idempotency key expires only when it is
-//! past both the age limit and the count limit.
+//! too old and the number of stored keys is also over the limit.
 
 use crate::command::{Command, Item};
 use crate::decide::request::{REQUEST_AGE_MS_MIN, REQUESTS_KEPT_MIN};
@@ -15,7 +15,7 @@ use super::world::{
     release_of, report_of, request, whole,
 };
 
-/// A copy of the state with its log time zeroed. A replay may change only the log time.
+/// Copies the state and zeroes its `log_time`, the only field that a repeated request may change.
 pub(super) fn without_log_time(model: &Model) -> Model {
     let mut model = model.clone();
     let ledger = Ledger { log_time: LogTime(0), ..model.ledger() };
@@ -114,8 +114,8 @@ fn duplicate_request_in_one_log_entry_is_applied_once() {
     assert_eq!(world.model.violations(), []);
 }
 
-/// A world with ten idempotency records. Its `Ledger` pretends that `requests_since` more requests followed. Those
-/// later requests have no rows, so callers must not check the state's invariants.
+/// Builds a `World` with ten idempotency records, then advances its request counter by `requests_since`. No rows are
+/// written for those extra requests, so callers must not check the state's invariants.
 pub(super) fn aged(requests_since: u64, age_ms: u64) -> World {
     let mut world = World::new();
     for key in 1..=10 {
@@ -157,7 +157,7 @@ fn old_idempotency_keys_expire_in_small_batches() {
 
 #[test]
 fn recent_idempotency_keys_are_kept_despite_count_limit() {
-    // `mark` advances log time by 1 ms. Even then the oldest idempotency record is not past the 48-hour limit.
+    // The records start 10 ms short of the 48-hour age limit. `mark` adds only 1 ms, so none of them expires.
     let mut world = aged(REQUESTS_KEPT_MIN * 2, REQUEST_AGE_MS_MIN - 10);
     mark(&mut world);
     assert_eq!(remembered(&world), 10);

@@ -120,8 +120,8 @@ fn table() -> String {
     table
 }
 
-/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public. The
-/// command "set password" is forbidden because the test sends a wrong old password. No account may send "open session".
+/// Columns: super admin, admin, certifier, reviewer, officer, auditor, operator, system, unknown session, public. "set
+/// password" shows as forbidden because the test sends a wrong old password. No account may send "open session".
 const TABLE: &str = "\
 mark                               - - - - - - x x ! -
 found                              - - - - - - x x ! -

@@ -84,7 +84,7 @@ pub(super) fn wild_form() -> impl Strategy<Value = Form> {
     form_of(prop_oneof![any::<u32>(), count()].boxed(), vec(any::<u32>(), 0..6))
 }
 
-/// A submission with every rule confirmed, so that it is accepted unless the form is out of bounds (rule R03).
+/// A submission in which the officer confirms all rule violations. Only an out-of-bounds form (R03) is refused.
 pub(super) fn confirmed(form: Form) -> Submission {
     Submission { form, confirm: RuleSet(!1), reason: Some("sesuai formulir".into()), ..Submission::default() }
 }
@@ -158,7 +158,7 @@ fn master_data() -> impl Strategy<Value = Command> {
 /// form's current revision.
 pub(super) type Step = (Principal, Option<u8>, Command);
 
-/// Any test step. Commands on forms mostly come from a caller who is permitted to send them.
+/// Generates a random test step. Most commands on forms get a caller that is permitted to send them.
 pub(super) fn step() -> impl Strategy<Value = Step> {
     let others = [OFFICER, CERTIFIER, AUDITOR, Principal::Operator, Principal::System];
     let readers = proptest::sample::select(READERS.to_vec());

@@ -26,10 +26,10 @@ pub(super) const ADMIN_OF_PROVINCE: Principal = signed_in(6);
 pub(super) const READERS: [Principal; 3] = [signed_in(7), signed_in(8), signed_in(9)];
 
 pub(super) const FIRST: &str = STATIONS[0];
-/// The station of most scenarios.
+/// The station that most tests use.
 pub(super) const HERE: &str = STATIONS[1];
 
-/// The default country, raised to a feature level.
+/// A `World` with the sample country, raised to feature level `newest`.
 pub(super) fn at_level(newest: u32) -> World {
     let mut world = World::new();
     for level in 2..=newest {
@@ -93,7 +93,7 @@ pub(super) fn whole() -> Submission {
 }
 
 impl World {
-    /// The default country, with its invariants checked.
+    /// Founds a world from `Country::default()`, and asserts that its state breaks no invariant.
     pub(super) fn new() -> Self {
         let world = Self::founded(&Country::default());
         assert_eq!(world.model.violations(), []);
@@ -134,8 +134,8 @@ impl World {
         self.model.tally(ppwp(), station(code)).unwrap()
     }
 
-    /// Makes the command's relative revision absolute by adding the form's current revision. Turns a correction into a
-    /// report if there is no form yet.
+    /// Treats the command's revision as an offset, and adds the form's current revision to it. Turns a correction into
+    /// a report if there is no form yet.
     pub(super) fn with_revision(&self, command: &Command) -> Command {
         let current = |contest, station| self.model.tally(contest, station).map(|tally| tally.revision);
         let mut command = command.clone();

@@ -1,4 +1,4 @@
-//! The golden values come from Go's `golang.org/x/mod/sumdb` (`tlog` and `note`), on the same entries and seeds.
+//! Go's `golang.org/x/mod/sumdb` (`tlog` and `note`) produced the golden values from the same entries and seeds.
 
 #[cfg(feature = "keys")]
 mod notes;

@@ -1,4 +1,4 @@
-//! Proofs that are built from tiles: golden values, damaged proofs and rewritten logs.
+//! Tests of proofs built from tiles. They cover golden values, damaged proofs and rewritten logs.
 
 use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;

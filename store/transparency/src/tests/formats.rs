@@ -1,4 +1,5 @@
-//! The published bytes, written out by hand from `docs/reference/log.md`, and proofs that were tampered with.
+//! Tests that the published bytes match `docs/reference/log.md`, and that tampered proofs are rejected. The expected
+//! bytes are written out by hand.
 
 use proptest::collection::vec;
 use proptest::prelude::{any, proptest};

@@ -1,4 +1,5 @@
-//! For any sequence of commands, a recount of the published files gives the node's tree and sums, and proofs verify.
+//! Property tests over random command sequences. A recount of the published files must give the same Merkle tree and
+//! sums as the node has, and the proofs must verify.
 
 use proptest::collection::vec;
 use proptest::prelude::{ProptestConfig, proptest};
@@ -97,8 +98,8 @@ proptest! {
 #[test]
 fn backfill_adds_older_forms_in_log_order() {
     let mut world = World::new(1_400);
-    // These forms share one Raft entry. The first step of the transparency log's backfill ends in the middle of that
-    // entry.
+    // Report these forms in a single Raft entry. The transparency log's first backfill step will then end in the middle
+    // of that entry.
     world.report(0..1_200);
     world.raise();
     world.command(LogCommand::Extend);

@@ -1,4 +1,4 @@
-//! Majorities, key replacement and witnesses.
+//! Tests of checkpoint signing: majorities, key replacement and witnesses.
 
 use tally::command::{Command, Principal};
 use tally::ids::{LogTime, NodeId};

@@ -65,7 +65,7 @@ impl StateQueries for World {
     }
 }
 
-/// The code of a test station. The numbers spread over two provinces, four districts and eight villages.
+/// The code of test station `number`. The stations are spread over two provinces, four districts and eight villages.
 pub(super) fn station(number: u64) -> StationCode {
     let village = 1_101_012_001 + number % 2 * 100_000_000 + number / 2 % 2 * 10_000 + number / 4 % 2;
     StationCode::new(village * 1000 + number / 8 + 1).unwrap()

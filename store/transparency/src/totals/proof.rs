@@ -20,7 +20,7 @@ pub const HEADER: &str = "rakit/totals-proof@v1";
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct TotalsProof {
     pub contest: ContestId,
-    /// The contest's position among the contests that have a form.
+    /// The position of `contest` in the list of all contests that have at least one form.
     pub position: u64,
     /// The number of contests that have a form.
     pub contests: u64,

@@ -30,13 +30,13 @@ type Village = (ContestId, RegionCode);
 /// Updates a sum tree from one log index to another, forwards or backwards. At index 0 the tree is empty.
 pub struct Advance<'a, Q: ?Sized> {
     forms: PastForms<'a, Q>,
-    /// The villages that are not recomputed yet, by contest and district.
+    /// The changed villages whose sums must still be recomputed, grouped by contest and district.
     changed: BTreeMap<(ContestId, RegionCode), BTreeSet<RegionCode>>,
     tree: TotalsTree,
 }
 
 impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
-    /// Finds the villages whose forms changed between the two log indexes.
+    /// Finds the villages whose forms changed between the log indexes `from` and `to`.
     pub fn new(state: &'a Q, (tree, from): (&TotalsTree, u64), to: u64) -> Result<Self, Q::Error> {
         let mut changed: BTreeMap<_, BTreeSet<RegionCode>> = BTreeMap::new();
         if from != to {
@@ -123,7 +123,8 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
         )
     }
 
-    /// Builds a table for each of `villages` that had a form at `self.index`. `villages` must be sorted.
+    /// Builds one table per village, as of log index `self.index`. Skips villages that had no form at that index.
+    /// `villages` must be sorted.
     fn tables(&self, villages: &[Village]) -> Result<BTreeMap<Village, Vec<TableRow>>, Q::Error> {
         let (mut ranges, mut changed) = (Vec::new(), Vec::new());
         for &(contest, village) in villages {
@@ -152,7 +153,7 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
     }
 }
 
-/// The table row that a form had at a log index, read from its history. `None` if the station had no form then.
+/// Rebuilds a form's table row as of log `index`, from the form's history. `None` if the station had no form then.
 fn earlier_row<Q: StateQueries + ?Sized>(
     state: &Q,
     last: Change,
@@ -165,8 +166,8 @@ fn earlier_row<Q: StateQueries + ?Sized>(
         if event.index > index {
             continue;
         }
-        // After a station moves to a new code, its history also holds the events recorded under its former code. Those
-        // events did not count under the new code.
+        // A station that moved to a new code keeps the events from its former code in its history. Ignore such an
+        // event, because it never counted toward the new code's totals.
         let own = state.row(&RowKey::Change(event.index, event.item))? == Some(Row::Change(change));
         if !own || event.kind == EventKind::Withdrawal {
             return Ok(None);
@@ -187,7 +188,7 @@ pub struct SignedTotals {
     /// The checkpoint, without cosignatures.
     pub note: Note,
     pub statement: Statement,
-    /// The tree at the statement's index.
+    /// The sum tree as of the log index `statement.index`.
     pub tree: TotalsTree,
 }
 

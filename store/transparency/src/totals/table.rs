@@ -21,9 +21,9 @@ const COMMITMENT_PREFIX: [u8; 1] = [2];
 pub struct Sums {
     /// Stations with a form.
     pub reported: u64,
-    /// Number of reported forms that are held.
+    /// Number of reported forms that are on hold, and therefore left out of `totals`.
     pub held: u64,
-    /// The sums of the forms that are not held.
+    /// The sums of the counted forms. Forms on hold are left out.
     pub totals: Totals,
 }
 

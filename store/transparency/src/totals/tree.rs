@@ -18,7 +18,7 @@ pub(crate) fn district_of(station: StationCode) -> RegionCode {
     station.village().parent().unwrap_or(RegionCode::NATION)
 }
 
-/// A contest's leaf in the Merkle tree of all contests. The root of that tree is a checkpoint's `totals`.
+/// A contest's leaf in the Merkle tree of all contests. A checkpoint stores the tree's root in its `totals` field.
 pub(super) fn contest_leaf(contest: ContestId, nation: &Hash) -> Hash {
     let id = contest.as_str().as_bytes();
     leaf_hash(&[&[u8::try_from(id.len()).unwrap_or(u8::MAX)], id, nation].concat())
@@ -43,7 +43,7 @@ type Place = (ContestId, RegionCode);
 /// The tables of all districts and the regions above them. Clones share the tables.
 #[derive(Clone, Debug, Default)]
 pub struct TotalsTree {
-    /// The tables are kept encoded. For long ballots, an encoded table takes a sixth of the memory of a decoded one.
+    /// Each region's table of children, encoded. For long ballots, this takes a sixth of the decoded size.
     tables: Arc<BTreeMap<Place, Arc<[u8]>>>,
     leaves: BTreeMap<ContestId, Hash>,
 }
@@ -117,7 +117,7 @@ impl TotalsTree {
         self.leaves.keys().copied()
     }
 
-    /// The `totals` root of a checkpoint.
+    /// The tree's root hash, as used in a `totals` checkpoint.
     pub fn root(&self) -> Hash {
         self.leaves.values().copied().collect::<Frontier>().head().root
     }

@@ -50,13 +50,13 @@ const PACKED: &[u8] = b"ObjStm";
 
 #[derive(Debug, Eq, PartialEq)]
 pub(super) enum DocumentFault {
-    /// It is not a valid PDF.
+    /// The file is not a valid PDF.
     Unreadable,
     /// It is encrypted or has content that cannot be inspected.
     Opaque,
     /// The PDF has active content. The field is the PDF name that indicates it, such as `JavaScript`.
     Active(String),
-    /// It exceeds a size or count limit.
+    /// The PDF exceeds a size or count limit, such as the page limit.
     Excessive,
 }
 
@@ -89,8 +89,8 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
     objects(bytes)
 }
 
-/// Fails if any slash in the file is followed by a name in `ACTIVE`. Ignores PDF syntax. Returns the number of
-/// `/ObjStm` markers.
+/// Scans the raw bytes, ignoring PDF syntax. Fails if it finds a PDF name that indicates active content (`ACTIVE`) or
+/// encryption. Returns the number of `/ObjStm` markers.
 fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     let mut packed = 0_usize;
     for (offset, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {

@@ -1,8 +1,8 @@
 //! Results of a region in the common data format of NIST SP 1500-100 version 2, as JSON.
 //!
-//! Vote counts equal those of `/results` for the same view. Some pairs of figures make a ratio, such as turnout and
-//! registered voters. Both figures are summed over the same forms, or else omitted. Facts for which the format has no
-//! field, such as held forms, go into `Notes`.
+//! Vote counts equal those of `/results` for the same view. Two figures that form a ratio, such as turnout and
+//! registered voters, must be summed over the same forms. If they cannot be, they are omitted. Facts for which the
+//! format has no field, such as held forms, go into `Notes`.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use tally::contest::{Contest, ContestOption};
 use tally::region::{Level, RegionCode, StationCode};
 use tally::shares::Shares;
 
-/// The timestamp of a report without any results.
+/// The timestamp that a report carries if it has no results yet.
 const NEVER: &str = "1970-01-01T00:00:00Z";
 
 struct Unit<'a> {

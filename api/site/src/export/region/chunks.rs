@@ -20,7 +20,7 @@ pub(super) struct Source {
     pub(super) region: RegionCode,
 }
 
-/// The footnotes about disqualifications. The first one says that the figures are those before any disqualification. It
+/// The footnotes about disqualifications. The first one says that the file's figures ignore all disqualifications. It
 /// comes first because a PDF page shows only the first few footnotes.
 fn notes(view: &dyn StateView, contest: &Contest, region: RegionCode) -> Vec<String> {
     let mut notes = crate::web::disqualifications(view, contest, region);

@@ -30,7 +30,7 @@ const BOX_WIDTH_MAX: usize = 80;
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Columns {
-    /// Results, with the JSON field names as headings.
+    /// Results for use by programs. The headings are the JSON field names.
     Programs,
     /// Results, with Indonesian headings. Station codes have dots, so that spreadsheets do not round them.
     People,

@@ -31,7 +31,7 @@ const QUEUE_MAX: Duration = Duration::from_mins(5);
 const GENERATION_MAX: Duration = Duration::from_mins(1);
 /// How long a file stays cached: long enough for its replacement to be generated in the worst case.
 const LIFETIME: Duration = RENEWED_AFTER.saturating_add(QUEUE_MAX).saturating_add(GENERATION_MAX);
-/// How long a request waits. Generation continues afterwards.
+/// How long a request waits for its export file. Generation of the file continues after this timeout.
 const WAIT_MAX: Duration = Duration::from_secs(25);
 
 /// A future that generates one export file. It holds its resources until it finishes or is dropped.
@@ -39,9 +39,9 @@ type ExportJob = BoxFuture<'static, Outcome>;
 
 #[derive(Clone, Copy, Debug)]
 pub struct ExportFreshness {
-    /// The current epoch. A file cached in another epoch is discarded.
+    /// The cluster's current epoch, which disaster recovery changes. Files cached in another epoch are discarded.
     pub epoch: u64,
-    /// The current version of the region's sums. An older file is acceptable if a current one is not ready in time.
+    /// The current version of the region's results. An older file is acceptable if a current one is not ready in time.
     pub version: u64,
     /// The minimum log index. A file generated at a lower index is never served, not even as a fallback.
     pub index: u64,
@@ -82,7 +82,7 @@ struct Entry {
 
 enum ExportLookup {
     Done(Arc<ExportFile>),
-    /// The file is being generated; `older` is the fallback.
+    /// The file is still being generated. `older` is a previous version that can be served instead, if one exists.
     Pending {
         next: JobReceiver,
         older: Option<Arc<ExportFile>>,
@@ -132,8 +132,8 @@ impl Entry {
             }
         };
         Ok(match older {
-            // Generating this export takes longer than a request may wait. Serve the older file, or the client would
-            // never get one.
+            // Generating this export takes longer than a request may wait. Serve the older file, because a client that
+            // waits for the new file would always time out.
             Some(file) if late => ExportLookup::Done(file),
             older => ExportLookup::Pending { next, older },
         })
@@ -201,9 +201,9 @@ impl Default for Exports {
 }
 
 impl Exports {
-    /// Returns an up-to-date file if one is ready in time. Otherwise returns the newest cached file, if its log index
-    /// is at least `wanted.index`. `begin` creates the export job; it is called once per generated file, not once per
-    /// waiting request.
+    /// Returns an up-to-date export file if one is ready in time. Otherwise falls back to the newest cached file,
+    /// provided that its log index is at least `wanted.index`. `begin` creates the export job. It runs once per
+    /// generated file, however many requests wait for that file.
     pub async fn get(
         &self,
         requested: Order,

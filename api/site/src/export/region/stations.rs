@@ -33,7 +33,7 @@ pub(super) struct Village {
 }
 
 impl Villages {
-    /// Starts at a region in which the contest takes place.
+    /// Starts a walk over the villages in `region`. The contest must take place in that region.
     pub(super) fn below(
         view: Arc<dyn StateView>,
         contest: Arc<Contest>,

@@ -23,7 +23,7 @@ use crate::export::csv_file;
 use crate::export::sheet::{ExportError, Value, failed};
 use crate::export::workbook::{Style, Workbook};
 
-/// Target chunk size before compression. A chunk may exceed it by one village.
+/// Target chunk size before compression. A chunk may exceed it by the rows of one village.
 const CHUNK_BYTES: usize = 512 * 1024;
 
 /// The format of a file that has one entry per station.
@@ -31,7 +31,7 @@ const CHUNK_BYTES: usize = 512 * 1024;
 pub(super) enum Kind {
     /// RFC 4180.
     Csv(Columns),
-    /// One object with an entry for each station.
+    /// One JSON object, whose `stations` array has an entry for each station.
     Json,
     Xlsx(Columns),
 }

@@ -39,7 +39,7 @@ pub(super) enum Style {
     Plain,
     /// Headings.
     Bold,
-    /// Counts with thousands separators.
+    /// Numbers with thousands separators.
     Grouped,
 }
 

@@ -8,7 +8,7 @@ use futures_util::{FutureExt as _, poll};
 
 use super::*;
 
-/// The per-address limit of requests waiting for a rendering.
+/// Maximum number of requests from one address that may wait for pages to be rendered.
 const SHARE: usize = 64;
 
 impl Fixture {

@@ -1,16 +1,16 @@
-//! Tests of rounds that run out of time, and of the top pages.
+//! Tests of render rounds that run out of time, and of the top pages (nation and provinces).
 
 use super::*;
 use crate::publisher::snapshot::shrink;
 
-/// The top pages that a form at [`CHANGED`] affects.
+/// The home, national and province pages that change when station [`CHANGED`] reports a form.
 const ABOVE: [&str; 5] = ["/", "/ppwp/0", "/ppwp/11", "/api/v1/results/ppwp/0", "/api/v1/results/ppwp/11"];
 const CHANGED: &str = "1101011001002";
 
 impl Fixture {
     /// Runs a round that has only enough time to render the given number of pages.
     fn round_of(&self, pages: usize) {
-        // The first page is always rendered.
+        // A round always renders its first page, so count only the others.
         let mut others = 1..pages;
         self.publisher.round_while(&mut || others.next().is_some()).unwrap();
     }

@@ -101,8 +101,8 @@ fn of_this_node(Situation { locale, now, cluster, summary, memory }: &Situation)
     let causes =
         cluster.not_ready_causes.iter().map(|cause| cause.as_ref()?.message()).chain(std::iter::repeat(None));
     for (line, cause) in cluster.not_ready.iter().zip(causes).filter(|_| !memory.is_planned(id, *now)) {
-        // Skip a reason for not being ready if the console already shows it, either as an alarm from `of_members` or in
-        // the sentence at the top.
+        // Skip failed readiness checks that the console already shows. They appear either as an alarm from `of_members`
+        // or in the summary at the top of the page.
         if ["draining:", "disk:"].iter().any(|check| line.starts_with(check))
             || line.starts_with("leader:") && !advice::has_majority(cluster)
         {

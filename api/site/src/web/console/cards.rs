@@ -87,8 +87,8 @@ fn state(
     (tone, locale.pick(indonesian, english))
 }
 
-/// Returns a link to a member's console. If several members have the same console URL, links to the member's public
-/// status page instead. That happens on separate machines, where all consoles use the same loopback URL.
+/// Returns a link to a member's console, or to its public status page if the console URL is not unique. Members on
+/// separate machines can have the same console URL, because it is a loopback URL.
 fn link(member: &Member, Situation { locale, summary, .. }: &Situation) -> Option<(String, String)> {
     let is_web = |url: &&String| url.starts_with("http://") || url.starts_with("https://");
     let own =

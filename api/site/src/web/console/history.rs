@@ -26,9 +26,9 @@ const ROLLOUT_SILENCE_MS_MAX: u64 = 300_000;
 pub struct Counters {
     /// Forms and corrections that the cluster accepted.
     pub forms: u64,
-    /// Write requests that this node's officer listener answered.
+    /// The number of write requests that this node's officer listener answered.
     pub writes: u64,
-    /// The total duration of those requests, in microseconds.
+    /// The total duration of the requests counted in `writes`, in microseconds.
     pub write_us: u64,
 }
 
@@ -73,7 +73,7 @@ impl RolloutRecord {
     }
 }
 
-/// The console's history, oldest first.
+/// The console's in-memory history. Samples and events are ordered oldest first.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Memory {
     pub(super) samples: VecDeque<Sample>,
@@ -91,8 +91,8 @@ impl Memory {
             .is_some_and(|rollout| rollout.is_running(now) && rollout.report.current == Some(node))
     }
 
-    /// Like `is_planned`, but also true for the node that the rollout will restart next, because that node may stop
-    /// before the browser polls again.
+    /// Whether a running rollout is working on `node` or will restart it next. The next node is included because it may
+    /// stop before the browser polls again.
     pub(super) fn is_due(&self, node: u64, now: LogTime) -> bool {
         let is_next = |rollout: &RolloutRecord| {
             rollout.is_running(now) && rollout.report.waiting.first() == Some(&node)

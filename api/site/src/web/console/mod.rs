@@ -1,7 +1,8 @@
-//! The operators' console. It shows whether forms are accepted, and also alarms, members, rollout progress, charts and
-//! events.
+//! The operators' console. It shows whether the cluster accepts forms. It also shows alarms, members, rollout progress,
+//! charts and events.
 //!
-//! Invariant: it is read-only, and shows only this node's view and the time of that view. Each page is in one language.
+//! Invariant: the console is read-only. It shows only what this node knows, and as of what time. Each page is in one
+//! language.
 
 mod alarms;
 mod cards;
@@ -78,8 +79,8 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     let (name, here) = (cluster.name.clone(), locale.node(cluster.node));
     let (alarms, (tone, sentence)) =
         (alarms::alarms(&situation), verdict(&situation, freshness.leader_age_ms));
-    // While a red alarm is shown, never show the summary sentence in green, which would distract from the alarm. Show
-    // it at least as a warning.
+    // A green summary sentence would distract from a red alarm. So while such an alarm is shown, the sentence has at
+    // least the tone of a warning.
     let tone =
         if alarms.iter().any(|alarm| alarm.tone == Tone::Bad) { tone.min(Tone::Warning) } else { tone };
     let title = say!(locale, "{here} \u{2013} konsol {name}", "{here} \u{2013} console of {name}");
@@ -102,7 +103,7 @@ pub fn page(input: ConsoleInput<'_>) -> Result<String, askama::Error> {
     .render()
 }
 
-/// One sentence: whether forms are accepted, and how many more nodes may fail.
+/// Returns one sentence that states whether forms are accepted, and how many more nodes may fail.
 fn verdict(Situation { locale, now, cluster, memory, .. }: &Situation, leader_age_ms: i64) -> (Tone, String) {
     let refused = |why: String| {
         (Tone::Bad, say!(locale, "Formulir TIDAK diterima: {why}.", "Forms are NOT accepted: {why}."))

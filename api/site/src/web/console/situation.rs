@@ -1,4 +1,4 @@
-//! The input of the console, shared by its parts.
+//! The input data that all sections of the console page are rendered from.
 
 use api_contract::dto::cluster::Cluster;
 use api_reads::ports::NodeSummary;

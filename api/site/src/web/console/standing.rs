@@ -11,7 +11,7 @@ const LEADER_AGE_MS_MAX: i64 = 3_000;
 /// The state of the whole cluster.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Standing {
-    /// Forms are accepted, and this many more voters may fail.
+    /// The cluster accepts forms. `spare` is the number of further voter failures that it can tolerate.
     Accepting {
         spare: usize,
     },
@@ -55,9 +55,9 @@ impl Standing {
     }
 }
 
-/// Returns how many log entries a reachable member is behind. For a member other than this node, compares its index
-/// with the index that the leader reported. A follower receives both indexes together, every two seconds. This node's
-/// own index is fresher than those reports, so it cannot serve as the reference.
+/// Returns how many log entries a reachable member is behind. Another member's index is compared with the index that
+/// the leader reported, because a follower receives these two together, every two seconds. Comparing with this node's
+/// own index would overstate the lag, because that index is more recent.
 pub(super) fn lag(member: &Member, cluster: &Cluster) -> Option<u64> {
     if member.id == cluster.node {
         return Some(cluster.committed.saturating_sub(cluster.index));

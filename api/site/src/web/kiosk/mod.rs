@@ -1,7 +1,7 @@
 //! Serves the touch screen kiosk at `/kios` from files embedded in the binary.
 //!
-//! The page and the service worker are revalidated on every load. A device caches one complete release, and each file
-//! must match that release's digest.
+//! The page and the service worker are revalidated on every load. A device caches one complete release. Each cached
+//! file must match the digest that the service worker lists for it.
 
 use std::sync::LazyLock;
 
@@ -21,7 +21,7 @@ use super::embedded::{self, SCRIPT, Source, sources};
 use super::errors::not_found;
 use crate::page::{Kind, Page};
 
-/// The content security policy: only the kiosk's own files and host.
+/// The content security policy. It lets the kiosk load files from, and connect to, its own host only.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; worker-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 const STYLE: &str = "text/css; charset=utf-8";
 
@@ -94,7 +94,7 @@ fn answer(page: &Page, request: &Request) -> Response {
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache"));
-    // The worker is served from `/kios/` but must also control `/kios`.
+    // The service worker is served from `/kios/`, but its scope must also include `/kios`.
     headers.insert("service-worker-allowed", HeaderValue::from_static("/kios"));
     response
 }

@@ -71,13 +71,13 @@ fn copy(from: &Path, to: &Path) -> Result<(), RunError> {
     std::fs::copy(from, to).map(drop).map_err(harness)
 }
 
-/// Each node's position, and the number of times that it has reloaded its certificate files.
+/// Returns a pair for each member: its index in the fleet, and how many times it has reloaded its certificates.
 fn all_taken(fleet: &Fleet) -> Result<Vec<(usize, usize)>, RunError> {
     let taken = |place: usize| Ok((place, fleet.log_text(place)?.matches(TAKEN).count()));
     fleet.members().into_iter().map(taken).collect()
 }
 
-/// Waits until every node has loaded the current files.
+/// Waits until every node has reloaded its certificate files. `before` holds the earlier reload counts.
 async fn wait(fleet: &Fleet, before: &[(usize, usize)]) -> Result<(), RunError> {
     let began = Instant::now();
     loop {

@@ -1,6 +1,6 @@
 //! Rollouts that fail midway, and the operator's response: rerun the command or roll back.
 //!
-//! Invariant: the seed determines the failure, its node and step, and the response.
+//! Invariant: the seed determines what fails, on which node, at which step, and how the operator responds.
 
 use std::time::Duration;
 
@@ -31,19 +31,19 @@ const FULL: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum RolloutFailure {
-    /// The command is killed, or gets a Ctrl-C.
+    /// The rollout command is killed, or gets a Ctrl-C.
     Command,
     /// A node is killed. It need not be the node that the rollout is working on.
     Node,
     /// A node's disk is full for a while.
     Disk,
-    /// The command has no disk space to save its progress.
+    /// The rollout command has no disk space to save its progress.
     StateFile,
     /// A restarted node does not come up.
     Start,
 }
 
-/// The failure for each kind of fault.
+/// Maps each kind of fault to the rollout failure that it injects.
 const FAULTS: [(Kind, RolloutFailure); 6] = [
     (Kind::CutRollOut, RolloutFailure::Command),
     (Kind::CutUpgrade, RolloutFailure::Command),
@@ -54,7 +54,7 @@ const FAULTS: [(Kind, RolloutFailure); 6] = [
 ];
 
 impl RolloutFailure {
-    /// Draws the details of a failure from the seed. `fails` is true if no node can start with the target release.
+    /// Picks the failure's details at random. `fails` means that no node can start with the target release.
     fn drawn(self, fault: &PlannedFault, rng: &mut Rng, nodes: usize, fails: bool, last: bool) -> Mishap {
         let drawn = rng.index(nodes);
         let turn = if last { nodes - 1 } else { drawn };
@@ -91,8 +91,8 @@ pub(super) async fn interrupted(
     let fails = wrong == RolloutFailure::Start && other.is_none();
     let release = if fails { Some(NO_RELEASE) } else { other };
     let args = release.map_or(SETTINGS, |release| ["--apply", "--release", release]);
-    // With the `ForgottenRound` bug, inject the failure at the last node, so that the rollout has saved some progress
-    // that the bug can delete.
+    // The `ForgottenRound` bug deletes the rollout's saved progress. If that bug is injected, make the rollout fail at
+    // the last node, so that there is progress to delete.
     let forgets = releases.injected.has(ScenarioBug::ForgottenRound);
     let mishap = wrong.drawn(fault, &mut rng, all.len(), fails, forgets);
     let back = fails || (release.is_some() && rng.coin());
@@ -126,7 +126,7 @@ pub(super) async fn interrupted(
     releases.arrived(fleet, &wanted).await
 }
 
-/// Reruns the command, or rolls back, until it succeeds.
+/// Reruns the rollout command, or its rollback if `back` is set. Stops at success or after `ATTEMPTS` tries.
 async fn finish(
     stage: &mut RolloutDriver<'_>,
     fleet: &mut Fleet,

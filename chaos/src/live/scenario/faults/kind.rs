@@ -8,7 +8,7 @@ use crate::rng::Rng;
 pub(in crate::live::scenario) enum Kind {
     /// The leader is killed and starts again.
     KillLeader,
-    /// Any node is killed and starts again.
+    /// An arbitrary node is killed and starts again.
     KillOne,
     /// All nodes are killed at once and start again.
     KillAll,
@@ -19,9 +19,9 @@ pub(in crate::live::scenario) enum Kind {
     PauseOne,
     /// The leader is partitioned from the others.
     CutLeader,
-    /// Any node is partitioned from the others.
+    /// One arbitrary node is partitioned from the others.
     CutOne,
-    /// The largest minority, including the leader, is partitioned from the rest.
+    /// The leader and as many other nodes as still form a minority are partitioned from the rest.
     CutMinority,
     /// The leader's outgoing traffic is dropped.
     MuteLeader,
@@ -50,17 +50,17 @@ pub(in crate::live::scenario) enum Kind {
     FillOne,
     /// The leader's flushes hang. It exits by itself and is restarted.
     HangLeader,
-    /// The clock of any node is ten minutes fast or slow for a while.
+    /// The clock of one node is ten minutes fast or slow for a while.
     SkewOne,
     /// The leader's clock is ten minutes fast or slow for a while.
     SkewLeader,
     /// `rakit rollout` restarts all nodes, one at a time.
     RollOut,
-    /// A rollout to the other release, or back from it.
+    /// A rollout switches all nodes between two releases, in either direction.
     Upgrade,
     /// The rollout command is killed at a random step and run again.
     CutRollOut,
-    /// Like `CutRollOut`, during an upgrade, which is then resumed or rolled back.
+    /// The rollout command is killed during an upgrade. The upgrade is then resumed or rolled back.
     CutUpgrade,
     /// A node does not come up during a rollout.
     BadRollOut,
@@ -77,15 +77,15 @@ pub(in crate::live::scenario) enum Kind {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(in crate::live::scenario) enum Needs {
     Nothing,
-    /// Links that can be cut.
+    /// Network links between the nodes that the test can cut.
     Links,
     /// A network namespace for each node.
     Hosts,
     /// A separate disk for each node.
     Disks,
-    /// Ports that stay open while their node restarts.
+    /// Listening ports that stay open while their node restarts.
     Ports,
-    /// Needs two things: a second release, and ports that stay open while their node restarts.
+    /// A second release, and also ports that stay open while their node restarts.
     Releases,
     /// The preloaded library that hangs disks and skews clocks.
     Library,
@@ -109,7 +109,7 @@ pub(super) enum Targets {
     Most,
     /// All nodes, one after the other, starting at a random node.
     Around,
-    /// The largest minority that includes the leader.
+    /// The leader and as many other nodes as possible, while the group stays a minority.
     Minority,
 }
 
@@ -148,7 +148,7 @@ impl Kind {
             Self::CutRollOut => ("roll-out interrupted", Ports, Some(1_500), Around),
             Self::CutUpgrade => ("upgrade interrupted", Releases, Some(1_500), Around),
             Self::BadRollOut => ("roll-out of what does not start", Ports, Some(1_500), Around),
-            // The next two faults have no write gap limit: if a second node of three goes down, no majority is left.
+            // The next two faults may stall writes without limit: with two of three nodes down, no majority is left.
             Self::KillInRollOut => ("kill of one during a roll-out", Ports, None, One),
             Self::FillInRollOut => ("full disk of one during a roll-out", Disks, None, One),
             Self::FillStateFile => ("roll-out without room for its state", Disks, Some(1_500), Around),

@@ -27,8 +27,8 @@ const SKEW_SECONDS: i64 = 600;
 /// other nodes notice.
 const QUICK: u32 = 8;
 
-/// Kills the targets with SIGKILL and restarts them: at once for `KillAll`, otherwise after `fault.hold`. With
-/// `first_variant` they stay down for only a fraction of that time, which may be too short for a leader election.
+/// Kills the targets with SIGKILL and restarts them. `KillAll` restarts them at once. Other faults wait for
+/// `fault.hold`, or for an eighth of it if `first_variant` is set. The shorter wait may end before a leader election.
 pub(super) async fn kill(fault: &PlannedFault, fleet: &mut Fleet) -> Result<(), RunError> {
     fault.nodes.iter().for_each(|node| fleet.kill(*node));
     if fault.kind != Kind::KillAll {
@@ -52,12 +52,12 @@ pub(super) async fn leave_one(
     while silence.visits() == before && began.elapsed() < VISIT_MAX {
         sleep(POLL_INTERVAL).await;
     }
-    // Stop treating the survivor as unreachable before any node can send it new data.
+    // Clear the survivor's "unreachable" mark before the other nodes restart and can send it new data.
     silence.ends();
     fleet.start(&fault.nodes).await.map(drop)
 }
 
-/// Injects a fault that is borrowed from the `crash` scenario. Does not run that scenario's checks.
+/// Injects one of the `crash` scenario's faults, without running that scenario's checks.
 pub(super) async fn crash(fault: &PlannedFault, fleet: &mut Fleet, crash: Fault) -> Result<(), RunError> {
     crash.inject(fleet, &fault.nodes, fault.first_variant).await?;
     fleet.revive(&fault.nodes).await.map(drop)

@@ -24,7 +24,7 @@ pub(super) struct Moment {
     step: &'static str,
 }
 
-/// Parses the command's output into node IDs and messages.
+/// Parses the rollout command's output into pairs of node ID and message.
 pub(super) fn announced(output: &str) -> impl Iterator<Item = (u64, &str)> {
     output.lines().filter_map(|line| {
         let (id, what) = line.strip_prefix("node ")?.split_once(": ")?;
@@ -53,7 +53,7 @@ impl Moment {
 /// The failure to inject at a `Moment`.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum MishapAction {
-    /// The command receives this signal.
+    /// The process of the rollout command receives this signal.
     Command(Signal),
     /// The node at this position is killed. It is restarted after a while, as a service manager would do.
     Node(usize),
@@ -67,7 +67,7 @@ pub(super) enum MishapAction {
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Start {
     Works,
-    /// Its process exits at once.
+    /// The node's process exits at once.
     Crashes,
     Hangs,
 }
@@ -91,7 +91,7 @@ impl Mishap {
         }
     }
 
-    /// The node whose disk this mishap fills.
+    /// The position of the node whose disk is filled, if this is a full-disk failure.
     pub(super) const fn filled(self) -> Option<usize> {
         match self {
             Self::During(_, MishapAction::Disk(place), _) => Some(place),
@@ -114,8 +114,8 @@ pub(super) struct MishapProgress<'r> {
 }
 
 impl<'r> MishapProgress<'r> {
-    /// Creates the tracker for a mishap that has not started yet. `state` is the separate disk for the command's state
-    /// file, if there is one.
+    /// Starts tracking a planned failure that has not been injected yet. If the rollout command keeps its state file on
+    /// a separate disk, `state` is that disk.
     pub(super) const fn new(mishap: Mishap, state: Option<&'r PowerDisk>) -> Self {
         Self { mishap, phase: Phase::Before, state }
     }
@@ -124,7 +124,7 @@ impl<'r> MishapProgress<'r> {
         self.phase != Phase::Before
     }
 
-    /// Advances the failure according to the command's output so far.
+    /// Injects the fault once the command's `output` reaches the planned point. Ends it after the planned duration.
     pub(super) fn advance(
         &mut self,
         fleet: &mut Fleet,
@@ -138,7 +138,7 @@ impl<'r> MishapProgress<'r> {
                 self.phase = Phase::Since(Instant::now());
             }
             Phase::Since(since) if since.elapsed() > hold => self.end(fleet)?,
-            // A node may still exit just after its disk has space again.
+            // Restart the node if it has exited. It may exit even just after its disk has space again.
             Phase::Over => keep_running(action, fleet)?,
             Phase::Before | Phase::Since(_) => {}
         }
@@ -149,7 +149,7 @@ impl<'r> MishapProgress<'r> {
         match action {
             MishapAction::Command(signal) => {
                 let id = command.id().and_then(|id| i32::try_from(id).ok()).and_then(Pid::from_raw);
-                // The process may have just exited.
+                // `id` is `None` if the process has already exited. There is then nothing to signal.
                 id.map_or(Ok(()), |id| kill_process(id, signal)).map_err(harness)
             }
             MishapAction::Node(place) => {

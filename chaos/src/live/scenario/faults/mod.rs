@@ -52,7 +52,8 @@ impl PlannedFault {
         Ok(Self { kind, nodes, hold, first_variant, details })
     }
 
-    /// Injects the fault, keeps it active for its duration, and undoes it. Registers unreachable nodes in `silence`.
+    /// Injects the fault, keeps it active for its duration, and undoes it. `silence` records which nodes are
+    /// unreachable.
     pub(super) async fn run(
         &self,
         fleet: &mut Fleet,

@@ -52,7 +52,7 @@ fn cut(fleet: &Fleet, pairs: &[Pair]) -> Result<(), RunError> {
     Ok(())
 }
 
-/// Delay of a slow link, in each direction.
+/// A slow link. The delay applies in each direction.
 const SLOW: LinkCondition =
     LinkCondition { cut: false, delay: Duration::from_millis(30), bytes_per_second: None };
 
@@ -112,7 +112,7 @@ pub(super) enum LinkFault {
     Lose,
 }
 
-/// Applies the fault, waits, and heals it. Meanwhile `silence`, if given, lists the targets as unreachable.
+/// Applies the fault, waits, and heals it. During the wait, the targets are marked as unreachable in `silence`.
 pub(super) async fn inject(
     fault: &PlannedFault,
     fleet: &Fleet,
@@ -147,7 +147,7 @@ pub(super) async fn inject(
         fault.nodes.iter().for_each(|node| silence.begins(*node));
     }
     sleep(fault.hold).await;
-    // Stop treating the targets as unreachable before traffic resumes.
+    // Clear the list of unreachable nodes before healing the network, so that it never names a reachable node.
     if let Some(silence) = silence {
         silence.ends();
     }

@@ -93,7 +93,7 @@ impl<'r> Releases<'r> {
         Ok(())
     }
 
-    /// Records the result of one check under `rounds`, the checker for rollouts.
+    /// Records the result of one rollout check. The checker for rollouts is named `rounds`.
     pub(super) fn checked(&self, violation: Option<Violation>) {
         self.record.checked("rounds", violation);
     }

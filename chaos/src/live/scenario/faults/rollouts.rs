@@ -1,7 +1,7 @@
 //! Runs `rakit rollout` as an operator would. The harness stops and starts nodes when the command's hook requests it.
 //!
-//! Invariant: when a fault ends, the command has reported success and all nodes run the same binary. Every node is
-//! ready, and none is drained.
+//! Invariant: each fault in this module ends only after the command has reported success. At that point all nodes run
+//! the same binary, every node is ready, and none is drained.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -36,7 +36,7 @@ pub(super) async fn settings(fleet: &mut Fleet, releases: &Releases<'_>) -> Resu
     RolloutDriver::new(fleet, releases, false)?.done(fleet, &SETTINGS).await
 }
 
-/// Like [`settings`], outside a live scenario.
+/// Runs a settings rollout like [`settings`], for callers that are not part of a live scenario.
 pub(in crate::live) async fn roll_out_settings(fleet: &mut Fleet, record: &Record) -> Result<(), RunError> {
     settings(fleet, &Releases::unchanged(record)).await
 }
@@ -89,7 +89,7 @@ impl<'r> RolloutDriver<'r> {
         self.typed(fleet, args, Mishap::Nothing).await?.must_be_done()
     }
 
-    /// Runs the command once, handles the requests from its hook, and injects the planned failure.
+    /// Runs `rakit rollout` once, serves the requests from its restart hook, and injects `mishap`.
     pub(super) async fn typed(
         &mut self,
         fleet: &mut Fleet,
@@ -117,7 +117,7 @@ impl<'r> RolloutDriver<'r> {
             }
             sleep(POLL_INTERVAL).await;
         }
-        // The hook of a killed command may have just sent a request.
+        // Serve hook requests one last time. If the command was killed, its hook may have just sent a request.
         self.serve(fleet, mishap, &mut started).await?;
         progress.end(fleet)?;
         let injected = progress.was_injected();

@@ -1,6 +1,7 @@
-//! Clients (listeners) that follow a region's event stream, and reconnect to random nodes with their last event ID.
+//! Listeners are clients that follow a region's event stream. They reconnect to random nodes with their last event ID.
 //!
-//! Invariant: a listener has one connection at a time. At the end each must receive the final state from every node.
+//! Invariant: a listener has one connection at a time. When the run ends, each listener must receive the final state
+//! from every node.
 
 use std::time::Duration;
 
@@ -19,13 +20,13 @@ use crate::live::visitor::{EventReader, Message, Visitor};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Range of a connection's duration, in milliseconds.
+/// The shortest and the longest time that a client stays connected, in milliseconds.
 const STAY_MS: (u64, u64) = (200, 3_000);
 /// Pause between two connections.
 const PAUSE: Duration = Duration::from_millis(50);
 /// How often a client on a quiet stream checks whether it is time to disconnect.
 const TICK: Duration = Duration::from_millis(100);
-/// Deadline for a settled node to send its final state.
+/// At the end of a run, a node must send its final state within this time.
 const REST_MAX: Duration = Duration::from_secs(20);
 
 /// The fields of an event that are checked.
@@ -77,7 +78,7 @@ pub(super) async fn follow(context: VisitorContext<'_>, region: &str, mut rng: R
     followed
 }
 
-/// Reconnects each listener to every node and waits for the final state.
+/// Reconnects each event stream client to every node, and checks that each node sends the final state.
 pub(super) async fn finish(
     context: VisitorContext<'_>,
     history: &CountHistory,
@@ -153,7 +154,7 @@ impl EventListener {
         );
     }
 
-    /// Checks what a settled node sends after a reconnect.
+    /// Reconnects to a node and waits for an event with the final vote count. Returns a violation if none arrives.
     async fn rest(
         &mut self,
         context: VisitorContext<'_>,

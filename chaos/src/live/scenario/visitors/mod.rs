@@ -1,5 +1,5 @@
-//! Public clients for everything except HTML pages: events, search, export files, flagged forms and Sirekap-compatible
-//! paths. When only one node is left running, a further client requests all of these from that node.
+//! Public clients that request events, search results, export files, flagged forms and Sirekap-compatible paths, but no
+//! HTML pages. When only one node is left running, an extra client sends it each of these kinds of request.
 //!
 //! Invariant: answers are checked at once where possible. The other answers are checked after writes stop, against the
 //! vote count recomputed from the change feed.
@@ -29,7 +29,7 @@ use crate::rng::Rng;
 const CHANGES: usize = 1_000;
 const ATTEMPTS: usize = 12;
 
-/// The observations that are checked against the final vote count.
+/// The data that the visitors received. It is checked against the final vote count.
 #[derive(Default)]
 pub(super) struct VisitorObservations {
     streams: Vec<listeners::EventListener>,
@@ -40,7 +40,7 @@ pub(super) struct VisitorObservations {
 /// Runs all visitors until stopped.
 pub(super) async fn attend(context: VisitorContext<'_>, mut rng: Rng) -> VisitorObservations {
     let mut own = || Rng::new(rng.next());
-    // Follow the nation, a province and a village. The nation's results change most often, a village's seldom.
+    // Follow the results of the nation, a province and a village. The first change most often, and the last rarely.
     let followed = ["0", "31", "3201011001"].map(|region| listeners::follow(context, region, own()));
     let (streams, files, sirekap_files, (), (), ()) = tokio::join!(
         join_all(followed),

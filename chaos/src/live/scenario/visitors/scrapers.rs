@@ -1,7 +1,7 @@
 //! Clients that read the Sirekap-compatible files: region totals and station forms.
 //!
-//! Invariant: a file that is read under load must match the vote count at some log index. At the end every node must
-//! show the final count.
+//! Invariant: every file read during the run must show the votes as they were at some log index. After the run, every
+//! node must show the final votes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::rng::Rng;
 const PAUSE: Duration = Duration::from_millis(120);
 /// Percentage of requests that ask for a station's file instead of a region's file.
 const STATIONS_PERCENT: u64 = 30;
-/// Deadline for all settled nodes to show the final count.
+/// After writes have stopped, all nodes must show the final vote count within this time.
 const REST_MAX: Duration = Duration::from_secs(20);
 
 /// The fields of a region's file that are checked.

@@ -1,6 +1,7 @@
 //! Clients that search for known regions and stations.
 //!
-//! Invariant: every search target exists before the first search. A missing answer is no violation, a wrong one is.
+//! Invariant: every search target exists before the first search. A wrong answer is a violation. An unanswered search
+//! is not.
 
 use std::cell::RefCell;
 use std::time::Duration;
@@ -19,7 +20,7 @@ use crate::rng::Rng;
 
 /// Pause between two searches.
 const PAUSE: Duration = Duration::from_millis(60);
-/// Deadline for a settled node to answer searches. After a start, it must first build its search index.
+/// Deadline for idle nodes to answer the final searches. A restarted node must first build its search index.
 const REST_MAX: Duration = Duration::from_secs(20);
 /// Error code of a node that has not built its search index yet.
 const NOT_YET: &str = "overloaded";

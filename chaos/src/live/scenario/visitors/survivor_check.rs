@@ -1,7 +1,7 @@
 //! A client that requests every public resource from the last surviving node.
 //!
-//! Invariant: an answer counts only if all other nodes were dead from before the request until after the answer. A
-//! missing answer in that time is a violation.
+//! Invariant: a request is checked only if all other nodes were dead for its whole duration. If such a request gets no
+//! answer, that is a violation.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use crate::rng::Rng;
 
 /// Interval for polling whether only one node is left running.
 const PACE: Duration = Duration::from_millis(10);
-/// Pause between requests to the survivor.
+/// Pause between requests to the only node that is still running.
 const PAUSE: Duration = Duration::from_millis(5);
 /// Longest wait for an answer.
 const PATIENCE: Duration = Duration::from_secs(8);

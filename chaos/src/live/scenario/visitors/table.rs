@@ -18,7 +18,7 @@ pub(super) type Table = (Option<u64>, Vec<(String, Row)>);
 /// The state of a form that is excluded from the totals.
 const HELD: &str = "held";
 
-/// A file of the format `json`.
+/// An export file in the `json` format.
 #[derive(Deserialize)]
 struct Stations {
     as_of: AsOf,

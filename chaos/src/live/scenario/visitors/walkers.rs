@@ -17,7 +17,7 @@ use crate::rng::Rng;
 
 /// Pause between two pages.
 const PAUSE: Duration = Duration::from_millis(40);
-/// Range of page sizes.
+/// The smallest and the largest number of items to request per page.
 const LIMIT: (u64, u64) = (2, 11);
 /// Number of nodes tried for one page.
 const ATTEMPTS: u32 = 8;

@@ -15,7 +15,7 @@ use node_setup::failure::Failure;
 use node_setup::text;
 use serde_json::json;
 
-/// Longest wait for one answer of a node.
+/// Timeout for one request to a node.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -27,7 +27,7 @@ const STATUS_MAX: Duration = Duration::from_secs(3);
 /// Longest wait for a call that reaches the bucket.
 const BUCKET_MAX: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long the move may stall on a failing or silent node before the command gives up. Longer than a node's restart.
+/// The command gives up if a failing or silent node stalls the move for this long. A node restart takes less time.
 const STALL_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Args)]
@@ -154,7 +154,7 @@ async fn check_all(operator: &Operator, any: &OperatorClient) -> Result<(), Fail
     unreached(any, &reached).await?.map_or(Ok(()), |node| Err(Failure::unavailable(silent(node))))
 }
 
-/// Waits until every voter and learner has finished the move that began at log index `index`.
+/// Waits until every voter and learner has finished moving its attachments. The move began at log index `index`.
 async fn wait(operator: &Operator, any: &OperatorClient, index: u64) -> Result<(), Failure> {
     let (clients, bar) = (operator.each(STATUS_MAX)?, progress(None));
     let (mut moved, mut healthy_at) = (0, Instant::now());

@@ -1,4 +1,4 @@
-//! `rakit backup list` and `prune`: the backups of a directory.
+//! The `rakit backup list` and `rakit backup prune` commands.
 //!
 //! Invariant: nothing is pruned unless every file of the newest readable backup is intact.
 
@@ -74,15 +74,15 @@ impl Pruning {
         Ok(Self { directory, removed, kept })
     }
 
-    /// The manifests of the kept backups. Fails on a manifest from a newer release, because this release cannot tell
-    /// which objects that backup needs.
+    /// The manifests of the backups that pruning keeps. Fails on a manifest from a newer release, because this release
+    /// cannot tell which objects that backup needs.
     fn kept_manifests(&self, place: &Place) -> Result<Vec<BackupManifest>, Failure> {
         let read = |id: &String| {
             if self.directory.is_intact(id) {
                 return Some(self.directory.manifest(id).map_err(|error| data::refused(&error)));
             }
-            // The damage may be limited to the checksum file. If the manifest still decodes, keep the objects that it
-            // lists.
+            // This backup is damaged, but perhaps only in its checksum file. If its manifest still decodes, keep the
+            // objects that the manifest lists.
             BackupManifest::decode(&std::fs::read(place.dir().join(format!("backups/{id}.manifest"))).ok()?)
                 .ok()
                 .map(Ok)

@@ -57,7 +57,7 @@ fn overtaken() -> Failure {
 }
 
 impl Place {
-    /// Runs a command on the backups at `name`.
+    /// Runs `command` on the backup location `name`, which is a directory or a bucket address.
     pub fn with<T>(name: &Path, command: impl FnOnce(&mut Self) -> Result<T, Failure>) -> Result<T, Failure> {
         let remote = bucket_address(name)
             .map(node_setup::bucket::settings_for)

@@ -29,8 +29,8 @@ const ANSWER_MAX: Duration = Duration::from_secs(40);
 const PREPARING_ROUNDS_MAX: usize = 600;
 /// Attempts per chunk before the run fails. The next run resumes at that chunk.
 const ATTEMPTS_MAX: usize = 5;
-/// Nodes on releases up to 0.3.0 do not report whether the leader confirmed a backup. Their backup counts as current if
-/// the node heard from the leader within this many milliseconds.
+/// Nodes on releases up to 0.3.0 do not report whether the leader confirmed a backup. A backup from such a node counts
+/// as current if the node heard from the leader within this many milliseconds.
 const LEADER_AGE_MS_MAX: u64 = 5_000;
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -50,7 +50,7 @@ impl From<Failure> for ChunkError {
 pub(super) struct Source {
     pub(super) transport: Arc<HttpTransport>,
     pub(super) base: String,
-    /// Whether to accept a state that no leader confirms.
+    /// Whether to back up the node's state even if no leader confirms that it is up to date.
     pub(super) may_be_stale: bool,
 }
 
@@ -64,7 +64,7 @@ pub(super) enum Freshness {
     Unconfirmed,
 }
 
-/// A backup's manifest and freshness. The backup is either offered by a node or already stored.
+/// A backup that a node offers, or one that is already stored.
 pub(super) struct Backup {
     pub(super) manifest: BackupManifest,
     pub(super) freshness: Freshness,
@@ -116,7 +116,7 @@ impl Source {
         for _ in 0..PREPARING_ROUNDS_MAX {
             let answer = self.get(&format!("/api/v1/backup{query}"), None).await?;
             match answer.status() {
-                // This backup was prepared for an earlier, interrupted run and lacks newer forms, so ask again.
+                // The node prepared its backup for an earlier, interrupted run. It lacks newer forms, so ask again.
                 StatusCode::OK if confirmed_age(&answer) > Some(began.elapsed()) => {}
                 StatusCode::OK if is_confirmed(&answer) => return self.decode(&answer, Freshness::Current),
                 StatusCode::OK if self.may_be_stale => return self.decode(&answer, Freshness::Unconfirmed),

@@ -47,7 +47,7 @@ pub(super) fn run(
         refuse_other_cluster(cluster, backup.manifest.meta.cluster)?;
         source.fetch(place, &mut directory, backup).await
     })?;
-    // Copy attachments after the state, so that every attachment it references is on disk.
+    // Copy the state first and the attachments second, so that every attachment that the state references is on disk.
     let photos = photos.map(|data| super::attachments::back_up(data, place, output)).transpose()?;
     let (id, size, time) = (&manifest.id, manifest.size(), api_contract::dto::text::time(manifest.log_time));
     let index = manifest.meta.applied.unwrap_or_default().index;

@@ -10,7 +10,7 @@ use tally::ids::hex;
 use super::check::check;
 use super::place::Place;
 
-/// Exits 1 and names the file or row if one is damaged.
+/// Verifies a backup. If a file or row is damaged, the command names it and exits with status 1.
 pub(super) fn run(place: &mut Place, id: Option<&str>, output: &Output) -> Result<(), Failure> {
     let checked = check(place, id)?;
     let photos = super::attachments::for_all(place, super::attachments::verify)?;

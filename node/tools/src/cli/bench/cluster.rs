@@ -1,7 +1,7 @@
 //! `rakit bench cluster`: measures throughput and latency of a running cluster.
 //!
-//! Invariant: no write can change the results. Each has an `If-Match` revision that no form ever reaches, so it takes
-//! the full write path (queue, leader, log, the disks of a majority) and is then refused at apply.
+//! Invariant: the benchmark cannot change election results. Each write has an `If-Match` revision that no form ever
+//! reaches. The write takes the full path (queue, leader, log, a majority's disks) and is refused when applied.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -127,7 +127,7 @@ async fn target(client: &Client) -> Result<(Contest, String), Failure> {
     let mut code = contest.regions.first().cloned().ok_or_else(nothing)?;
     for _ in 0..LEVELS {
         let page = client.get::<RegionPage>(&format!("/api/v1/regions/{code}")).await?.value;
-        // Some regions of a register have no station.
+        // Skip regions that have no station.
         let child = page.children.into_iter().find(|child| match child {
             RegionChild::Station(_) => true,
             RegionChild::Region(region) => region.stations > 0,

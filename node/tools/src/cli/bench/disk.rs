@@ -15,7 +15,7 @@ use super::times::Times;
 
 /// The data written before each flush.
 const BLOCK: [u8; 4_096] = [0x5a; 4_096];
-/// Flushes between two updates of the progress bar.
+/// Number of disk flushes between two updates of the progress bar.
 const PROGRESS_EVERY: usize = 64;
 
 #[derive(Debug, clap::Args)]

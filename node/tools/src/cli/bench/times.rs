@@ -22,7 +22,7 @@ impl Times {
         self.0.len()
     }
 
-    /// The quantile at `of_thousand` per mille, in microseconds.
+    /// A latency quantile, in microseconds. `of_thousand` is in thousandths: 990 gives the p99.
     pub(super) fn at(&self, of_thousand: usize) -> u64 {
         let mut sorted = self.0.clone();
         sorted.sort_unstable();

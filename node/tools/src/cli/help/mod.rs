@@ -23,7 +23,7 @@ fn translated(text: &StyledStr, wanted: Language) -> Option<String> {
     })
 }
 
-/// The command with its help in the language of the environment.
+/// Translates the help texts of `command` into the language that the environment selects.
 pub(super) fn localised(command: Command) -> Command {
     overview::with_overview(into_language(command, language()), language())
 }
@@ -60,7 +60,7 @@ fn into_language(command: Command, wanted: Language) -> Command {
     command.mut_subcommands(|subcommand| into_language(subcommand, wanted))
 }
 
-/// Replaces one of clap's built-in flags, whose help is English only.
+/// Builds a replacement for one of clap's built-in flags, because their help text is only in English.
 fn own_flag(name: &'static str, short: char, action: ArgAction, help: &'static str) -> Arg {
     Arg::new(name).short(short).long(name).action(action).help(help)
 }

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Command;
 use node_setup::messages::Language;
 
-/// Each group's Indonesian heading, English heading and subcommands.
+/// The groups of subcommands in the help text: Indonesian heading, English heading, subcommand names.
 const GROUPS: [(&str, &str, &str); 8] = [
     ("Mulai di sini", "Start here", "demo init serve"),
     (

@@ -1,4 +1,4 @@
-//! `rakit import earlier`.
+//! `rakit import earlier`: imports the results of an earlier election.
 
 use std::collections::BTreeSet;
 
@@ -58,8 +58,8 @@ async fn contest(client: &Client, contest: &str) -> Result<Contest, Failure> {
     as_stored(&page.ok_or_else(unknown)?.value.contest)
 }
 
-/// Fetches the stored totals of `regions` and their children. Only totals that were imported under the same `--name`
-/// (the earlier election) are returned.
+/// Fetches the stored totals of `regions` and their children. Returns only the totals of the earlier election that
+/// `--name` names.
 async fn stored(
     client: &Client,
     Arguments { contest, name, off, .. }: &Arguments,
@@ -153,8 +153,8 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     Ok(())
 }
 
-/// Sends parent regions before their children. If the import fails halfway, the parents already have their new sums,
-/// and a rerun keeps those sums.
+/// Sends parent regions before their children. A rerun does not recompute a parent whose total differs from the sum of
+/// its stored children. So if the import fails halfway, the parents must already have their new totals.
 async fn send(client: &Client, arguments: &Arguments, totals: Totals) -> Result<Defined, Failure> {
     let regions =
         totals.into_iter().map(|(code, contestants)| EarlierRegion { code: code.to_string(), contestants });

@@ -31,7 +31,7 @@ impl Report {
         Self { blocked: true, ..Self::of(&json!({ "refused": rejects.count() }), Vec::new(), false) }
     }
 
-    /// Prints the summary of an import that cannot refuse individual rows.
+    /// Prints the summary without a list of refused rows. Use it for imports that never refuse single rows.
     pub(in crate::cli) fn print(&self, output: &Output) {
         self.print_with(output, &[]);
     }

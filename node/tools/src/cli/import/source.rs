@@ -30,7 +30,7 @@ pub(super) struct Source {
     pub(super) dry_run: bool,
 }
 
-/// The flags of an import that can refuse individual rows of its table.
+/// The flags shared by imports that can load a table's valid rows and reject the invalid ones.
 #[derive(Debug, Args)]
 pub(super) struct TableSource {
     #[command(flatten)]

@@ -141,8 +141,8 @@ pub(super) async fn run(arguments: &Arguments, output: &Output) -> Result<(), Fa
     report.conclude(&file.name, rejects, result, output)
 }
 
-/// Refuses a file that was exported from another contest. `own` is the contest id recorded in the file. Checking the
-/// columns is not enough, because contests may share option ids.
+/// Refuses a file that was exported from another contest. The columns alone cannot reveal this, because contests may
+/// share option ids. `own` is the contest id recorded in the file.
 fn check_contest(arguments: &Arguments, name: &str, own: Option<&str>) -> Result<(), Failure> {
     let wanted = &arguments.contest;
     match own {

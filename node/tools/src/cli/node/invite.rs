@@ -1,7 +1,7 @@
 //! `rakit node invite`: admits one new node. Runs on the machine that holds the certificate authority.
 //!
 //! The new node generates its keys and requests certificates. This command takes an id from the cluster's counter,
-//! signs the requests and adds the node as a learner. No private key leaves its machine.
+//! signs the requests and adds the node as a learner. Private keys are never sent between machines.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -200,8 +200,8 @@ async fn admit(
     let authority = authority.certificate_pem();
     let answer = JoinAnswer { id, edge, epoch, peer_certificate, server_certificate, authority };
     if let Err(error) = client.answer_invitation(invitation, &answer).await {
-        // Remove the member, because it can never start without its certificates. Even if the removal fails, return the
-        // error from `answer_invitation`.
+        // Remove the new member, because it cannot start without its certificates. Ignore a failed removal, so that the
+        // caller gets the error from `answer_invitation`.
         drop(client.remove_member(id, None).await);
         return Err(CallError::from(error).into());
     }

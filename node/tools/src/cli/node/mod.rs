@@ -84,8 +84,8 @@ pub(super) struct OneNode {
     operator: Operator,
 }
 
-/// An optional node id and the connection flags. Without an id, `transfer` lets the leader choose its successor. The
-/// other subcommands then act on the node whose ops listener is given.
+/// An optional node id and the connection flags. If the id is omitted, `transfer` lets the leader choose its successor,
+/// and the other subcommands act on the node that they connect to.
 #[derive(Debug, Args)]
 pub(super) struct OptionalNode {
     /// Number of the node

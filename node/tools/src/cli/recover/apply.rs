@@ -1,9 +1,9 @@
 //! `rakit recover apply`: creates a single-node cluster from the best survivor's data.
 //!
-//! The certificates in the settings determine the node's identity. If they come from the old certificate authority, the
-//! node keeps its id. A voter then reuses its certificate, while an edge needs a new voter certificate. If the
-//! authority's key is lost or compromised, use a new authority. The cluster then takes its identifier from the new
-//! authority.
+//! The certificates in the settings determine the node's identity:
+//! - With the old certificate authority, the node keeps its id. A voter reuses its certificate. An edge needs a new
+//!   voter certificate.
+//! - With a new authority, the cluster takes its identifier from it. Use one if the old key is lost or compromised.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -120,7 +120,7 @@ fn carry_over_all(directories: &[PathBuf], data: &Path) -> Result<u64, Failure> 
     Ok(photos)
 }
 
-/// The survivor to recover from. Fails unless `--from` is the directory of the best survivor.
+/// The surviving node to recover from. Fails unless `--from` is the directory that the plan ranks best.
 fn choose_survivor<'a>(
     arguments: &Arguments,
     directories: &[PathBuf],
@@ -166,8 +166,8 @@ fn check_confirmation(
     Ok(())
 }
 
-/// Checks that the certificate belongs to a voter. If the old certificate authority issued it, it must also have the
-/// survivor's node id.
+/// Checks that the certificate belongs to a voter. A certificate from the old certificate authority must also carry the
+/// id of the surviving node.
 fn check_certificate(name: &NodeName, report: &SurvivorReport) -> Result<(), Failure> {
     let node = report.identity.node;
     if name.edge {

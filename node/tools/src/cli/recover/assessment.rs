@@ -1,4 +1,4 @@
-//! Examines the data of the survivors.
+//! Examines the data of the nodes that survived the loss of a majority.
 
 use std::path::{Path, PathBuf};
 

@@ -1,8 +1,8 @@
-//! Carries attachments over from the surviving nodes. Attachments are stored outside the state, and only the survivors
-//! have them.
+//! Links or copies attachments from the surviving nodes into the new data directory. Attachments are not part of the
+//! replicated state, and only the survivors have them.
 //!
 //! Invariant: the old data directories keep every attachment, and the new directory gets the same bytes under the same
-//! name. Hard links are safe, because an attachment's file never changes except for its virus scan verdict.
+//! name. Hard links are safe, because only the virus scan result in an attachment's file ever changes.
 
 use std::fs::{self, File};
 use std::io;

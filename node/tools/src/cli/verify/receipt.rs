@@ -139,7 +139,7 @@ fn check_totals(text: &str) -> Result<CheckedProof, ProofError> {
         regions.iter().map(|(code, sums)| sums_line(&text!("wilayah {code}", "region {code}"), sums)),
     );
     lines.push(sums_line(&text!("TPS {station}", "station {station}"), &row.sums));
-    // A proof lists votes without option names. After an amendment, the votes may not be in ballot order.
+    // A proof lists votes without option names. After an amendment, their order can differ from the ballot's.
     lines.push(text!(
         "urutan suara mengikuti daftar pilihan di /log/contests/{contest}, yang bisa berbeda dari nomor urut",
         "votes are in the order of the options in /log/contests/{contest}, which can differ from their ballot numbers"

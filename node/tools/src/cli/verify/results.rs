@@ -1,7 +1,7 @@
 //! `rakit verify results`: recounts the forms in the log and compares the published totals with the recount.
 //!
-//! Invariant: the command succeeds only if it compared every fetched page with a recount that matches a signed
-//! checkpoint. It fetches the pages before the checkpoint, so that the checkpoint can include all entries that the
+//! Invariant: the command succeeds only if it has compared every fetched page with the recount. The recount must also
+//! match a signed checkpoint. The checkpoint is fetched after the pages, so that it can cover all entries that the
 //! pages show.
 
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! The verdict of `rakit verify results`, as text, as JSON and as an exit code.
 //!
-//! Invariant: `verified` is true only with trusted keys, no fault and no notice. Without `--strict`, the exit code can
-//! be 0 even if `verified` is false.
+//! Invariant: `verified` is true only if the signatures were checked against `--keys`, and `faults` and `notices` are
+//! empty. Without `--strict`, the exit code can be 0 even if `verified` is false.
 
 use node_setup::failure::Failure;
 use node_setup::text;
@@ -32,10 +32,10 @@ pub(super) struct Report {
     pub(super) depth: Option<&'static str>,
     pub(super) html_pages: usize,
     pub(super) sirekap_files: usize,
-    /// Number of Sirekap files that differ from their region's page, where a newer form may explain the difference.
+    /// Number of Sirekap files that differ from their region's page, but possibly only because a newer form arrived.
     pub(super) sirekap_undecided: usize,
     pub(super) not_compared: &'static [&'static str],
-    /// Number of pages that were not compared, because their log index is newer than the checkpoint.
+    /// Number of pages that were not compared, because they show a state that is newer than the checkpoint.
     pub(super) uncovered: usize,
     /// Contests that are in the log but for which no page was compared.
     pub(super) unpublished: Vec<String>,
@@ -194,7 +194,7 @@ impl Report {
         Ok(())
     }
 
-    /// Fails unless the results are verified.
+    /// The result for `--strict`. Also fails without trusted keys, on any notice, and on any undecided Sirekap file.
     pub(super) fn strict_result(&self) -> Result<(), Failure> {
         self.result()?;
         if !self.trusted_keys {

@@ -27,7 +27,7 @@ async fn rollout_undrains_node_when_another_node_crashes() {
     assert!(matches!(&error, RolloutError::Unhealthy(NodeId(2), why)
         if why.iter().any(|concern| matches!(concern, Concern::Silent { node: NodeId(3), .. }))));
     assert!(fleet.restarted.is_empty() && fleet.nodes.values().all(|node| !node.draining));
-    // If the node cannot be resumed, the error says so.
+    // If the rollout cannot end the node's drain, the error reports that the node is still drained.
     fleet.change(3, |node| node.up = true);
     fleet.resume_fails = true;
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
@@ -72,7 +72,8 @@ async fn rollout_halts_if_its_progress_cannot_be_saved() {
         fleet.saves_left = saves;
         let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
         assert_eq!(error, RolloutError::Save("no room".into()));
-        // Three saves per turn: at its start, before the restart and at its end.
+        // The rollout saves three times per node: when it begins with the node, before the restart, and when the node
+        // is done.
         let started = (saves + 1) / 3;
         assert_eq!(fleet.restarted.len(), usize::try_from(started).unwrap(), "{saves} saves");
         assert!(fleet.nodes.values().all(|node| node.up && !node.draining));

@@ -25,11 +25,11 @@ pub(super) enum Start {
     /// The process ends at once.
     Crashes,
     NeverReady,
-    /// The hook fails without any effect.
+    /// The restart hook fails and leaves the node unchanged.
     HookFails,
-    /// The hook starts the old release.
+    /// The operator's restart hook starts the old release instead of the new one.
     SameRelease,
-    /// The hook ends while the old process still answers.
+    /// The restart hook returns while the old process still answers requests.
     Late,
     /// The new process starts answering requests before it is able to report its release.
     Unaware,
@@ -61,11 +61,11 @@ pub(super) struct SimulatedFleet {
     pub(super) saved: Option<Rollout>,
     /// Order in which nodes restarted.
     pub(super) restarted: Vec<u64>,
-    /// Number of kill points (calls of `step`) that the driver passes before it is interrupted.
+    /// Number of `step` calls that still succeed. The next call hangs, which simulates a killed driver.
     pub(super) left: Option<u32>,
     pub(super) reported: Vec<String>,
     pub(super) level: u32,
-    /// Whether the hook installs new certificates instead of restarting.
+    /// Whether the rollout's hook installs new certificates instead of restarting the node.
     pub(super) renews: bool,
     /// A node that crashes as soon as the rollout drains another node.
     pub(super) dies: Option<u64>,
@@ -76,7 +76,7 @@ pub(super) struct SimulatedFleet {
     pub(super) saves_left: u32,
     /// The node whose next answer gets lost.
     pub(super) lost_reply: Option<u64>,
-    /// The node whose next answer lacks its release.
+    /// The node that reports an empty release name in the next survey.
     unaware: Option<u64>,
     /// A delayed restart: the id of the node that restarts after the next survey, and its new release.
     late: Option<(u64, Option<String>)>,
@@ -135,7 +135,7 @@ impl SimulatedFleet {
         }
     }
 
-    /// Starts the new process of a node, with the outcome that `start` selects.
+    /// Simulates the start of a node's new process. `start` selects the outcome, such as a crash.
     fn start(&mut self, id: u64, release: Option<&str>, start: Start) {
         let level = self.level;
         let model = self.nodes.get_mut(&id).unwrap();
@@ -270,7 +270,7 @@ pub(super) async fn attempt(
 ) -> Option<Result<RolloutOutcome, RolloutError>> {
     let mut rollout = fleet.saved.clone().unwrap_or_else(to_new);
     fleet.left = calls;
-    // The clock is paused: an hour passes only when nothing else can happen.
+    // Tokio's clock is paused, so this timeout fires only if the rollout is stuck. It does not take a real hour.
     let ended = tokio::time::timeout(Duration::from_hours(1), run(fleet, &mut rollout, &PACE)).await;
     fleet.left = None;
     ended.ok()

@@ -1,5 +1,5 @@
-//! Rollouts on an in-memory fleet, interrupted at every point: at most one node is ever unavailable, and the run
-//! resumes.
+//! Tests rollouts on an in-memory fleet, and interrupts them at every possible point. At most one node may be
+//! unavailable at a time, and an interrupted rollout must resume.
 
 mod failures;
 mod fleet;
@@ -42,7 +42,7 @@ async fn rollout_restarts_nodes_for_settings_but_not_for_certificates() {
     fleet.saved = Some(Rollout::new("c".into(), Goal::Settings));
     assert_eq!(attempt(&mut fleet, None).await, Some(Ok(RolloutOutcome::Finished)));
     assert_eq!(fleet.restarted, [2, 3, 1]);
-    // The hook does not change the certificates, so the rollout waits for new ones.
+    // The simulated hook installs no new certificates at first, so the rollout waits for them and then fails.
     fleet.saved = Some(Rollout::new("c".into(), Goal::Certificates));
     fleet.reported.clear();
     let error = attempt(&mut fleet, None).await.unwrap().unwrap_err();
@@ -73,7 +73,7 @@ fn safety_check_reports_the_risks_of_stopping_a_node() {
     fleet.nodes.get_mut(&2).unwrap().ready = false;
     let found = concerns_without(&survey(&mut fleet), NodeId(3));
     assert!(found.contains(&Concern::NoMajority { sound: 1, needed: 2 }), "{found:?}");
-    // The unhealthy node itself may stop: the others are healthy.
+    // Stopping the unhealthy node (2) is allowed, because the other voters are healthy.
     assert!(!concerns_without(&survey(&mut fleet), NodeId(2)).iter().any(Concern::stops));
     fleet.leader = 0;
     assert!(current_concerns(&survey(&mut fleet)).contains(&Concern::NoLeader));

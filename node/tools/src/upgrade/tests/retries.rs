@@ -1,4 +1,4 @@
-//! A retried rollout checks the nodes' real state, which earlier attempts or the operator may have changed.
+//! A retried rollout checks the nodes' current state, because an earlier attempt or the operator may have changed it.
 
 use tally::ids::NodeId;
 
@@ -83,7 +83,7 @@ async fn settings_rollout_runs_hook_once_despite_manual_restart() {
             node.draining = false;
         });
     };
-    // The operator restarts the node by hand, before the hook starts or after it has failed.
+    // The operator restarts the node by hand: in `early` before the hook starts, in `failed` after the hook fails.
     let mut early = killed(&settings(), is_drained).await;
     by_hand(&mut early);
     let mut failed = SimulatedFleet::new(3, 0);

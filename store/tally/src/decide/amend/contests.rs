@@ -38,8 +38,8 @@ pub(super) fn correct(edit: Edit<'_>, draft: &mut Draft, contest: &Contest) -> C
     if !same_options && edit.case.rows.aggregate(contest.id, RegionCode::NATION)?.is_some() {
         return Err(Obstacle::OptionsHaveForms.into());
     }
-    // A region that has forms must stay in the contest. To check this, compare the event counts (`version`) of the old
-    // and the new regions. Unlike `reported`, `version` also covers the forms of withdrawn stations.
+    // A region that has forms must stay in the contest. So the new regions must cover all events of each old region.
+    // Count events with `version`, because `reported` leaves out the forms of withdrawn stations.
     for area in before.areas() {
         let mut kept = 0_u64;
         let events = |region| {

@@ -22,14 +22,14 @@ pub(in crate::decide) struct Edit<'a> {
 }
 
 impl Edit<'_> {
-    /// Writes changed values to the subject's history and, where a reason is given, to the audit log.
+    /// Records `changes` in the subject's history. If the edit has a reason, also records them in the audit log.
     pub(in crate::decide) fn record(self, draft: &mut Draft, subject: Subject, changes: Vec<ValueChange>) {
         if draft.ledger.level < AMENDMENTS_LEVEL || changes.is_empty() {
             return;
         }
         let reason = self.reason.map(String::from);
-        // Changes from a loaded file have no reason and are not audited one by one, because a file may change every
-        // station. The command writes a single audit record with their count.
+        // Changes from a master data file carry no reason. They are not audited one by one, because a file may change
+        // every station. Instead, the command writes one audit record with the number of changes.
         if let Some(reason) = reason.clone() {
             draft.note(AuditEvent::Amended { subject, reason, changes: changes.clone() });
         }

@@ -128,7 +128,7 @@ pub(super) fn set_aside(
     Ok(Some(after))
 }
 
-/// Adds a form to the count at a station. The form's earlier events must already be stored under that station.
+/// Includes a station's form in the totals. The form's earlier events must already be stored under that station.
 fn add_to_count(
     edit: Edit<'_>,
     draft: &mut Draft,
@@ -151,7 +151,7 @@ fn add_to_count(
     Ok(())
 }
 
-/// Restores the form of a withdrawn station to the count, if the station has one.
+/// If the withdrawn station has a form, adds that form back to the count.
 pub(super) fn restore(
     edit: Edit<'_>,
     draft: &mut Draft,

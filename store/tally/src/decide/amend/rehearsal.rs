@@ -1,4 +1,4 @@
-//! Beginning and ending a rehearsal.
+//! Begins and ends a rehearsal (a trial run). Ending it removes its forms.
 //!
 //! Invariant: only rehearsal forms are removed. This holds because a rehearsal can begin only if no form exists, and no
 //! form is accepted while the removal runs. Each form is removed with all its rows, so the sums are right after every
@@ -85,7 +85,8 @@ fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop>
                 draft.delete(RowKey::Attachment(*id));
             }
         }
-        // Delete the feed entry only if it has this station code. A moved station's older entries have its former code.
+        // Delete the change feed entry only if it has this station code. If the station was moved, the entries from
+        // before the move have its former code.
         if rows.change(event.index, event.item)?.is_some_and(own) {
             draft.delete(RowKey::Change(event.index, event.item));
         }

@@ -108,8 +108,8 @@ pub(super) fn relocate(
     }
     check_not_withdrawn(before)?;
     check_village_open(edit, to)?;
-    // A station may move back to its former code, because the events stored under that code are a prefix of the
-    // station's current history.
+    // A station may move back to its former code. This is safe because the events stored under that code are a prefix
+    // of the station's current history.
     let former = edit.case.rows.station(to)?;
     if former.is_some_and(|former| former.withdrawal != Some(Withdrawal::MovedTo(code))) {
         return Err(Obstacle::CodeTaken.into());

@@ -1,4 +1,4 @@
-//! Decides the commands about the transparency log, and adds new events to it.
+//! Decides the commands that act on the transparency log. Also appends new events to that log.
 
 mod signing;
 mod tree;

@@ -21,7 +21,7 @@ fn next_generation(signatures: &mut Signatures) {
     signatures.totals = Checkpoints::default();
 }
 
-/// Drops all checkpoints and cosignatures of the old log.
+/// Prepares for a new transparency log: drops all checkpoints and cosignatures of the previous one.
 pub(super) fn start_log(signatures: &mut Signatures) {
     next_generation(signatures);
     signatures.tree = Checkpoints::default();

@@ -30,7 +30,7 @@ pub(in crate::decide) fn append_new_events(case: &Case<'_>, draft: &mut Draft) -
     Ok(())
 }
 
-/// Appends the oldest events that the tree lacks. Returns whether this call started a new log.
+/// Appends the next batch of change feed events to the Merkle tree. Returns whether this call started a new log.
 pub(super) fn extend(case: &Case<'_>, draft: &mut Draft) -> Result<bool, DecideError> {
     let stored = case.rows.log()?;
     if draft.ledger.master_data.clearing() || stored.is_some_and(|log| log.is_current(&draft.ledger)) {
@@ -51,7 +51,7 @@ fn start(case: &Case<'_>, draft: &Draft, old: Option<&LogState>) -> LogState {
     let ledger = &draft.ledger;
     let kept = old.filter(|old| old.has_feed_of(ledger));
     let previous = kept.map(|old| PreviousLog { name: old.name, size: old.size, root: old.head().root });
-    // Two recoveries of one cluster may have the same epoch and index, so the ID includes the leader's clock.
+    // Hash the leader's clock into the log's ID, because two recoveries may have the same cluster, epoch and index.
     let numbers = [ledger.epoch, case.place.index, case.header.node.0, case.header.proposed_at.0];
     let hash = numbers.iter().fold(Sha256::new_with_prefix(ledger.cluster), |hash, number| {
         hash.chain_update(number.to_be_bytes())

@@ -48,7 +48,7 @@ impl Node {
         self.entry();
     }
 
-    /// Requests a file with at least this log index.
+    /// Requests an export file that is current up to log index `index` or later.
     async fn file(&self, index: u64) -> Outcome {
         let order = Order { contest: ppwp(), region: RegionCode::NATION, format: Format::Csv, packed: false };
         let wanted = ExportFreshness { epoch: 1, version: self.forms.load(Ordering::Relaxed), index };
