@@ -73,7 +73,6 @@ pub struct Settings {
     pub edge: bool,
     /// Raft timers. The node switches to slower ones if its disk or peers are too slow for these.
     pub timers: Timers,
-    /// The slowest measured flush of this node's disk, if any.
     pub slowest_flush: Option<std::time::Duration>,
     /// Release this binary belongs to, shown to peers.
     pub release: String,

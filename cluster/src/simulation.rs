@@ -77,7 +77,6 @@ impl Process {
         self.take_parked()
     }
 
-    /// Whether the process has neither been killed nor exited.
     pub fn is_alive(&self) -> bool {
         self.0.state.load(Ordering::Relaxed) != KILLED
     }

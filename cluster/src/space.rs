@@ -12,7 +12,6 @@ pub enum DiskLevel {
     /// No restriction.
     #[default]
     Plenty,
-    /// The node accepts no new attachments.
     NoUploads,
     /// Client writes are refused once a majority of the voters is this short of disk space.
     Scarce,

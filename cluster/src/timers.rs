@@ -20,7 +20,6 @@ impl Timers {
     pub const FAST: Self = Self { heartbeat_ms: 30, election_min_ms: 100, election_max_ms: 150 };
     /// The default, for nodes at one site with shared disks.
     pub const LAN: Self = Self { heartbeat_ms: 50, election_min_ms: 150, election_max_ms: 200 };
-    /// Timers for nodes that are spread over several sites.
     pub const WAN: Self = Self { heartbeat_ms: 250, election_min_ms: 1_000, election_max_ms: 1_500 };
     /// All profiles, fastest first.
     const PROFILES: [Self; 3] = [Self::FAST, Self::LAN, Self::WAN];

@@ -72,10 +72,8 @@ pub struct RunningNode {
     api: api::Api,
     /// The task and name of each listener, except the ops listener.
     servers: Vec<ListenerTask>,
-    /// Stops the ops listener.
     stopping_ops: watch::Sender<bool>,
     ops: JoinHandle<io::Result<()>>,
-    /// Stops the peer listener.
     stopping_peers: watch::Sender<bool>,
     peers: JoinHandle<io::Result<()>>,
 }

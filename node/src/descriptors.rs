@@ -11,7 +11,6 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// Descriptors reserved for the store, peers, the scanner and other uses. With the data of a whole country, the store
 /// has a few hundred table files.
 const RESERVED: u64 = 512;
-/// Descriptors for the connections to a bucket.
 const BUCKET: u64 = 192;
 /// The lowest useful connection limit of a listener.
 const CONNECTIONS_MIN: usize = 64;

@@ -13,7 +13,6 @@ use node_setup::text;
 
 /// Environment variable with the socket names, separated by `:`.
 const NAMES_VARIABLE: &str = "LISTEN_FDNAMES";
-/// The socket names that a node accepts.
 const NAMES: [&str; 4] = ["public", "officer", "peer", "ops"];
 
 /// The sockets by name.

@@ -24,7 +24,6 @@ use api_site::web::{NOT_FOUND, StandIn, asset_paths, specimen};
 use node_publish::SiteFiles;
 use node_tools::cli::{self, Program};
 
-/// Runs the command with the arguments of this process.
 pub fn run() -> std::process::ExitCode {
     let site = SiteFiles {
         asset_paths,

@@ -25,7 +25,6 @@ use tokio::task::{AbortHandle, JoinSet};
 use crate::inherited::InheritedSockets;
 use crate::waiting::{Halt, Waiter};
 
-/// Maximum number of connections waiting to be accepted.
 const BACKLOG: i32 = 1_024;
 /// Limit for unfinished handshakes at the peer listener. `cluster` limits the authenticated connections.
 const PEER_HANDSHAKES_MAX: usize = 128;

@@ -23,7 +23,6 @@ const LASTING_MAX: Duration = Duration::from_hours(24);
 /// Why a node does not start.
 #[derive(Debug)]
 pub enum Halt {
-    /// A signal asked the node to stop.
     Signal,
     Failure(Failure),
 }

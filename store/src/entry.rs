@@ -7,7 +7,6 @@ use bytes::Bytes;
 /// Position of an entry in the log. Ordered by term, then by index.
 #[derive(Clone, Copy, Debug, Default, Eq, Hash, Ord, PartialEq, PartialOrd)]
 pub struct LogId {
-    /// Term of the leader that made the entry.
     pub term: u64,
     /// Index, from 0.
     pub index: u64,

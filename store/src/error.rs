@@ -36,7 +36,6 @@ pub enum StoreError {
         /// The first few names in the directory.
         names: String,
     },
-    /// The creation of the data directory was interrupted.
     #[error(
         "the data in {dir} was never completely created and holds nothing: remove the directory and create it again"
     )]
@@ -53,7 +52,6 @@ pub enum StoreError {
         "{dir}/{file} is missing; this node's data cannot be trusted: remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
     FileMissing { dir: String, file: &'static str },
-    /// Entries are missing between the last entry applied to the state and the first entry of the log.
     #[error(
         "the state in {dir} ends at entry {applied}, but the log begins after entry {purged}: the disk lost flushed data; remove the node from the cluster, delete the directory, and let it join again under a new number"
     )]
@@ -81,7 +79,6 @@ pub enum StoreError {
     OtherNode { dir: String, found: u64, expected: u64 },
     #[error("another process has the data in {dir} open; stop it first")]
     Locked { dir: String },
-    /// The disk lost writes that this node had acknowledged.
     #[error(
         "the log in {dir} ends before what this node has acknowledged ({detail}): the disk lost flushed data; never start this node again with it: remove node {node} from the cluster, delete the directory, and let it join again under a new number"
     )]
@@ -108,7 +105,6 @@ pub enum StoreError {
     Rules { index: u64, source: tally::DecideError },
     #[error(transparent)]
     Engine(#[from] EngineError),
-    /// A file could not be read or written.
     #[error("{what}: {source}")]
     File {
         /// The operation and the file.

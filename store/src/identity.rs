@@ -5,7 +5,6 @@ use tally::ids::hex;
 /// Identity of a data directory. Stored in a file and in both databases; never changes after creation.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct Identity {
-    /// 128-bit identifier of the cluster.
     pub cluster: [u8; 16],
     /// Epoch of the cluster's history, from 1.
     pub epoch: u64,

@@ -21,7 +21,6 @@ use crate::machine::{self, Machine};
 use crate::options::Options;
 use crate::{codec, keys, reserve};
 
-/// The Raft log and the state machine of one store.
 pub type Pair<E> = (Log<E>, Machine<E>);
 
 pub fn create_on<D: Disk>(

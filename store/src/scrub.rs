@@ -21,9 +21,7 @@ pub enum ScrubResult {
         /// Number of state rows or log entries that were read.
         rows: u64,
     },
-    /// The pass was stopped before its end.
     Interrupted,
-    /// A fault was found. The text describes it.
     Wrong(String),
 }
 

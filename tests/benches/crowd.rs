@@ -45,7 +45,6 @@ const SLOW_PACE: Duration = Duration::from_secs(3);
 /// Pause after a refusal.
 const AGAIN: Duration = Duration::from_millis(100);
 
-/// What the flood's clients sent and received in one run.
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(crate) struct FloodTotals {
     /// Pages requested, and how many of them got a 200.
@@ -121,7 +120,6 @@ struct FloodGenerator {
     counts: Counts,
 }
 
-/// Runs the flood for `duration`.
 pub(crate) async fn run(public: &[String], officers: &[String], duration: Duration) -> FloodTotals {
     let parsed = |texts: &[String]| texts.iter().map(|text| text.parse().expect("an address")).collect();
     let crowd = FloodGenerator {

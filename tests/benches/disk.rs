@@ -14,7 +14,6 @@ const BLOCK: [u8; 4096] = [0x5a; 4096];
 /// `f_type` of tmpfs and ramfs in statfs(2).
 const MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
 
-/// Panics if the folder is on an in-memory file system.
 pub(crate) fn must_not_be_memory(folder: &Path) {
     let found = rustix::fs::statfs(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
     let kind = u64::try_from(found.f_type).unwrap_or_default();

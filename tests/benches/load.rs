@@ -22,7 +22,6 @@ pub(crate) struct Sample {
     pub(crate) seconds: f64,
 }
 
-/// Runs all writers for `time`.
 pub(crate) async fn drive<W: Writer>(writers: &mut [W], time: Duration) -> Sample {
     let started = Instant::now();
     let deadline = started + time;

@@ -78,7 +78,6 @@ impl Drop for Nginx {
 }
 
 pub(crate) struct WrkResult {
-    /// Total number of requests.
     pub(crate) requests: f64,
     /// Number of requests divided by the server's CPU time in seconds.
     pub(crate) per_cpu: f64,

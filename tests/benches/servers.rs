@@ -79,7 +79,6 @@ impl Rakit {
         Self { cluster, admin, authority, stations, tls }
     }
 
-    /// Certificate of the cluster's authority.
     pub(crate) fn authority(&self) -> &[u8] {
         &self.authority
     }

@@ -82,7 +82,6 @@ function text(all) {
   return found;
 }
 
-/** Decodes the QR code in an element. */
 export async function scanned(element) {
   const seen = await element.screenshot();
   return text(written(await element.page().evaluate(squares, seen.toString("base64"))));

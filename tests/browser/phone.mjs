@@ -7,7 +7,6 @@ export const PATIENCE_MS = 45_000;
 // The headless shell has the same engine without the browser's windows, and starts in a sixth of the time.
 const PROGRAMS = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
-/** Where Chromium is on this machine. */
 export function program() {
   const folders = process.env.PATH.split(":");
   const found = PROGRAMS.flatMap((name) => folders.map((folder) => `${folder}/${name}`)).find((path) => existsSync(path));
@@ -108,7 +107,6 @@ export class Phone {
     await this.page.evaluate((hash) => (location.hash = hash), `#/${screen}/${contest}/${station}`);
   }
 
-  /** Opens the blank form of a station. */
   async blankForm(contest, station) {
     await this.goto("isi", contest, station);
     // Another station's form may still be on the screen.

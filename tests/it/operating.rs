@@ -328,7 +328,6 @@ async fn startup_error_explains_an_unusable_inherited_socket() {
     assert!(unfit.stderr.contains("officer") && unfit.stderr.contains("ListenStream"), "{unfit:?}");
 }
 
-/// Waits until the service manager receives `word`.
 async fn await_notification(socket: &UnixDatagram, word: &str) {
     let mut buffer = [0; 1_024];
     let heard = async {

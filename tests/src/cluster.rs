@@ -143,7 +143,6 @@ impl Cluster {
         self.folder.path().join("cluster/cluster.json")
     }
 
-    /// Path of the CA certificate.
     pub fn authority_path(&self) -> &Path {
         &self.authority
     }

@@ -11,7 +11,6 @@ pub const COMPLAINT_BODY_BYTES_MAX: usize = 8 * 1024;
 /// Longest time a body may take to arrive, in milliseconds.
 pub const BODY_MS_MAX: u64 = 20_000;
 pub const BATCH_ITEMS_MAX: usize = 500;
-/// Longest time that a change feed request waits for changes, in milliseconds.
 pub const CHANGES_WAIT_MS_MAX: u64 = 30_000;
 /// Longest CPU profile, in seconds. Must stay below the listener's request timeout.
 pub const PROFILE_S_MAX: u64 = 30;

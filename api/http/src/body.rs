@@ -83,7 +83,6 @@ impl Drop for RequestBody {
     }
 }
 
-/// The part of a request body that the service did not read.
 pub(super) struct UnreadBody(oneshot::Receiver<Option<Incoming>>);
 
 impl UnreadBody {

@@ -29,7 +29,6 @@ static ARENA: LazyLock<Option<BodyFile>> = LazyLock::new(|| match BodyFile::new(
     }
 });
 
-/// The memfd that holds the bodies.
 struct BodyFile {
     file: File,
     /// Offset of the next extent.

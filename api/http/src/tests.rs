@@ -110,7 +110,6 @@ async fn read_all(stream: &mut TcpStream) -> String {
     String::from_utf8(bytes).unwrap()
 }
 
-/// Reads one response head from a keep-alive connection.
 async fn read_head(stream: &mut TcpStream) -> String {
     let mut text = String::new();
     let mut byte = [0];

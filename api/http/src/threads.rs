@@ -22,7 +22,6 @@ use super::{Accept, BoxError, Counters, Limits, Proxies, Ready, RequestBody, Ser
 /// exceeds the sum of those limits, so no kind of work waits for a thread that another kind holds.
 const BLOCKING_THREADS_MAX: usize = 12;
 
-/// How to set up each server thread.
 #[derive(Clone, Copy, Debug)]
 pub struct ThreadStart {
     /// The thread name; a number is appended.

@@ -142,7 +142,6 @@ async function witnesses(now, position = -1) {
   return ["good", `${recent.length} dari ${listed.length} saksi luar menyetujui catatan yang sama, sampai ${minute(Math.min(...recent))}.`];
 }
 
-/** The checks of the log itself. */
 function logChecks(now, position) {
   const history = async () => {
     const { origin, previous } = (await now.catch(() => null))?.checkpoint ?? {};

@@ -210,7 +210,6 @@ pub fn receipt_code(receipt: &Receipt) -> String {
     format!("{}-{}-{}", receipt.station, receipt.revision, digest.to_uppercase())
 }
 
-/// An accepted form.
 #[derive(Clone, Debug)]
 pub struct Acceptance<'a> {
     pub receipt: &'a Receipt,

@@ -11,7 +11,6 @@ use tally::ids::AccountId;
 
 /// Number of digits in a printed code: account number, secret and check digit.
 pub const CODE_DIGITS: usize = 16;
-/// Number of digits in the account number.
 pub(crate) const ACCOUNT_DIGITS: usize = 7;
 /// The table of the Damm check digit algorithm (a quasigroup of order 10). It detects any single wrong digit, and any
 /// swap of two adjacent digits.

@@ -28,7 +28,6 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// The principal of the caller's commands.
     pub const fn principal(&self) -> Principal {
         Principal::Session { account: self.account.id, session: self.session }
     }

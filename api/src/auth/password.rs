@@ -20,7 +20,6 @@ fn dummy_hash() -> String {
     .clone()
 }
 
-/// The queue through which a node runs all password checks and hashes.
 pub struct PasswordQueue {
     queue_slots: Semaphore,
     turn: Arc<Semaphore>,

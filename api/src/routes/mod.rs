@@ -167,7 +167,6 @@ impl Api {
         self.0.meters.listeners.clone()
     }
 
-    /// Builds a node's HTTP layer from its ports and its page publisher.
     pub fn new(ports: Ports, publisher: Arc<Publisher>, settings: ApiSettings) -> Self {
         let ApiSettings { address_limits, common_url, sms_numbers, readers, uploads_max } = settings;
         Self(Arc::new(ApiState {

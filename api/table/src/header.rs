@@ -176,7 +176,6 @@ impl Header {
         unused.map(|(_, name)| name.as_str())
     }
 
-    /// Builds the error for a problem with the column `name` in the header line.
     pub fn fault(&self, name: &str, cause: &crate::Cause) -> Fault {
         let (name, crate::Cause { indonesian, english }) = (shortened(name), cause);
         Fault::of_line(self.line, cause!("kolom {name:?} {indonesian}", "column {name:?} {english}"))
@@ -269,7 +268,6 @@ impl Shape {
         Header::find(input, self).ok().map(|header| (header.line, header.names))
     }
 
-    /// How well a file's header matches the columns of this shape.
     pub fn fit(&self, input: &Input) -> Fit {
         Header::find(input, self).map(|header| header.fit()).unwrap_or_default()
     }

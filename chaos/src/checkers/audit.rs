@@ -15,7 +15,6 @@ pub struct LineContent {
     pub event: String,
     /// The account acted on.
     pub subject: String,
-    /// Further details of the event.
     pub detail: String,
 }
 

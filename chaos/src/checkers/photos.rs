@@ -9,7 +9,6 @@ use super::Violation;
 /// SHA-256 of a photo's bytes, hexadecimal.
 pub type Name = String;
 
-/// A node's answer to a request for a photo.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum PhotoAnswer {
     /// Not found.

@@ -15,7 +15,6 @@ pub(crate) fn run(program: &str, arguments: &[&str]) -> Result<String, String> {
     run_command(Command::new(program).args(arguments))
 }
 
-/// [`run`] for a prepared `Command`.
 pub(super) fn run_command(command: &mut Command) -> Result<String, String> {
     let (success, printed) = finish(command)?;
     if success { Ok(printed) } else { Err(failure(command, &printed)) }

@@ -25,7 +25,6 @@ use crate::report::OperationOutcome;
 pub(super) const OPEN: &str = "not decided:";
 /// Step budget of the linearizability search, per station.
 const STEPS_MAX: u64 = 20_000_000;
-/// Longest wait for all nodes to reach the same index.
 const CATCH_UP_MAX: Duration = Duration::from_mins(1);
 const PACE: Duration = Duration::from_millis(20);
 

@@ -24,7 +24,6 @@ pub(super) const TOTALS: &str = "/log/totals";
 pub(super) const KEYS: &str = "/log/keys";
 /// Polling interval. Nodes sign about one checkpoint a second.
 pub(super) const PACE: Duration = Duration::from_millis(250);
-/// Deadline for one file.
 pub(super) const FILE_MAX: Duration = Duration::from_secs(20);
 
 pub(super) async fn file(node: &Visitor, path: &str) -> Result<Bytes, Violation> {
@@ -78,7 +77,6 @@ pub(super) fn tiles(kind: TileKind, size: u64) -> impl Iterator<Item = Tile> {
     (0..u64::MAX).map_while(move |index| Tile::in_tree(kind, index, size))
 }
 
-/// Fetches and decodes the transparency log entries in `tile`.
 pub(super) async fn entries_of(node: &Visitor, tile: Tile) -> Result<Vec<Entry>, Violation> {
     let bundle = file(node, &format!("/log/{}", tile.path())).await?;
     let entries =

@@ -18,7 +18,6 @@ use crate::live::transport::HttpClient;
 use crate::live::{RunError, country, violation};
 use crate::rng::Rng;
 
-/// Concurrent officers.
 pub(super) const OFFICERS: u64 = 8;
 /// Number of stations that all officers write to, so that their writes race.
 pub(super) const RACED: u64 = 6;
@@ -31,7 +30,6 @@ pub(super) const PHOTOGRAPHED: u64 = 18;
 /// Total number of stations that the workloads write to.
 pub(super) const STATIONS: u64 = PHOTOGRAPHED_FIRST + PHOTOGRAPHED;
 const _: () = assert!(STATIONS <= country::STATIONS);
-/// Percentage of submissions that are batches.
 const BATCH_PERCENT: u64 = 6;
 /// Chance, in percent, that an officer returns to their original node before a write. A client stays on the new node
 /// after a failover, so without this all clients would end up on one node and fail together.

@@ -8,7 +8,6 @@ use tokio::process::Command;
 
 use super::{RunError, harness, violation};
 
-/// Deadline for one command.
 pub(super) const COMMAND_MAX: Duration = Duration::from_mins(15);
 
 pub(super) async fn run(command: &mut Command) -> Result<CommandOutput, RunError> {

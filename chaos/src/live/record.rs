@@ -336,7 +336,6 @@ impl Record {
         self.inner.borrow().stations.clone()
     }
 
-    /// Takes all operations, for the report.
     pub(super) fn take_operations(&self) -> Vec<Operation> {
         std::mem::take(&mut self.inner.borrow_mut().operations)
     }

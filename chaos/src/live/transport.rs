@@ -29,7 +29,6 @@ pub(super) struct HttpTransport {
     missed: Arc<Mutex<Vec<Attempt>>>,
 }
 
-/// The typed client of the API, over real sockets.
 pub(super) type HttpClient = Client<HttpTransport>;
 
 /// A failed request: port, time and kind of failure.
@@ -68,7 +67,6 @@ fn trusting(authorities_pem: &[u8]) -> Result<reqwest::Client, RunError> {
 }
 
 impl HttpTransport {
-    /// A transport that trusts one authority, given in PEM.
     pub(super) fn new(authority_pem: &[u8]) -> Result<Self, RunError> {
         Ok(Self {
             client: Arc::new(RwLock::new(trusting(authority_pem)?)),

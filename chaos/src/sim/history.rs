@@ -62,7 +62,6 @@ pub(super) struct Write {
 }
 
 impl History {
-    /// Records a finished write.
     pub(super) fn wrote(&mut self, write: Write, outcome: ClientOutcome, returned_us: u64) {
         let Write { station, seen, value, called_us } = write;
         let ended = match outcome {

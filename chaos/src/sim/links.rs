@@ -76,7 +76,6 @@ impl Links {
         self.rng.lock().between(1, RETRANSMIT_MS * 2)
     }
 
-    /// Whether this direction is cut.
     pub(super) fn is_cut(&self, from: u64, to: u64) -> bool {
         let state = self.state.lock();
         state.cut.contains_key(&(from, to)) || state.down.contains(&from) || state.down.contains(&to)

@@ -39,7 +39,6 @@ pub enum Fault {
     Bridge(u64),
     /// The nodes form a ring, and each reaches only its two neighbours.
     Ring(u64),
-    /// A node's links flap.
     Flap(FaultTarget, u64),
     /// All links have high latency and loss. Fields: latency, loss in percent, duration.
     Weather(u64, u64, u64),

@@ -73,7 +73,6 @@ impl World {
         })
     }
 
-    /// Adds a machine for the node `id`.
     pub(super) fn add_site(&self, id: u64) {
         let mut disk = DiskState::new(id, Rng::of(self.seed, id + 1_000), self.trace.clone());
         for (begin, bug) in self.bug.map(|bug| bug.in_store(id)).unwrap_or_default() {

@@ -18,7 +18,6 @@ use crate::types::{RaftLogId, RaftSnapshotMeta, RaftStoredMembership, TypeConfig
 
 /// Maximum number of entries in one batch. Bounds memory use and the latency of the batch's first entry.
 const ROUND_ENTRIES_MAX: usize = 1_024;
-/// Maximum total size of the entries in one batch, in bytes.
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Applies committed entries in batches through the [`ApplyWorker`].

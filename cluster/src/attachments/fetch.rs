@@ -50,7 +50,6 @@ impl<E: Engine> Attachments<E> {
         self.await_fetch(id, first, Priority::Foreground, deadline).await
     }
 
-    /// Fetches an attachment at the background rate.
     pub(super) async fn fetch_in_background(
         self: &Arc<Self>,
         id: AttachmentId,

@@ -30,7 +30,6 @@ const LOCAL_FETCH_DEADLINE: Duration = Duration::from_secs(15);
 /// and reconnect.
 const RETRY_MAX: Duration = Duration::from_secs(3);
 
-/// Delay before the voters are asked again to store the attachments.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// For each attachment, the nodes that confirmed that they store it. Only responses that arrived in time count.

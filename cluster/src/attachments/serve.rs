@@ -13,7 +13,6 @@ use crate::rpc::wire::attachments::PartResponse;
 use crate::runtime;
 use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PART_BYTES};
 
-/// Longest time a request waits for a read slot.
 const SLOT_DEADLINE: Duration = Duration::from_secs(4);
 
 impl<E: Engine> Attachments<E> {

@@ -155,7 +155,6 @@ impl<E: Engine> Features<E> {
         }
     }
 
-    /// Builds the server that passes requests from peers to this node's components.
     pub(super) fn peer_server(&self) -> PeerServer<E> {
         let Self { raft, node, disk, contact, .. } = self;
         let freshness = self.replication.freshness.clone();

@@ -23,7 +23,6 @@ impl<E: Engine> Cluster<E> {
         self.features().drain.resume();
     }
 
-    /// Whether this node is drained: see [`Cluster::drain`].
     pub fn is_draining(&self) -> bool {
         self.features().fitness.has(Obstacle::Draining)
     }

@@ -17,7 +17,6 @@ use crate::local::LocalNode;
 use crate::quorum::is_majority;
 use crate::runtime::{self, Instant};
 
-/// How long a draining follower waits until a leader is known.
 const DRAIN_LEADER_DEADLINE: Duration = Duration::from_secs(5);
 
 /// If the cluster has no leader for this many election timeouts, a drained node may cancel its own drain.

@@ -17,7 +17,6 @@ use crate::{quorum, runtime};
 /// Longest wait for a new voter to fetch the log and attachments. Shorter than the timeout of the whole change, so that
 /// the caller gets a specific error instead of a timeout.
 const CATCH_UP_MAX: Duration = Duration::from_secs(20);
-/// Maximum number of entries by which a learner may lag when it is promoted.
 const PROMOTE_LAG_ENTRIES_MAX: u64 = 1_000;
 /// Interval between checks of a new voter's attachments.
 const ATTACHMENTS_PAUSE: Duration = Duration::from_millis(500);

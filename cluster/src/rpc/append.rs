@@ -124,7 +124,6 @@ impl AppendInfo {
     }
 }
 
-/// Converts a failed call into openraft's error.
 pub(crate) fn rpc_error(error: &PeerError, action: RPCTypes, session: &Session) -> RPCError<TypeConfig> {
     match error {
         PeerError::Unreachable(_) | PeerError::Refused(_) => RPCError::Unreachable(Unreachable::new(error)),

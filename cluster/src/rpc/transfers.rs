@@ -149,7 +149,6 @@ impl Transfers {
         self.resumed.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    /// Bytes sent, received and resumed so far.
     pub(crate) fn bytes(&self) -> SnapshotBytes {
         let [sent, received, resumed] =
             [&self.sent, &self.received, &self.resumed].map(|bytes| bytes.load(Ordering::Relaxed));

@@ -23,7 +23,6 @@ pub fn is_url(text: &str) -> bool {
     text.starts_with("http://") || text.starts_with("https://")
 }
 
-/// Settings for a client that may use any of `urls`, and gives up after `patience`.
 pub fn settings(urls: &[String], patience: Duration) -> ClientSettings {
     let deadline_ms = units::millis(patience);
     let urls = urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();

@@ -15,7 +15,6 @@ fn number(place: u16) -> u64 {
     u64::from(place) + 1
 }
 
-/// Builds the file's contents from the directory and the running processes.
 pub(super) fn describe(directory: &Directory) -> Result<ClusterFile, Failure> {
     let authority = Authority::open(&directory.authority())?;
     let nodes = (0..directory.mark.nodes).map(|place| {

@@ -232,7 +232,6 @@ pub(super) fn write_json(path: &Path, value: &impl Serialize) -> Result<(), Fail
     durable::write(path, &bytes, Access::Owner).map_err(|error| unusable(path, &error))
 }
 
-/// The failure for a path that cannot be read or written.
 pub(super) fn unusable(path: &Path, error: &io::Error) -> Failure {
     let shown = path.display();
     Failure::precondition(text!("{shown}: tidak dapat dipakai: {error}", "{shown}: cannot be used: {error}"))

@@ -32,7 +32,6 @@ use super::{leadership, real_rows};
 /// Startup timeout. Within this time, a leader must answer and the first account must exist.
 const READY_MAX: Duration = Duration::from_mins(1);
 const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Interval for checking whether nodes exited or came back.
 const WATCH_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs the demo until a signal asks it to stop.

@@ -30,7 +30,6 @@ pub struct Reject {
     /// The differences between the row and the stored form.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<Change>,
-    /// One sentence that describes why the row was refused.
     #[serde(skip)]
     pub message: String,
 }

@@ -40,7 +40,6 @@ impl Depth {
         Self::ALL.into_iter().find(|depth| depth.name() == text).ok_or_else(known)
     }
 
-    /// The lowest region level whose pages are published.
     pub const fn level(self) -> Level {
         match self {
             Self::Nation => Level::Nation,

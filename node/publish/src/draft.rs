@@ -36,7 +36,6 @@ impl Base {
     }
 }
 
-/// Metadata of the response in which a node returned a file.
 #[derive(Clone, Debug)]
 pub struct ResponseMetadata {
     pub index: u64,
@@ -48,7 +47,6 @@ pub struct ResponseMetadata {
 /// A downloaded file that is not yet part of the draft.
 pub(super) struct StagedFile {
     pub(super) file: NamedTempFile,
-    /// Its size and hash.
     pub(super) content: FileDigest,
     pub(super) packed: Option<(NamedTempFile, FileDigest)>,
 }

@@ -31,7 +31,6 @@ pub struct State {
     pub contests: Vec<ContestState>,
 }
 
-/// The state of one contest in a published site version.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ContestState {
     pub contest: String,
@@ -53,7 +52,6 @@ pub struct FileDigest {
     pub sha256: String,
 }
 
-/// Identifies which version of a region's results a file contains.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 pub struct ResultsVersion {
     /// Number of times the region's results have changed.
@@ -80,10 +78,8 @@ pub struct Entry {
     /// if no form arrived while it was being fetched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub results: Option<ResultsVersion>,
-    /// The `.gz` variant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gzip: Option<FileDigest>,
-    /// The `.br` variant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub brotli: Option<FileDigest>,
 }

@@ -42,7 +42,6 @@ const MISSING_PAGE: &str = "/404.html";
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     pub dir: PathBuf,
-    /// Number of the current version.
     pub version: u64,
     /// Whether this round created the version. False if nothing changed.
     pub published: bool,

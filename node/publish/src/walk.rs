@@ -71,7 +71,6 @@ impl SiteContest {
     }
 }
 
-/// Regions whose pages are not consistent with each other.
 pub(super) type InconsistentRegions = BTreeSet<(ContestId, RegionCode)>;
 
 pub(super) struct Walk<'w, 'd> {

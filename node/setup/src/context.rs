@@ -33,7 +33,6 @@ pub struct Context {
     /// to the context file.
     #[serde(default)]
     pub format: Option<u32>,
-    /// Certificate of the authority.
     pub ca: Option<PathBuf>,
     /// The operator's client certificate. It is needed for ops listeners that are reached over a network.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -48,11 +48,8 @@ pub struct FoundingMember {
     pub id: u64,
     /// Incarnation identifier of the member's Raft log, as 32 hexadecimal digits.
     pub incarnation: String,
-    /// The address at which peers reach this member.
     pub peer_address: String,
-    /// The URL at which officers reach this member.
     pub officer_url: String,
-    /// The URL at which the public reaches this node.
     pub public_url: String,
     /// Where operators reach it.
     pub ops_url: String,
@@ -111,7 +108,6 @@ impl Founding {
 }
 
 impl FoundingMember {
-    /// Builds a member from a node's listener settings.
     pub fn of(id: u64, incarnation: &[u8; 16], listeners: &crate::settings::Listeners) -> Self {
         Self {
             id,

@@ -25,7 +25,6 @@ pub struct InvitationFile {
     pub edge: bool,
     /// Officer URL of the node that accepts the join request.
     pub officer_url: String,
-    /// The secret that the new node presents.
     pub secret: String,
     /// Certificate of the cluster's authority (PEM).
     pub authority: String,

@@ -58,7 +58,6 @@ enum EventKind {
 }
 
 impl Event {
-    /// Ends [`Engine::run`].
     pub const STOP: Self = Self(EventKind::Stop);
 
     pub(super) const fn post(post: Post) -> Self {

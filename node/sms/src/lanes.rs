@@ -53,7 +53,6 @@ impl Lanes {
         Self { queues, due, rate, free_slots: in_flight_max, paused_until: 0, backoff_ms: 0 }
     }
 
-    /// The number of items in a sender's queue.
     pub(super) fn waiting(&self, sender: &Sender) -> usize {
         self.queues.get(sender).map_or(0, |lane| lane.numbers.len())
     }

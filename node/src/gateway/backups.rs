@@ -63,7 +63,6 @@ struct State {
     watched: bool,
 }
 
-/// The backups that this node offers.
 pub(super) struct Offers {
     state: Mutex<State>,
     prepared: Notify,

@@ -54,7 +54,6 @@ impl KeyFile {
         log_key::add_checksum(&self.data)
     }
 
-    /// Replaces the key with a new one.
     pub(super) fn replace(&self) -> io::Result<()> {
         let _access = self.access.lock();
         self.seed.store(Some(log_key::create(&self.data)?.into()));

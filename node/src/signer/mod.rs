@@ -36,7 +36,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// state change ends the wait early.
 const IDLE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Times the signer's pauses between polls for work.
 struct PollTimer {
     applied: watch::Receiver<u64>,
     changed_at: Instant,

@@ -161,7 +161,6 @@ impl Findings {
 pub enum AuditError {
     /// The files contradict each other or their signatures.
     Fault(Finding),
-    /// The check could not be made.
     Incomplete(Failure),
 }
 

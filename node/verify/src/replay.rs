@@ -150,7 +150,6 @@ impl Replay {
         self.recount.stations().count()
     }
 
-    /// The contests that appear in the log entries replayed so far.
     pub fn contests(&self) -> impl Iterator<Item = ContestId> {
         self.contests.keys().copied()
     }

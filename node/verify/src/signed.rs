@@ -62,7 +62,6 @@ impl SignedCheckpoint {
     }
 }
 
-/// Reads the key list of `--keys`.
 pub fn read_keys(path: &Path) -> Result<KeyList, Failure> {
     let shown = path.display();
     KeyList::parse(&saved::read(path)?).ok_or_else(|| {

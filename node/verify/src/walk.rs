@@ -74,7 +74,6 @@ impl Visits {
     }
 }
 
-/// A mismatch between a region's Sirekap file and the same region's results page.
 pub(crate) struct SirekapMismatch {
     pub(crate) place: Place,
     /// The log index of the region's results page.

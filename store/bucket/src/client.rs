@@ -71,7 +71,6 @@ pub(crate) enum Access {
     Content,
 }
 
-/// An object with its headers.
 pub(crate) struct Object {
     pub(crate) meta: ObjectMeta,
     pub(crate) attributes: Attributes,

@@ -36,7 +36,6 @@ pub struct ListedFile {
     pub written_s: i64,
 }
 
-/// The headers with which a store serves a file.
 #[derive(Clone, Copy, Debug)]
 pub struct Headers {
     /// `Content-Type`.

@@ -16,7 +16,6 @@ pub const DECODED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 const HEADER_BYTES: usize = 5;
 
-/// Why bytes could not be read.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum CodecError {
     /// Written by a newer release, or not by Rakit.

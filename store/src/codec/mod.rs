@@ -97,7 +97,6 @@ pub(crate) fn check_row(bytes: &[u8]) -> Result<(), CodecError> {
     frame::check(row_format(bytes), bytes).map(|_| ())
 }
 
-/// Decodes a row. The key determines its kind.
 pub fn decode_row(key: &RowKey, bytes: &[u8]) -> Result<Row, CodecError> {
     Ok(match key {
         RowKey::Ledger => Row::Ledger(unseal_ledger(bytes)?),

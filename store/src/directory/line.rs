@@ -2,7 +2,6 @@
 //!
 //! Invariant: [`read`] returns exactly the text given to [`write`], or `None`.
 
-/// Separates the text from its checksum.
 const SEPARATOR: &str = " crc32c ";
 
 /// Encodes `text` as one line that ends with a checksum.

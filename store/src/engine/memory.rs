@@ -207,7 +207,6 @@ impl MemoryEngine {
         self.database.lock().fail_next = true;
     }
 
-    /// Makes flushes hang, or releases them.
     pub fn set_hangs(&self, hangs: bool) {
         if let Some(waiting) = std::mem::replace(&mut self.database.lock().hanging, hangs.then(Arc::default))
         {

@@ -88,7 +88,6 @@ impl Batch {
         &self.changes
     }
 
-    /// Keeps only the changes that `keep` accepts.
     pub(crate) fn retain(&mut self, keep: impl FnMut(&Change) -> bool) {
         self.changes.retain(keep);
     }
@@ -106,7 +105,6 @@ pub type KeyRange = (Vec<u8>, Vec<u8>);
 /// The callback of a scan that always runs to its end.
 pub type VisitAll<'a> = &'a mut dyn FnMut(&[u8], &[u8]);
 
-/// Adapts a callback so that it never ends the scan.
 pub(crate) fn without_break(visit: VisitAll<'_>) -> impl FnMut(&[u8], &[u8]) -> ControlFlow<()> {
     |key, value| {
         visit(key, value);
@@ -163,7 +161,6 @@ pub trait Engine: Reader + Clone + Send + Sync + 'static {
     /// Frees the space of deleted rows now. Slow.
     fn compact(&self) {}
 
-    /// A reader of the state as it is now.
     fn snapshot(&self) -> Self::Snapshot;
 
     /// A sequence number that grows with each change. After a crash, it is the sequence number of the last change that

@@ -12,7 +12,6 @@ const REGIONS_MAX: usize = 20_000;
 /// The set of regions whose sums or complaints have changed.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Dirty {
-    /// Only the listed regions changed.
     Regions(BTreeSet<(ContestId, RegionCode)>),
     /// All regions, because too many changed to list them, or because master data changed.
     All,

@@ -178,7 +178,6 @@ mod tests {
 /// The result of a scan over all rows.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Sums {
-    /// The state hash.
     pub state: u128,
     /// The content hash, which a restore leaves unchanged. It omits the `Ledger` row, sessions, epoch records, the
     /// transparency log, and the records of each node's release. It includes the audit records of node starts only if

@@ -157,7 +157,6 @@ impl<E: Engine> Machine<E> {
         Ok(HashPoint { index: state.index(), hash: recompute(&state.rows())?.hash })
     }
 
-    /// Takes the regions invalidated since the last call.
     pub fn take_dirty(&self) -> Dirty {
         let log = std::mem::replace(&mut *self.shared.dirty.lock(), DirtyRegions::EMPTY);
         log.finish()

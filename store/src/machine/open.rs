@@ -35,7 +35,6 @@ use crate::snapshot::SnapshotDirectory;
 /// `buffer_bytes_max / BUFFER_BYTES_PER_KEY` keys. That covers the keys written between two regular flushes.
 const BUFFER_BYTES_PER_KEY: usize = 384;
 
-/// Makes the state of a new node: no rows.
 pub(crate) fn create<E: Engine>(engine: &E, identity: &Identity) -> Result<(), StoreError> {
     let mut batch = Batch::new();
     batch.put(keys::FORMAT, crate::directory::DATA_FORMAT.to_be_bytes().to_vec());

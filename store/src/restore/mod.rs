@@ -34,7 +34,6 @@ pub const NODE_LEAP: u64 = 1_000;
 
 #[derive(Clone, Debug)]
 pub struct EpochPlan {
-    /// Identity of the new data directory.
     pub identity: Identity,
     pub name: String,
     pub next_node: NodeId,

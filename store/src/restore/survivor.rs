@@ -24,12 +24,10 @@ use crate::options::Options;
 use crate::snapshot::is_info_log_or_lock;
 use crate::{codec, directory, keys, log};
 
-/// Maximum number of entries read or applied in one batch.
 const ROUND_ENTRIES_MAX: usize = 1_024;
 /// A batch of entries ends once it reaches this size, in bytes.
 const ROUND_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Describes the data directory of a surviving node, for recovery.
 #[derive(Clone, Debug)]
 pub struct SurvivorReport {
     pub identity: Identity,

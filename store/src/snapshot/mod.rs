@@ -10,7 +10,6 @@ pub(crate) use directory::SnapshotDirectory;
 pub use directory::SnapshotHandle;
 pub(crate) use manifest::{digest, is_info_log_or_lock, name_allowed};
 
-/// Largest chunk that is read or written at once, in bytes.
 pub const CHUNK_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 pub(crate) const STATE: &str = "state";

@@ -230,7 +230,6 @@ impl Account {
     }
 }
 
-/// Whether a user name has an allowed length and only allowed characters.
 pub fn username_allowed(name: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b".-_".contains(&byte);
     !name.is_empty() && name.len() <= USERNAME_BYTES_MAX && name.bytes().all(allowed)
@@ -247,7 +246,6 @@ pub struct Session {
     pub idle_ms: u64,
     /// Log time of the last recorded use. It lags behind the actual last use by at most an eighth of `idle_ms`.
     pub seen_at: LogTime,
-    /// The address of the client that opened the session, if known.
     pub address: Option<Address>,
 }
 

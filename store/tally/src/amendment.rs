@@ -110,7 +110,6 @@ pub enum Withdrawal {
 }
 
 impl Withdrawal {
-    /// The serialized name of each variant.
     pub const NAMES: [&str; 3] = ["not_held", "merged", "moved"];
 
     pub const fn name(self) -> &'static str {

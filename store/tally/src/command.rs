@@ -103,7 +103,6 @@ pub enum Proof {
 pub struct AccountDefinition {
     pub username: String,
     pub role: Role,
-    /// Where the account may act.
     pub scope: Scope,
     pub credential: NewCredential,
     /// Whether the account may sign in.
@@ -146,7 +145,6 @@ pub enum Command {
         idle_ms: u64,
         address: Option<Address>,
     },
-    /// Closes the caller's session.
     CloseSession,
     /// Records that the caller's session is in use.
     TouchSession,
@@ -271,7 +269,6 @@ pub enum FormStep {
 }
 
 impl FormStep {
-    /// Wraps this step in a command for the form of `station` in `contest`.
     pub const fn on(self, contest: ContestId, station: StationCode) -> Command {
         Command::OnForm { contest, station, step: self }
     }

@@ -65,7 +65,6 @@ impl ComplaintKind {
 pub enum ComplaintVerdict {
     /// The complaint is justified. Fixing the form is a separate step.
     Accepted,
-    /// The complaint is not justified.
     Declined,
     Duplicate,
 }
@@ -114,7 +113,6 @@ pub struct NewComplaint {
 /// A complaint about a station's form. The complaint's number is stored in the row key.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Complaint {
-    /// The form revision that the complaint is about.
     pub revision: u32,
     pub kind: ComplaintKind,
     /// The form box that the complaint says is wrong, if it names one.

@@ -46,7 +46,6 @@ pub struct ContestStatus {
     /// Log index of the last amendment; 0 if the contest was never amended.
     pub index: u64,
     pub retired: bool,
-    /// The contest that replaced this contest.
     pub successor: Option<ContestId>,
     /// The contest's disqualified options, in the order of their disqualification. Requires feature level 9.
     pub disqualified: Vec<Disqualification>,
@@ -69,7 +68,6 @@ pub struct Contest {
     pub reason_required: bool,
     /// Polling day, if known. Used by R28.
     pub poll_day: Option<Day>,
-    /// The options on the ballot.
     pub options: Options,
     /// Rules that do not apply in some regions.
     pub exemptions: Vec<Exemption>,

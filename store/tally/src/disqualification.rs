@@ -11,7 +11,6 @@ use crate::contest::{Contest, ContestOption};
 /// Maximum number of disqualified options in one contest. The reason for each is stored in the contest's row.
 pub const DISQUALIFIED_MAX: usize = 100;
 
-/// The recipient of an option's votes.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Recipient {
     /// The option keeps its own votes.

@@ -24,7 +24,6 @@ pub enum Outcome {
     /// An operation on a form succeeded, such as a report, a review, a hold or a certification.
     Tallied {
         receipt: Receipt,
-        /// State of the form now.
         state: TallyState,
         /// The broken rules.
         flags: Vec<Flag>,
@@ -72,7 +71,6 @@ pub enum Refusal {
     ContestUnknown,
     /// The contest is not held at the station (R01).
     ContestNotHeld,
-    /// The request key was already used for a different request.
     IdempotencyMismatch,
     /// The form has changed since the caller saw it (R04).
     StaleRevision {
@@ -81,7 +79,6 @@ pub enum Refusal {
         /// Current digest, if there is a form.
         digest: Option<FormDigest>,
     },
-    /// The form's state does not allow the command.
     InvalidState {
         state: TallyState,
         current_revision: u32,
@@ -100,7 +97,6 @@ pub enum Refusal {
     },
     /// Master data is malformed or contradicts stored data.
     DefinitionConflict(DefinitionProblem),
-    /// The command needs a higher feature level than the active one.
     LevelTooLow {
         /// The active feature level.
         level: u32,

@@ -52,7 +52,6 @@ impl Level {
         }
     }
 
-    /// The number of digits in a region code at this level.
     pub const fn digits(self) -> usize {
         match self {
             Self::Nation => 1,
@@ -108,7 +107,6 @@ impl RegionCode {
         self.level
     }
 
-    /// The digits as a number.
     pub const fn number(self) -> u64 {
         self.number
     }
@@ -215,7 +213,6 @@ impl fmt::Display for StationCode {
     }
 }
 
-/// A region as stored in the register.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Region {
     pub code: RegionCode,

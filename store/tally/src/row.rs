@@ -36,7 +36,6 @@ pub enum RowKey {
     Tally(ContestId, StationCode),
     /// One event of a form's history, numbered from 1.
     Event(ContestId, StationCode, u32),
-    /// The sums of a region in a contest.
     Aggregate(ContestId, RegionCode),
     /// An entry of the change feed, keyed by log index and item. It points to an event.
     Change(u64, u16),
@@ -178,7 +177,6 @@ impl Change {
 /// The stored answer to a request. The record is kept small, because the state holds at least a million of them.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RequestRecord {
-    /// Fingerprint of the request that used the key.
     pub fingerprint: Fingerprint,
     /// The record's sequence number in the expiry queue.
     pub sequence: u64,
@@ -198,7 +196,6 @@ pub enum RememberedAnswer {
 /// An entry in the expiry queue of idempotency records.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct QueuedRequest {
-    /// The account that owns the key.
     pub account: AccountId,
     pub key: RequestKey,
     /// Log time at which the request was decided.

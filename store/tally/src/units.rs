@@ -2,7 +2,6 @@
 
 use core::time::Duration;
 
-/// Converts a length or an item count to `u64`.
 pub fn to_u64(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }

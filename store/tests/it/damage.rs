@@ -22,7 +22,6 @@ enum Damage {
 
 #[derive(Debug)]
 enum OpenOutcome {
-    /// The directory is refused, with this message.
     Refusal(String),
     /// The directory can be opened, but reading or verifying its data finds damage. The text names the damaged files.
     Finding(String),

@@ -237,7 +237,6 @@ pub(crate) fn mark(number: u64) -> Proposal {
     sample::proposal(Principal::System, 1_000 + number, vec![item(Command::Mark)])
 }
 
-/// Defines `count` more accounts.
 pub(crate) fn accounts(count: usize) -> Proposal {
     let account = |number: usize| AccountDefinition {
         username: format!("petugas.{number}"),

@@ -11,7 +11,6 @@ use base64::engine::general_purpose::STANDARD;
 
 use crate::tree::TreeHead;
 
-/// A log's name together with the size and root of its tree.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Checkpoint {
     /// The name of the log, which is the first line of the text.

@@ -34,14 +34,12 @@ impl KeyRole {
     }
 }
 
-/// The result of verifying a note with one key.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Verification {
     /// No signature line has this key's name and ID.
     Absent,
     /// A signature line has this key's name and ID but fails verification. The caller must reject the whole note.
     Invalid,
-    /// The key signed the text.
     Valid {
         /// For a witness's key, the newest timestamp among its signatures, in Unix seconds. `None` for a log's key.
         time_s: Option<u64>,
@@ -52,7 +50,6 @@ fn message(text: &str, time_s: Option<u64>) -> String {
     time_s.map_or_else(|| text.into(), |time_s| format!("cosignature/v1\ntime {time_s}\n{text}"))
 }
 
-/// A named public key.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct VerifierKey {
     name: String,
@@ -132,7 +129,6 @@ impl fmt::Display for VerifierKey {
     }
 }
 
-/// A named private key.
 pub struct SigningKey {
     pair: Ed25519KeyPair,
     verifier: VerifierKey,

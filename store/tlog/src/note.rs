@@ -17,7 +17,6 @@ pub const SIGNATURES_MAX: usize = 100;
 /// The start of a signature line: an em dash and a space.
 const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
-/// Why a text is not a valid signed note.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum NoteError {
     /// It exceeds [`NOTE_BYTES_MAX`] or [`SIGNATURES_MAX`].

@@ -15,7 +15,6 @@ pub enum ProofError {
     OtherOrigin {
         /// The origin (log name) that the keys belong to.
         expected: String,
-        /// The origin of the checkpoint.
         found: String,
     },
     /// A signature names a known key and does not verify.

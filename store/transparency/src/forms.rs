@@ -17,7 +17,6 @@ pub fn path(entries: Tile) -> String {
     Tile { kind: TileKind::Entries, ..entries }.path().replacen("tile/entries/", "forms/", 1)
 }
 
-/// The inverse of [`path`].
 pub fn parse_path(path: &str) -> Option<Tile> {
     Tile::parse(&format!("tile/entries/{}", path.strip_prefix("forms/")?))
 }

@@ -16,7 +16,6 @@ use tlog::tree::{Frontier, Hash, TreeHead, leaf_hash};
 use crate::forms::{self, Options};
 use crate::totals::{Sums, TableRow, TotalsTree, district_of, villages};
 
-/// Why an entry cannot be counted.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum RecountError {
     /// The form's bytes are malformed, missing or unexpected.

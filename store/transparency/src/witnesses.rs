@@ -11,7 +11,6 @@ const BEHIND_MS_MAX: u64 = 600_000;
 /// How many witnesses agree on the transparency log, and how far they have cosigned it.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct Agreement {
-    /// The number of registered witnesses.
     pub registered: usize,
     /// The number of witnesses that have cosigned the log at least up to the time in `until`.
     pub agreeing: usize,

@@ -20,7 +20,6 @@ use crate::proxies::installed;
 const GO: &str = "/usr/bin/go";
 const PACKAGES: &str = "/usr/share/gocode/src/golang.org/x/mod/sumdb/tlog";
 
-/// The compiled client.
 pub(super) struct GoClient(PathBuf);
 
 impl GoClient {

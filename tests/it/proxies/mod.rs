@@ -123,7 +123,6 @@ impl ProxySetup {
         Self { folder, public, officers: public + 1 }
     }
 
-    /// The path of a file in the folder.
     pub(crate) fn path(&self, name: &str) -> String {
         self.folder.path().join(name).display().to_string()
     }

@@ -66,7 +66,6 @@ fn plain(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase()).collect()
 }
 
-/// A search and its correct results.
 struct SearchCase {
     text: String,
     right: ExpectedHit,

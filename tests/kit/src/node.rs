@@ -180,7 +180,6 @@ server_key = "tls/server-key.pem"
         [text(&self.program), "serve".to_owned(), "--config".to_owned(), text(&self.settings())]
     }
 
-    /// The `rakit join` command for this node.
     pub fn join(&self, invitation: &Path) -> tokio::process::Command {
         let mut join = command::rakit(&self.program, ["join", "--host", "127.0.0.1"]);
         join.arg("--invitation").arg(invitation).arg("--config").arg(self.settings());

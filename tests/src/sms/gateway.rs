@@ -13,7 +13,6 @@ use crate::cluster::Cluster;
 use crate::program::{path_of, write_file};
 use crate::{process, wait};
 
-/// The token of the gateway's listener.
 pub const TOKEN: &str = "token-of-the-provider";
 
 /// A running SMS gateway, killed on drop. A gateway started later for the same cluster reuses this gateway's directory.

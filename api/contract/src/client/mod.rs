@@ -73,7 +73,6 @@ pub struct CallResponse<V> {
     pub replay: bool,
     /// Log index that the node had applied.
     pub index: Option<u64>,
-    /// The node that answered.
     pub node: Option<u64>,
     pub attempts: u32,
 }
@@ -123,7 +122,6 @@ pub struct Client<T: Transport> {
 }
 
 impl Call {
-    /// A call without a body.
     pub fn new(method: Method, path: impl Into<String>) -> Self {
         Self { method, path: path.into(), headers: HeaderMap::new(), body: Bytes::new(), attempt_ms: None }
     }
@@ -146,7 +144,6 @@ impl Call {
         Ok(self)
     }
 
-    /// Sets a binary body and the attempt timeout in milliseconds.
     #[must_use]
     pub fn with_bytes(mut self, media_type: &'static str, bytes: Bytes, attempt_ms: u64) -> Self {
         self.body = bytes;
@@ -193,7 +190,6 @@ impl<T: Transport> Client<T> {
         self.preferred.store(position, Ordering::Relaxed);
     }
 
-    /// Uses a bearer token from now on.
     pub fn set_token(&self, token: Option<String>) {
         *self.token.write() = token;
     }

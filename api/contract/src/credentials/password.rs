@@ -11,7 +11,6 @@ const LANES: u32 = 1;
 /// Longest hash in PHC form, in bytes.
 const HASH_BYTES_MAX: usize = 256;
 
-/// Why a password could not be hashed.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("the password could not be hashed: {0}")]
 pub struct HashError(String);

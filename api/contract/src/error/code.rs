@@ -182,7 +182,6 @@ impl Code {
         }
     }
 
-    /// Advice on what the caller should do next.
     pub const fn advice(self) -> &'static str {
         match self {
             Self::BadRequest => "Perbaiki permintaan menurut daftar kesalahan, lalu kirim lagi.",
@@ -227,7 +226,6 @@ impl Code {
         }
     }
 
-    /// Minimum wait before a retry, in seconds, if the code has one.
     pub const fn retry_after_s(self) -> Option<u32> {
         match self {
             Self::TooManyRequests => Some(60),

@@ -2,7 +2,6 @@
 
 use tally::amendment::{Obstacle, Withdrawal};
 
-/// Explains why a station was withdrawn from the count.
 pub fn withdrawal_message(withdrawal: Withdrawal) -> texts::Message {
     match withdrawal {
         Withdrawal::NotHeld => texts::station_withdrawn(),

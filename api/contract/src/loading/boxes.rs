@@ -5,7 +5,6 @@ use tally::contest::ContestOption;
 
 use crate::ballot::ballot;
 
-/// The column names for one box of the form.
 #[derive(Clone, Debug)]
 pub struct BoxColumn {
     /// The column name for programs: the box's dot-separated path in a form's JSON.

@@ -128,7 +128,6 @@ pub(super) enum Kind {
     Text,
     Password,
     Number,
-    /// Several lines.
     Lines,
     File,
     Check,

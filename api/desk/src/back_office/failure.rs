@@ -18,7 +18,6 @@ pub(super) struct Failure {
     places: Vec<String>,
     /// The JSON pointers of the fields that have errors.
     pub(super) pointers: Vec<String>,
-    /// Whether the user must be redirected to the sign-in page.
     pub(super) needs_sign_in: bool,
     /// Whether the submission may have been applied, or may still be. A retry must then reuse the idempotency key.
     pub(super) is_outcome_unknown: bool,

@@ -25,7 +25,6 @@ pub(super) async fn page(State(desk): State<BackOffice>, request: Request) -> Re
     render_sign_in(&desk, message, &parts.headers, uuid::Uuid::new_v4())
 }
 
-/// Renders the sign-in page with a CSRF token and the attempt's idempotency key.
 fn render_sign_in(
     desk: &BackOffice,
     notice: Option<Notice>,

@@ -26,7 +26,6 @@ pub(super) enum Upload {
     Accounts(AccountList),
 }
 
-/// Builds the error that lists the faults of a rejected file.
 pub(super) fn failure(faults: impl IntoIterator<Item = Fault>) -> Failure {
     let sentences = faults.into_iter().take(FAULTS_MAX).map(|fault| {
         let message = fault.message().indonesian;

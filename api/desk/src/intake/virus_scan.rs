@@ -20,7 +20,6 @@ pub(super) async fn scan(ports: &Ports, content: &dyn Content) -> Result<Attachm
     Ok(scan_of(finding, ports.queries.now()))
 }
 
-/// The stored record of a virus scan.
 pub(super) fn scan_of(finding: Finding, at: LogTime) -> AttachmentScan {
     let mut engine = finding.engine;
     engine.truncate(engine.floor_char_boundary(ENGINE_BYTES_MAX));

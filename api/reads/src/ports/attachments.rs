@@ -14,7 +14,6 @@ use tally::storage::Storage;
 
 use super::errors::OperationError;
 
-/// The result of one virus scan.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct AttachmentScan {
     pub at: LogTime,

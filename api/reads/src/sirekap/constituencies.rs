@@ -86,7 +86,6 @@ impl PartyVotes {
     }
 }
 
-/// Splits the totals of a constituency by party.
 pub(super) fn by_party(
     election: &Election,
     constituency: &Constituency,

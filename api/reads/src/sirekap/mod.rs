@@ -158,7 +158,6 @@ impl SirekapFile {
     }
 }
 
-/// The identifier of the constituency with this code.
 fn constituency(election: &str, code: &str) -> Option<ContestId> {
     constituencies::code_number(code).and_then(|_| ContestId::parse(&format!("{election}-{code}")))
 }

@@ -22,7 +22,6 @@ pub(super) enum Source {
     Html(Target),
     /// The results of a region as JSON.
     Json(ContestId, RegionCode),
-    /// A file in Sirekap's format.
     Sirekap(SirekapFile),
 }
 

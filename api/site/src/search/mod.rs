@@ -80,7 +80,6 @@ impl Gazetteer {
     }
 }
 
-/// The region or station with this code, if any.
 fn find_by_code(view: &dyn StateView, code: &str) -> Result<Vec<SearchMatch>, ReadError> {
     let mut found = Vec::new();
     if let Some(code) = RegionCode::parse(code)

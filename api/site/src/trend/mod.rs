@@ -35,7 +35,6 @@ const WAIT: Duration = Duration::from_secs(3);
 const READ_INTERVAL: Duration = Duration::from_secs(4);
 /// Minimum time between two saves. After a restart, the events since the last save are read again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(30);
-/// Name of the file in the data directory that stores the time series.
 const FILE: &str = "trends";
 
 /// All time series of the vote count that this node keeps.

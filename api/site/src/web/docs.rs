@@ -26,7 +26,6 @@ struct Group {
     lines: Vec<Line>,
 }
 
-/// The page, rendered once.
 pub(super) static PAGE: LazyLock<Bytes> = LazyLock::new(|| {
     let [open, guarded, operators] = openapi::lines();
     let group = |name, note, lines| Group { name, note, lines };

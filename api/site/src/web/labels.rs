@@ -17,7 +17,6 @@ pub(super) const fn level(level: Level) -> &'static str {
     }
 }
 
-/// The label for the children of a region at this level.
 pub(crate) const fn children(above: Level) -> &'static str {
     match above {
         Level::Nation => level(Level::Province),

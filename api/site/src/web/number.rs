@@ -5,7 +5,6 @@
 /// 100 %, in hundredths of a percent.
 const WHOLE: u128 = 10_000;
 
-/// A share of a whole.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) struct Share {
     basis_points: u128,

@@ -53,7 +53,6 @@ impl SmsState {
     }
 }
 
-/// Why an SMS message did not result in a receipt.
 enum MessageError {
     /// The message is rejected. The sender gets this as the final answer.
     Rejected(Rejection, Option<StationCode>),

@@ -66,13 +66,11 @@ pub enum FormAction {
     Release,
     /// Approves a correction that is large enough to need approval.
     Approve,
-    /// Certifies the form at the given region level.
     Certify(Level),
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub struct FormStepRequest {
-    /// The requesting account.
     pub by: Person,
     pub role: Role,
     /// The revision that the requester had seen.

@@ -4,7 +4,6 @@ use std::fmt;
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// Total number of acknowledged writes.
     pub acknowledged: u64,
     pub(super) backup_index: u64,
     /// Number of nodes that still had a state hash for the backup's index. Each hash matched the backup's.

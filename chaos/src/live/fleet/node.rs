@@ -15,7 +15,6 @@ use crate::live::disk::PowerDisk;
 use crate::live::transport::{HttpClient, HttpTransport};
 use crate::live::{RunError, violation};
 
-/// Longest wait for a node to be ready after its start.
 const READY_MAX: Duration = Duration::from_mins(1);
 /// Deadline for one readiness check.
 const POLL_MS: u64 = 300;

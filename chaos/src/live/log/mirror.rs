@@ -15,7 +15,6 @@ use crate::live::log_files::FILE_MAX;
 use crate::live::visitor::Visitor;
 use crate::live::{RunError, harness};
 
-/// Maximum size of a request line with its headers.
 const HEAD_BYTES_MAX: u64 = 16 * 1024;
 
 /// HTTP response bodies, by request path.

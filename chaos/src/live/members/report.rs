@@ -8,7 +8,6 @@ use crate::live::window::WriteFigures;
 
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// One line for each step.
     steps: Vec<String>,
     /// Number of invalid commands that were refused.
     pub refused: u32,

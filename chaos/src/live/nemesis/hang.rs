@@ -10,7 +10,6 @@ use tokio::time::{Instant, interval};
 use crate::live::fleet::Fleet;
 use crate::live::{RunError, harness, violation};
 
-/// Deadline for another node to become leader.
 const TAKEOVER_MAX: Duration = Duration::from_secs(3);
 /// Deadline for the node to exit. A node exits when a flush has hung for ten seconds. The rest is a margin for a busy
 /// machine.

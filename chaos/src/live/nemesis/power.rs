@@ -15,7 +15,6 @@ use crate::live::{RunError, harness};
 const STOP_MAX: Duration = Duration::from_secs(10);
 /// How long a node may run without its disk. It usually ends by itself sooner.
 const WITHOUT_DISK_MAX: Duration = Duration::from_millis(50);
-/// Time between two checks of the processes.
 const POLL_PAUSE: Duration = Duration::from_millis(1);
 
 /// Cuts and restores the targets' power. Their processes stay down.

@@ -33,7 +33,6 @@ pub(super) fn signed_in(username: &str, by: &str) -> LineContent {
     content("system", "signed_in", username, by)
 }
 
-/// The audit line for a sign-out.
 pub(super) fn signed_out(username: &str) -> LineContent {
     content(username, "signed_out", "", "")
 }

@@ -24,7 +24,6 @@ use crate::live::visitor::Visitor;
 use crate::live::{RunError, harness};
 use crate::rng::Rng;
 
-/// The observations that the clients collect for the checks at the end of the run.
 pub(super) struct AudienceObservations {
     feeds: Vec<Feed>,
     pages: Pages,

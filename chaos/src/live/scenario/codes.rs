@@ -26,7 +26,6 @@ use crate::rng::Rng;
 
 /// Pause between two rounds.
 const PACE: Duration = Duration::from_millis(600);
-/// Role of the new accounts.
 const ROLE: &str = "officer";
 /// Maximum number of attempts per request. Each attempt goes to the next node.
 const PATIENCE: usize = 5;

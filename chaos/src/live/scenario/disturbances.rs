@@ -35,7 +35,6 @@ const UNAVAILABLE: i32 = 4;
 pub(super) enum Disturbance {
     /// Many clients read the public pages from all nodes.
     Flood,
-    /// `rakit backup`.
     Backup,
     /// The links of the node at this position are slow.
     SlowLines(usize),
@@ -68,7 +67,6 @@ pub(super) struct Flood {
 }
 
 impl Flood {
-    /// Starts the readers.
     pub(super) fn begin(readers: Vec<HttpClient>) -> Result<Self, RunError> {
         let (stop, answered) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let flood = Self { stop: Arc::clone(&stop), answered: Arc::clone(&answered) };

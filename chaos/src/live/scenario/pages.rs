@@ -18,7 +18,6 @@ use crate::live::transport::HttpClient;
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Pause between two pages.
 const PAUSE: Duration = Duration::from_millis(50);
 /// Deadline for all nodes to show the final version after writes stop.
 const PATIENCE: Duration = Duration::from_secs(20);

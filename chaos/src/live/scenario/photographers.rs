@@ -27,7 +27,6 @@ use crate::rng::Rng;
 
 /// The text that the virus scanner reports as a virus in live scenarios.
 pub(super) const VIRUS: &str = "RAKIT-CHAOS-HARMLESS-VIRUS";
-/// Pause between two photos.
 const PAUSE: Duration = Duration::from_millis(100);
 const INFECTED_PERCENT: u64 = 20;
 /// How long the final check waits for a node to serve a photo.

@@ -49,7 +49,6 @@ impl Silence {
         self.silent.borrow_mut().insert(node, Instant::now());
     }
 
-    /// Records that the node at `place` is the only one alive.
     pub(super) fn set_survivor(&self, place: usize) {
         self.begins(place);
         self.alone.set(self.since(place).map(|since| LoneNode { place, since }));

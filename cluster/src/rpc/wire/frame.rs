@@ -28,7 +28,6 @@ pub(crate) enum Kind {
     AppendResponse = 4,
     TransferRequest = 5,
     TransferResponse = 6,
-    /// A request for the read index of a linearizable read.
     ReadIndexRequest = 7,
     ReadIndexResponse = 8,
     /// Writes that a follower forwards to the leader.

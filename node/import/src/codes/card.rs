@@ -12,7 +12,6 @@ use super::sms_codes::SmsCodes;
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct Card {
     pub(super) username: String,
-    /// The account's role, in words.
     pub(super) role: &'static str,
     /// The account's scope, in words.
     pub(super) place: String,
@@ -30,7 +29,6 @@ pub(super) struct Card {
 /// How an officer sends a form by SMS.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) struct SmsSection {
-    /// The SMS code, as printed.
     pub(super) code: String,
     /// The SMS gateways' phone numbers. Their order differs between officers, to spread the load.
     pub(super) numbers: Vec<String>,

@@ -34,7 +34,6 @@ pub enum Content {
     WithoutVotes,
     /// An earlier row has the same station and counts.
     Repeated(StationCode),
-    /// The row's station code is not valid.
     WrongStation(Fault),
     /// A cell is not a valid count, or a vote is missing.
     WrongCount(Fault),

@@ -178,7 +178,6 @@ fn refuse_existing(key: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Whether the certificate belongs to the key.
 fn matches_key(certificate: &CertificateDer<'_>, key: &KeyPair) -> bool {
     X509Certificate::from_der(certificate).is_ok_and(|(_, certificate)| {
         certificate.public_key().subject_public_key.data == key.public_key_raw()

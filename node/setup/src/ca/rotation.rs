@@ -177,7 +177,6 @@ fn read(directory: &Path, name: &str) -> Result<Option<Vec<u8>>, Failure> {
     durable::read(&path).map_err(|error| Failure::failed(format!("{}: {error}", path.display())))
 }
 
-/// The revocation list, signed by one authority.
 fn signed_revocation_list(
     revoked: &RevocationRecord,
     issuer: &Issuer<'_, KeyPair>,

@@ -129,7 +129,6 @@ pub struct Tls {
     /// Whether `public` uses TLS too, with the server certificate. For nodes without a TLS proxy in front.
     #[serde(default)]
     pub public: bool,
-    /// The authority's revocation list, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crl: Option<PathBuf>,
     /// The URL that officers use. It is the same for all nodes.
@@ -143,7 +142,6 @@ pub struct Tls {
 }
 
 impl Tls {
-    /// The paths of all configured files.
     pub fn paths(&self) -> impl Iterator<Item = &PathBuf> {
         let always =
             [&self.ca, &self.peer_certificate, &self.peer_key, &self.server_certificate, &self.server_key];

@@ -13,7 +13,6 @@ use super::{CertificateEnd, certificate_error, certificates, config_error, cover
 use crate::failure::Failure;
 use crate::{settings, text};
 
-/// Chooses a certificate by the name that the client asks for (SNI).
 #[derive(Debug)]
 pub(super) struct SniResolver {
     own: Arc<CertifiedKey>,

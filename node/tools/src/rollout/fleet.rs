@@ -43,7 +43,6 @@ pub struct Remote {
 }
 
 impl Remote {
-    /// Combines the nodes, the restart hook and the state file.
     pub const fn new(
         poller: NodePoller,
         restarter: Restarter,

@@ -40,7 +40,6 @@ pub const fn node(concern: &Concern) -> Option<u64> {
     }
 }
 
-/// A concern as a sentence.
 pub fn concern(concern: &Concern) -> String {
     let id = node(concern).unwrap_or_default();
     match concern {
@@ -105,7 +104,6 @@ fn goal(rollout: &Rollout) -> String {
     }
 }
 
-/// A rollout event as one line.
 pub fn event(rollout: &Rollout, event: Event<'_>) -> String {
     match event {
         Event::Checking(NodeId(id)) => {

@@ -189,7 +189,6 @@ impl Answers {
         ))
     }
 
-    /// The error text for a member that did not respond and whose address is unknown.
     fn unknown_address_error(&self) -> String {
         let silent = self.silent.iter().filter(|(node, ..)| node.is_none());
         let silent: Vec<(&str, &str)> = silent.map(|(_, url, why)| (url.as_str(), why.as_str())).collect();

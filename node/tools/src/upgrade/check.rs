@@ -33,7 +33,6 @@ pub enum Concern {
         why: String,
         votes: bool,
     },
-    /// A member has not caught up.
     Behind {
         node: NodeId,
         entries: u64,

@@ -53,7 +53,6 @@ pub enum Event<'a> {
     /// Waiting for the node to become ready.
     Awaiting(NodeId),
     Done(NodeId),
-    /// The rollout stopped on an error.
     Halted(&'a RolloutError),
     Finished,
 }

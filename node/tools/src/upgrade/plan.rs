@@ -60,7 +60,6 @@ pub struct Rollout {
     /// The state that each node had when the rollout first reached it. Nodes not reached yet have no entry.
     pub before: BTreeMap<NodeId, NodeBaseline>,
     pub done: BTreeSet<NodeId>,
-    /// The node that the rollout is working on.
     pub current: Option<NodeId>,
     /// Whether the restart hook for the current node has started and has not failed.
     pub restarting: bool,

@@ -171,7 +171,6 @@ impl Witness {
     }
 }
 
-/// Adds the results of the checks to the report.
 fn record(checks: &[SiteCheck<'_>], has_repeated: bool, heads: &Heads<'_>, report: &mut RoundReport) {
     let totals = &heads.best.totals;
     for SiteCheck { site, collection, compared, findings, .. } in checks {

@@ -59,7 +59,6 @@ impl SegmentIndex {
         self.first.saturating_add(units::to_u64(self.locations.len()))
     }
 
-    /// The number of entries in this `SegmentIndex` with a log index below `index`.
     fn count_before(&self, index: u64) -> usize {
         usize::try_from(index.saturating_sub(self.first)).unwrap_or(usize::MAX).min(self.locations.len())
     }

@@ -19,7 +19,6 @@ use crate::records::SnapshotMeta;
 
 const STAGING: &str = "staging";
 
-/// Reads the snapshot metadata from a state database.
 pub(crate) fn describe<R: Reader>(rows: &R, identity: &Identity) -> Result<SnapshotMeta, StoreError> {
     let AppliedRecord { id, membership_id, membership, hash } = read_applied(rows)?;
     let level = read_level(rows)?;

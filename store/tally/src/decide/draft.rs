@@ -28,7 +28,6 @@ const FORM_ROWS: usize = 7;
 pub struct ItemPosition {
     /// Raft log index of the entry.
     pub index: u64,
-    /// Raft term of the entry.
     pub term: u64,
     /// Position of the item within the log entry, from 0. If an amendment comes earlier in the entry, each event that
     /// it wrote also takes up one position.
@@ -83,7 +82,6 @@ impl Draft {
         self.rows.insert(key, None);
     }
 
-    /// Queues an audit event.
     pub(super) fn note(&mut self, event: AuditEvent) {
         self.notes.push(event);
     }

@@ -14,7 +14,6 @@ pub enum DecideError {
     Contradiction(#[from] Contradiction),
 }
 
-/// The kinds of inconsistency between stored rows.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
 pub enum Contradiction {
     /// A sum would fall below zero: a form is subtracted that was never added.

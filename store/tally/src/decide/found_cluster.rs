@@ -11,7 +11,6 @@ use super::draft::Draft;
 use super::error::CommandResult;
 use super::rights::Caller;
 
-/// The feature level of a newly founded cluster.
 const LEVEL_FIRST: u32 = 1;
 
 pub(super) fn decide(

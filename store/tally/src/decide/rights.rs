@@ -22,7 +22,6 @@ pub(super) enum Caller<'a> {
         account: &'a Account,
         session: Option<SessionId>,
     },
-    /// An anonymous member of the public.
     Public,
 }
 

@@ -74,7 +74,6 @@ pub(super) fn current<'a>(case: &Case<'a>, seen: TargetRevision) -> Result<&'a T
     tally.filter(|tally| tally.revision == seen.revision).ok_or(Stop::Refused(stale))
 }
 
-/// The refusal for a step that the form's state does not allow.
 pub(super) fn invalid_state(tally: &Tally) -> Stop {
     Refusal::InvalidState { state: tally.state, current_revision: tally.revision }.into()
 }
@@ -198,7 +197,6 @@ pub(super) struct StateChange<'a> {
 }
 
 impl Remarks {
-    /// Creates `Remarks` with only the reason set.
     pub(super) fn because(reason: &str) -> Self {
         Self { reason: Some(reason.into()), ..Self::default() }
     }

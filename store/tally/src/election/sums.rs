@@ -27,7 +27,6 @@ pub struct Coverage {
 }
 
 impl Coverage {
-    /// The coverage that includes all stations of `region`.
     pub const fn of(region: &Region) -> Self {
         let Region { stations, registered, stations_registered, .. } = *region;
         Self { stations, registered, stations_registered }

@@ -46,7 +46,6 @@ impl<'a> Script<'a> {
         People { male: self.number(), female: self.number(), total: self.number() }
     }
 
-    /// A completely arbitrary form.
     pub(super) fn wild_form(&mut self) -> Form {
         let known = self.byte().unwrap_or(0);
         let has = |bit: u8| known & (1 << bit) == 0;

@@ -25,7 +25,6 @@ pub struct Entry {
     pub station: StationCode,
     /// The event's number in the form's history, from 1.
     pub event: u32,
-    /// The form's revision.
     pub revision: u32,
     /// The revision's position among all accepted revisions.
     pub leaf_index: u64,

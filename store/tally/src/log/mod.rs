@@ -74,7 +74,6 @@ pub struct PreviousLog {
     pub root: Hash,
 }
 
-/// The current log.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct LogState {
     pub name: LogName,

@@ -81,7 +81,6 @@ pub struct Cosigned {
 
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Witness {
-    /// The witness's display name.
     pub name: String,
     pub key: String,
     /// Its newest cosignature in the current log.
@@ -128,7 +127,6 @@ pub enum LogCommand {
     SetSigners(Vec<NodeId>),
     /// Announces or replaces a voter's key.
     SetKey { node: NodeId, key: [u8; 32] },
-    /// Adds signatures to a checkpoint.
     Sign {
         /// See [`Signatures::generation`].
         generation: u64,

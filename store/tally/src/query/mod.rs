@@ -66,7 +66,6 @@ fn collect<Q: StateQueries + ?Sized, T>(
 /// Queries on the state at one log index. A store implements the first seven methods; the others have default
 /// implementations.
 pub trait StateQueries {
-    /// A row could not be read.
     type Error;
 
     /// The log index of this state.

@@ -10,7 +10,6 @@ use super::input::{Finding, RuleInput, finding};
 /// smaller difference needs a confirmation.
 const VOTES_DIFFERENCE_HELD: u64 = 50;
 
-/// The boxes with the votes of all options.
 pub(super) fn vote_fields(form: &Form) -> impl Iterator<Item = Field> {
     (0..form.votes.len()).filter_map(Field::votes)
 }

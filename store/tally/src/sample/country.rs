@@ -41,7 +41,6 @@ const DEFINITIONS_PER_COMMAND: usize = 500;
 pub struct Country {
     /// The country's stations. The regions are derived from the station codes.
     pub stations: Vec<StationDefinition>,
-    /// Its only contest.
     pub contest: Contest,
     /// The country's accounts, in order of account number. Numbers start at 1.
     pub accounts: Vec<AccountDefinition>,

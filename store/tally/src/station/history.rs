@@ -132,7 +132,6 @@ pub struct Event {
     /// Rules that the form breaks, but where the officer confirmed that the paper form has the same numbers.
     pub confirm: RuleSet,
     pub reason: Option<String>,
-    /// The photos submitted with the event.
     pub attachments: Vec<AttachmentId>,
     /// When the form was read, by the officer's device clock.
     pub observed_at: Option<LogTime>,

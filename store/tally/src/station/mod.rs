@@ -98,7 +98,6 @@ impl StationKind {
     }
 }
 
-/// A station's entry in the register.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Station {
     pub code: StationCode,
@@ -113,7 +112,6 @@ pub struct Station {
     pub withdrawal: Option<Withdrawal>,
 }
 
-/// An officer's submission: a form with its confirmations, reason and photos.
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Submission {
     pub form: Form,
@@ -121,7 +119,6 @@ pub struct Submission {
     pub confirm: RuleSet,
     /// The officer's reason for a confirmation or a correction.
     pub reason: Option<String>,
-    /// Photos of the form.
     pub attachments: Vec<AttachmentId>,
     /// The nodes that had all photos on disk before the submission was proposed. This list is checked before proposing;
     /// the tally rules ignore it.
@@ -152,7 +149,6 @@ pub enum Readings {
 }
 
 impl Readings {
-    /// The second reading, if it differs from the form.
     pub const fn differing(&self) -> Option<&Reading> {
         match self {
             Self::One | Self::Agreed => None,

@@ -63,7 +63,6 @@ impl From<&Aggregate> for Sums {
 /// One child of a region.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct TableRow {
-    /// The child's code.
     pub code: u64,
     /// If the child is a region, its commitment (the hash of its table). If it is a station, the digest of its form.
     pub hash: Hash,

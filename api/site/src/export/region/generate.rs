@@ -29,7 +29,6 @@ pub struct ExportFile {
     pub(super) confirmed: ConfirmationTime,
 }
 
-/// Why no file was returned.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Failure {
     /// The region does not exist, or the contest does not take place there.

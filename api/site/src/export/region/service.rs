@@ -272,7 +272,6 @@ impl Exports {
     }
 }
 
-/// Waits until the export job finishes or the deadline passes.
 async fn outcome_of(mut next: JobReceiver, until: Instant) -> Outcome {
     let ready = tokio::time::timeout_at(until, next.wait_for(Option::is_some)).await;
     match ready {

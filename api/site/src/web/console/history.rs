@@ -32,7 +32,6 @@ pub struct Counters {
     pub write_us: u64,
 }
 
-/// The measurements of one sampling interval.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sample {
     pub(super) at: LogTime,

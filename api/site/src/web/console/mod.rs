@@ -35,7 +35,6 @@ pub struct ConsoleInput<'a> {
     /// This node's clock.
     pub now: LogTime,
     pub cluster: Cluster,
-    /// This node's own figures.
     pub summary: NodeSummary,
     /// The age of this node's state.
     pub freshness: Freshness,

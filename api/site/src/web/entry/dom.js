@@ -12,7 +12,6 @@ export function h(name, properties = {}, ...children) {
   return element;
 }
 
-/** Announces a text to screen readers. */
 export function announce(text) {
   const voice = document.getElementById("kabar");
   voice.textContent = "";

@@ -73,7 +73,6 @@ export async function ballots(scope, fresh) {
   return (await contestsOfEarlierRelease()).filter(held).map(({ id, name }) => ({ id, name, label: name }));
 }
 
-/** One contest with its options. */
 export async function contest(id) {
   return (await settledOf(`/contests/${id}`)) ?? (await contestsOfEarlierRelease()).find((one) => one.id === id) ?? null;
 }

@@ -162,7 +162,6 @@ export function boxesOf(contest) {
   return partsOf(contest).flatMap((part) => part.groups.flatMap((group) => group.rows.flatMap((row) => row.boxes)));
 }
 
-/** Pointers of the votes. */
 export function votePointers(contest) {
   return contest.options.map((option) => `/votes/${escaped(option.id)}`);
 }

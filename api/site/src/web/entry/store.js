@@ -94,7 +94,6 @@ export async function transact(names, work, mode = "readwrite") {
   }
 }
 
-/** One value. */
 export function read(name, id) {
   return transact([name], (stores) => stores[name].get(id), "readonly");
 }
@@ -104,12 +103,10 @@ export function readAll(name, prefix) {
   return transact([name], (stores) => stores[name].all(prefix), "readonly");
 }
 
-/** Puts one value. */
 export function write(name, value) {
   return transact([name], (stores) => stores[name].put(value));
 }
 
-/** Deletes one value. */
 export function remove(name, id) {
   return transact([name], (stores) => stores[name].remove(id));
 }

@@ -103,7 +103,6 @@ export function leavingWords(waiting, { signed_in_by }) {
   return [kept, "Kode aktivasi Anda sudah terpakai. Tanpa kata sandi, akun ini hanya bisa masuk lagi dengan kode baru dari PPK."];
 }
 
-/** Why signing in did not work. */
 export function signInWords(answer) {
   if (answer === null) return "Server tidak menjawab. Periksa sinyal lalu coba lagi; isian Anda aman di HP.";
   if (answer.status === 401) return "Nama akun, kode, atau kata sandi tidak cocok. Kode aktivasi hanya berlaku satu kali; kalau sudah dipakai, minta kode baru ke PPK.";

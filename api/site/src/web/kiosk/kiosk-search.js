@@ -23,7 +23,6 @@ function keys(rows, more) {
 
 export const digits = () => keys(DIGITS, false);
 
-/** Applies a key to a field. */
 export function press(field, key) {
   const [from, to] = [field.selectionStart, field.selectionEnd];
   if (key === "clear") field.value = "";

@@ -34,7 +34,6 @@ async function keepCopy(path, response) {
   await Promise.all(others.slice(0, Math.max(0, others.length - KEPT_MAX)).map((one) => kept.delete(one)));
 }
 
-/** The number of cached responses. */
 export async function keptCount() {
   return (await (await store())?.keys())?.length ?? 0;
 }

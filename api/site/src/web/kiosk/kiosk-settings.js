@@ -23,7 +23,6 @@ function keep(name, value) {
   }
 }
 
-/** Whether a text has the format of a region code. */
 export function isRegion(code) {
   return REGION.test(code ?? "");
 }

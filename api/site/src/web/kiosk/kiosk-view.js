@@ -50,7 +50,6 @@ export function put(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** Announces a text to screen readers. */
 export function announce(text) {
   const voice = document.getElementById("kabar");
   voice.textContent = "";

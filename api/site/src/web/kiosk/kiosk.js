@@ -105,7 +105,6 @@ function back() {
   open();
 }
 
-/** Whether the kiosk is in its start state. */
 function atRest() {
   return way.length === 1 && here().contest === homeContest() && !document.documentElement.classList.contains("large");
 }

@@ -43,7 +43,6 @@ pub(super) enum RolloutFailure {
     Start,
 }
 
-/// Maps each kind of fault to the rollout failure that it injects.
 const FAULTS: [(Kind, RolloutFailure); 6] = [
     (Kind::CutRollOut, RolloutFailure::Command),
     (Kind::CutUpgrade, RolloutFailure::Command),

@@ -31,7 +31,6 @@ pub(in crate::live::scenario) enum Kind {
     Bridge,
     /// Each node reaches only its two neighbours in a ring. In a three-node cluster, the nodes form a chain instead.
     Ring,
-    /// A node's links flap.
     Flap,
     /// A node's links have high latency.
     Slow,

@@ -82,7 +82,6 @@ pub(super) async fn flap(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunE
     Ok(())
 }
 
-/// Resets a node's connections.
 pub(super) fn reset(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunError> {
     let links = links(fleet)?;
     for pair in between(&fault.nodes, &others(fleet, &fault.nodes)) {
@@ -91,7 +90,6 @@ pub(super) fn reset(fault: &PlannedFault, fleet: &Fleet) -> Result<(), RunError>
     Ok(())
 }
 
-/// A temporary network fault.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LinkFault {
     /// The targets are partitioned from the other nodes.

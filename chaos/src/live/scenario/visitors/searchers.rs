@@ -18,7 +18,6 @@ use crate::live::visitor::{Visit, Visitor};
 use crate::report::OperationOutcome;
 use crate::rng::Rng;
 
-/// Pause between two searches.
 const PAUSE: Duration = Duration::from_millis(60);
 /// Deadline for idle nodes to answer the final searches. A restarted node must first build its search index.
 const REST_MAX: Duration = Duration::from_secs(20);

@@ -40,7 +40,6 @@ pub(super) fn unpack(bytes: &[u8]) -> Result<Vec<u8>, String> {
     read.map(|_| plain).map_err(|error| format!("its packing is torn: {error}"))
 }
 
-/// Reads the format `json`.
 pub(super) fn json(bytes: &[u8]) -> Result<Table, String> {
     let file: Stations = serde_json::from_slice(bytes).map_err(|error| format!("it is torn: {error}"))?;
     let row = |entry: Entry| {

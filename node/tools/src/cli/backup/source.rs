@@ -46,7 +46,6 @@ impl From<Failure> for ChunkError {
     }
 }
 
-/// A node that serves backups.
 pub(super) struct Source {
     pub(super) transport: Arc<HttpTransport>,
     pub(super) base: String,

@@ -45,7 +45,6 @@ pub(super) fn assess(directories: &[PathBuf]) -> Result<RecoveryAssessment, Fail
     Ok(RecoveryAssessment { survivors, plan })
 }
 
-/// The members that a survivor knows of.
 pub(super) fn known(report: &SurvivorReport) -> Result<KnownMembers, Failure> {
     KnownMembers::read(&report.membership).map_err(Failure::failed)
 }

@@ -41,7 +41,6 @@ pub(crate) fn shards(attachments: &Path) -> io::Result<Vec<String>> {
     Ok(entries(attachments)?.into_iter().filter(|name| is_hexadecimal(name, 3)).collect())
 }
 
-/// The names of the attachments in one shard directory.
 pub(crate) fn names(shard: &Path) -> io::Result<Vec<String>> {
     Ok(entries(shard)?.into_iter().filter(|name| is_hexadecimal(name, 64)).collect())
 }
