@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn recent_followers_exclude_old_acknowledgements() {
+    async fn follower_with_old_acknowledgement_is_not_recent() {
         let (followers, began) = (Followers::default(), runtime::now());
         let millis = Duration::from_millis;
         followers.record(2, 5, began);

@@ -5,7 +5,7 @@
 //! or when the connection goes idle. The task also gets back all unanswered input and unsent output. Deadlines are
 //! enforced by the task.
 //!
-//! The loop saves one task wake-up per request. Without it, serving a page takes 3 to 8 % more CPU time
+//! The loop saves one task wake-up per request. Without it, serving a page takes 4 to 10 % more CPU time
 //! (`docs/adr/0013-special-paths.md`).
 
 use std::any::Any;

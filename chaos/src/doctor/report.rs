@@ -49,7 +49,7 @@ mod tests {
     use super::{Finding, Report};
 
     #[test]
-    fn unavailable_fault_shows_in_table_and_json() {
+    fn table_and_json_show_a_fault_that_cannot_be_injected() {
         let finding = |fault, available| Finding { fault, purpose: "p", available, detail: "why".to_owned() };
         let report = Report { findings: vec![finding("stop", true), finding("netem", false)] };
         let table = report.to_table();

@@ -17,7 +17,7 @@ use crate::keys;
 
 impl<E: Engine> StateSnapshot<E> {
     /// Returns a copy of the state that is ready to flush. The copy's write buffer also holds the applied position and
-    /// the hash sums. The tables in that buffer accept no further changes.
+    /// the sums of the state hash. No more changes can be added to that buffer.
     fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
         let AppliedPosition { id, membership_id, membership } = self.applied.clone();
         let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };

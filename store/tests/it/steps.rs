@@ -122,7 +122,7 @@ impl<D: Disk> StepDisk<D> {
         Self { inner, steps: Steps::new(u64::MAX, CrashMode::Errors) }
     }
 
-    /// Makes each unsynced file write count as a step too, so that such a write can be the first call to fail.
+    /// Also treats each unsynced write as a point of failure, so that such a write can be the first call to fail.
     pub(crate) fn stopping_at_writes(mut self) -> Self {
         self.steps.stops_at_writes = true;
         self

@@ -121,7 +121,7 @@ enum Verb {
     /// | Menarik, memulihkan, atau memindahkan TPS
     #[command(subcommand)]
     Stations(amend::places::StationsVerb),
-    /// Merge regions, or give one another code
+    /// Merge regions, or change a region's code
     /// | Menggabungkan wilayah, atau memberinya kode lain
     #[command(subcommand)]
     Regions(amend::places::RegionsVerb),

@@ -15,7 +15,7 @@ pub(super) enum Verb {
     /// Measure how long a disk takes to flush, and which timer profile goes with it
     /// | Mengukur lama diska menulis sampai tuntas, dan profil waktu yang cocok
     Disk(disk::Arguments),
-    /// Measure writes and linearizable reads through all nodes; every write is refused in the end, so nothing is counted
+    /// Measure writes and linearizable reads through all nodes; the cluster refuses each write, so no votes are added
     /// | Mengukur tulisan dan bacaan linearizable lewat semua simpul; setiap tulisan akhirnya ditolak, jadi tidak ada
     /// yang dihitung
     Cluster(Box<cluster::Arguments>),
