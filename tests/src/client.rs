@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use kit::country::CONTEST;
 use kit::form;
+use kit::wait::PATIENCE;
 use reqwest::header::HeaderMap;
 use reqwest::{Client, Method, RequestBuilder};
 use serde_json::{Value, json};
+use tokio::time::{Instant, interval};
 use uuid::Uuid;
 
 use crate::wait;
@@ -88,11 +90,15 @@ pub async fn send(request: RequestBuilder) -> Result<Answer, String> {
 /// Sends a write, and repeats it with the same idempotency key while the node answers `overloaded`, as the API requires
 /// of clients. A single slow disk flush is enough to cause that answer.
 async fn send_write(request: RequestBuilder) -> Answer {
-    wait::until("a node that accepts writes", async || {
+    // `wait::until` takes an async closure, and the compiler cannot prove that its future is `Send`.
+    let (deadline, mut pace) = (Instant::now() + PATIENCE, interval(Duration::from_millis(50)));
+    loop {
+        pace.tick().await;
         let answer = send(request.try_clone().expect("a body in memory")).await.expect("an answer");
-        (answer.code() != "overloaded").then_some(answer)
-    })
-    .await
+        if answer.code() != "overloaded" || Instant::now() > deadline {
+            return answer;
+        }
+    }
 }
 
 /// Builds a batch item for a station's first report, with a fresh idempotency key.
