@@ -150,8 +150,8 @@ impl KeepAliveLoop {
         let connections =
             std::mem::take(&mut table.connections).into_iter().map(|(_, connection)| connection);
         let arriving = std::iter::from_fn(|| arrivals.try_recv().ok());
-        // Answer the requests that have already arrived. Otherwise a connection's task could notice the shutdown first
-        // and close the connection with requests still unread.
+        // Read once more, because a connection's task could notice the shutdown first and close without reading. Of a
+        // pipeline that is longer than one read, the rest may stay unanswered.
         for connection in connections.chain(arriving) {
             let mut turns = (0..LAST_TURNS_MAX).map(|_| table.runner.run(&connection.socket));
             match turns.find(|turn| !matches!(turn, Turn::More)).unwrap_or(Turn::Done) {

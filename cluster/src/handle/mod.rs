@@ -118,7 +118,7 @@ impl<E: Engine> Cluster<E> {
     }
 
     /// Closes all peer connections, inbound and outbound. On reconnecting, both sides present their certificates again,
-    /// so a peer whose certificate is no longer trusted loses access.
+    /// so a peer with an untrusted certificate loses access.
     pub fn reconnect(&self) {
         self.features().node.peers().reset();
         self.inner.server.close_connections();

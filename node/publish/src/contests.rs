@@ -27,7 +27,7 @@ pub(super) const CONTESTS: &str = "/api/v1/contests";
 pub(super) struct ContestList {
     pub(super) metadata: ResponseMetadata,
     pub(super) content: Arc<Content>,
-    /// All contests, starting with the one that the home page shows.
+    /// All contests and elections, starting with the one that the home page shows.
     pub(super) held: Arc<[SiteContest]>,
 }
 

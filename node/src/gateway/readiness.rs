@@ -12,8 +12,8 @@ use texts::Message;
 
 use super::Gateway;
 
-/// After this many milliseconds without a leader, the officer readiness check fails. This is shorter than the five
-/// seconds that a write waits for a leader, so the load balancer drops this node before the officer retries.
+/// Minimum time without a leader before the officer readiness check fails. This is shorter than the five seconds that
+/// a write waits for a leader, so the load balancer can drop this node before the officer retries.
 const LEADER_AGE_MS_MAX: u64 = 3_000;
 /// How many election timeouts may pass without a leader before the officer readiness check fails. The check always
 /// allows at least `LEADER_AGE_MS_MAX`.

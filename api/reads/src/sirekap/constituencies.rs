@@ -40,7 +40,7 @@ pub(super) fn candidate_key(contest: &Contest, position: usize) -> String {
 
 /// Finds the candidates for an election without parties, such as the DPD. If `contest` has options of its own, it is
 /// returned unchanged. Otherwise the result is the election's only constituency in the region, with Sirekap's candidate
-/// keys as option IDs.
+/// keys as option IDs. If the region does not have exactly one constituency, the result has no options.
 pub(super) fn with_candidates<'c>(
     view: &dyn StateView,
     contest: &'c Contest,

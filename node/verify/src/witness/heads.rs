@@ -178,7 +178,7 @@ fn totals_differ(one: &SignedCheckpoint, other: &SignedCheckpoint) -> bool {
 }
 
 /// Whether the checkpoint `other` is consistent with the checkpoint in `head`. Returns `None` if `other` has a larger
-/// tree and the site of `head` lacks that tree's tiles.
+/// tree and that tree's tiles cannot be fetched from the site of `head`, or do not verify.
 async fn is_consistent(
     head: &SiteHead<'_>,
     tiles: &Tiles<'_>,
