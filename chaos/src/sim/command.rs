@@ -109,13 +109,25 @@ fn start_watchdog(violations: Violations, json: bool) {
         let mut before = u64::MAX;
         while before != reached_ms() {
             before = reached_ms();
-            std::thread::park_timeout(STUCK);
+            let mut left = STUCK;
+            // On a busy machine, a run at low priority can wait that long for a processor. Such time does not count.
+            while !left.is_zero() {
+                let queued = time_in_run_queue();
+                std::thread::park_timeout(left);
+                left = time_in_run_queue().saturating_sub(queued);
+            }
         }
         let harness = Some(format!("virtual time stands still at {before} ms"));
         report::stuck(&Summary { violations: violations.list(), harness, ..Summary::default() }, json);
     });
     // Ignore a failure to start the watchdog. Without it, a livelocked run continues until the caller kills it.
     drop(watched);
+}
+
+/// The time that the main thread has spent in the run queue. Zero where the kernel does not count it.
+fn time_in_run_queue() -> Duration {
+    let figures = std::fs::read_to_string("/proc/self/schedstat").unwrap_or_default();
+    Duration::from_nanos(figures.split(' ').nth(1).and_then(|nanos| nanos.parse().ok()).unwrap_or(0))
 }
 
 /// Prints a table: injected bug, expected checker, all checkers that detected it, seed, runs needed.
