@@ -65,7 +65,7 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (RunReport
     let Plan { scenario, nodes, seconds, seed, .. } = plan;
     let mut report = RunReport {
         scenario: format!("{}, {nodes} nodes, {seconds} s, seed {seed}", scenario.name()),
-        repeat: repeat(plan),
+        repeat: plan.command_line(),
         ..RunReport::default()
     };
     let lacks = if plan.scenario == Scenario::Hosts {
@@ -81,16 +81,6 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> (RunReport
     }
     let result = on_one_thread(play(plan, rakit, &mut report, say));
     (report, result)
-}
-
-/// The command line that repeats the run.
-fn repeat(plan: &Plan) -> String {
-    let Plan { scenario, nodes, seconds, seed, .. } = plan;
-    let mut args =
-        format!("rakit-chaos live {} --nodes {nodes} --seconds {seconds} --seed {seed}", scenario.name());
-    args.extend(plan.other.iter().map(|other| format!(" --other {}", other.display())));
-    args.extend(plan.faults.iter().map(|fault| format!(" --fault '{fault}'")));
-    args
 }
 
 /// Fails if a checker found a violation, or if the run had too few checks, faults or writes.

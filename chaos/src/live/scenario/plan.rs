@@ -46,10 +46,42 @@ pub struct Plan {
     pub common: CommonArguments,
 }
 
+impl Plan {
+    /// The command line that repeats the run.
+    pub(super) fn command_line(&self) -> String {
+        let Self { scenario, nodes, seconds, seed, .. } = self;
+        let mut line =
+            format!("rakit-chaos live {} --nodes {nodes} --seconds {seconds} --seed {seed}", scenario.name());
+        line.extend(self.other.iter().map(|other| format!(" --other {}", other.display())));
+        line.extend(self.level.iter().map(|level| format!(" --level {level}")));
+        line.extend(self.faults.iter().map(|fault| format!(" --fault '{fault}'")));
+        line.extend(self.no_latency_limits.then_some(" --no-latency-limits"));
+        line.extend(self.bugs.iter().map(|bug| format!(" --inject {}", crate::name_of(bug))));
+        line.extend(self.common.to_args().iter().map(|word| format!(" {word}")));
+        line
+    }
+}
+
 pub(crate) fn three_or_five(text: &str) -> Result<usize, String> {
     match text {
         "3" => Ok(3),
         "5" => Ok(5),
         _ => Err("there are clusters of 3 and of 5".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, Command, FromArgMatches};
+
+    use super::Plan;
+
+    #[test]
+    fn command_line_repeats_every_option_that_changes_the_run() {
+        let line = "rakit-chaos live upgrades --nodes 5 --seconds 9 --seed 7 --other old/rakit --level 8 \
+                    --fault 'kill' --no-latency-limits --inject lost-photo --rakit new/rakit";
+        let words = line.split(' ').skip(1).map(|word| word.trim_matches('\''));
+        let matches = Plan::augment_args(Command::new("live")).try_get_matches_from(words).unwrap();
+        assert_eq!(Plan::from_arg_matches(&matches).unwrap().command_line(), line);
     }
 }
