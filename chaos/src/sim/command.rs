@@ -15,8 +15,10 @@ use super::run::{Summary, run};
 use super::sweep::{Child, Sweep, shrink};
 use super::violations::Violations;
 
-/// A run counts as livelocked if its virtual time stands still for this long in real time.
+/// A run counts as livelocked if its virtual time stands still for this long, not counting time in the run queue.
 const STUCK: Duration = Duration::from_secs(20);
+/// The watchdog ignores a shorter time in the run queue. On a shared core, its own wake-up causes some.
+const QUEUED_MIN: Duration = Duration::from_millis(100);
 /// Number of seeds to try before an injected bug counts as undetected.
 const BUG_SEEDS_MAX: u64 = 40;
 
@@ -111,7 +113,7 @@ fn start_watchdog(violations: Violations, json: bool) {
             before = reached_ms();
             let mut left = STUCK;
             // On a busy machine, a run at low priority can wait that long for a processor. Such time does not count.
-            while !left.is_zero() {
+            while left > QUEUED_MIN {
                 let queued = time_in_run_queue();
                 std::thread::park_timeout(left);
                 left = time_in_run_queue().saturating_sub(queued);
