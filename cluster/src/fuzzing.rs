@@ -42,7 +42,8 @@ const ROUND_TRIPS: &[(Kind, RoundTrip)] = round_trips! {
         snapshot::RESPONSE,
         points::POINTS_REQUEST, points::POINTS_RESPONSE, points::SUMS_REQUEST, points::SUMS_RESPONSE,
         attachments::HOLD_REQUEST, attachments::HOLD_RESPONSE, attachments::READ_REQUEST, attachments::READ_RESPONSE,
-        attachments::CHECK_REQUEST, attachments::CHECK_RESPONSE
+        attachments::CHECK_REQUEST, attachments::CHECK_RESPONSE,
+        attachments::LACKING_REQUEST, attachments::LACKING_RESPONSE
     ]
     AppendRequest: append::decode_request => |value| append::encode_request(&value);
     AppendResponse: append::decode_response => |(result, stamp)| append::encode_response(&result, stamp);
@@ -160,7 +161,7 @@ mod tests {
     fn fuzzer_covers_every_frame_kind() {
         let mut known: Vec<u8> = ROUND_TRIPS.iter().map(|(kind, _)| kind.number()).collect();
         known.sort_unstable();
-        let numbers: Vec<u8> = (1..=25).chain(30..=35).chain([40]).collect();
+        let numbers: Vec<u8> = (1..=25).chain(30..=37).chain([40]).collect();
         assert_eq!(known, numbers);
     }
 }

@@ -161,7 +161,7 @@ pub const ATTACHMENT_PULLS_MAX: usize = 2;
 pub const ATTACHMENT_ANSWERS_MAX: usize = 8;
 /// Maximum number of attachment ids in one request.
 pub const ATTACHMENT_NAMES_MAX: usize = 4_096;
-/// Maximum number of missing attachments that are tracked. The next sweep finds the rest.
+/// Maximum number of missing attachments that are queued. The next sweep finds the rest.
 pub const ATTACHMENTS_MISSING_MAX: usize = 50_000;
 /// Age in milliseconds (48 hours) at which an unreferenced attachment is removed. The current time is taken from the
 /// leader's timestamps in the log.

@@ -12,7 +12,7 @@ use tally::ids::{AttachmentId, NodeId, hex};
 use tally::units;
 use tokio::sync::watch;
 
-use super::{AttachmentFailure, Attachments, blocking, increment, transfer_time, unavailable};
+use super::{AttachmentFailure, Attachments, blocking, increment, unavailable};
 use crate::dial::Purpose;
 use crate::member::{Member, MemberRole};
 use crate::rpc::route::Route;
@@ -35,7 +35,7 @@ const PENDING_FETCHES_MAX: usize = 8_192;
 pub(super) enum Priority {
     /// A caller waits for the fetch.
     Foreground,
-    /// No caller waits for the fetch. It is rate limited.
+    /// No client waits for the fetch.
     Background,
 }
 
@@ -47,13 +47,14 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         deadline: Instant,
     ) -> Result<(), AttachmentFailure> {
-        self.await_fetch(id, first, Priority::Foreground, deadline).await
+        self.await_fetch(id, first, Priority::Foreground, deadline).await.map(drop)
     }
 
+    /// Returns the size of the attachment, so that the caller can limit its rate.
     pub(super) async fn fetch_in_background(
         self: &Arc<Self>,
         id: AttachmentId,
-    ) -> Result<(), AttachmentFailure> {
+    ) -> Result<u64, AttachmentFailure> {
         let deadline = runtime::now() + FETCH_DEADLINE;
         self.await_fetch(id, None, Priority::Background, deadline).await
     }
@@ -64,7 +65,7 @@ impl<E: Engine> Attachments<E> {
         first: Option<NodeId>,
         priority: Priority,
         deadline: Instant,
-    ) -> Result<(), AttachmentFailure> {
+    ) -> Result<u64, AttachmentFailure> {
         let mut pending_fetch = self.join_or_start(id, first, priority)?;
         let result =
             async { pending_fetch.wait_for(Option::is_some).await.map(|result| result.clone()).ok() };
@@ -101,7 +102,7 @@ impl<E: Engine> Attachments<E> {
             let fetched = fetched.unwrap_or_else(|_| Err(unavailable("no peer sent it in time")));
             if fetched.is_ok() {
                 increment(&attachments.fetched);
-                attachments.missing.lock().remove(&id);
+                attachments.backlog.lock().fetched(id);
             }
             attachments.pending.lock().remove(&id);
             sender.send_replace(Some(fetched));
@@ -114,7 +115,7 @@ impl<E: Engine> Attachments<E> {
         id: AttachmentId,
         first: Option<NodeId>,
         priority: Priority,
-    ) -> Result<(), AttachmentFailure> {
+    ) -> Result<u64, AttachmentFailure> {
         let slots = match priority {
             Priority::Foreground => &self.fetches,
             Priority::Background => &self.pulls,
@@ -125,8 +126,8 @@ impl<E: Engine> Attachments<E> {
             if self.node.should_stop() {
                 return Err(unavailable("this node is stopping"));
             }
-            match self.fetch_from(&peer, id, priority).await {
-                Ok(()) => return Ok(()),
+            match self.fetch_from(&peer, id).await {
+                Ok(size) => return Ok(size),
                 Err(AttachmentFailure::Unknown) => {}
                 Err(AttachmentFailure::Storage(text)) => return Err(AttachmentFailure::Storage(text)),
                 Err(error) => {
@@ -151,12 +152,7 @@ impl<E: Engine> Attachments<E> {
         sources
     }
 
-    async fn fetch_from(
-        &self,
-        peer: &Member,
-        id: AttachmentId,
-        priority: Priority,
-    ) -> Result<(), AttachmentFailure> {
+    async fn fetch_from(&self, peer: &Member, id: AttachmentId) -> Result<u64, AttachmentFailure> {
         let link = self.node.peers().link(peer, Purpose::Bulk);
         let mut writer = self.on_disk(|files| files.begin(ATTACHMENT_BYTES_MAX)).await?;
         let mut offset = 0_u64;
@@ -182,15 +178,11 @@ impl<E: Engine> Attachments<E> {
                 Ok(Some(writer))
             });
             match step.await? {
-                None => return Ok(()),
+                None => return Ok(offset),
                 Some(unfinished) => writer = unfinished,
             }
             if self.node.should_stop() {
                 return Err(unavailable("this node is stopping"));
-            }
-            if priority == Priority::Background {
-                runtime::sleep(transfer_time(length, self.node.settings().attachment_rates.pull_bytes_per_s))
-                    .await;
             }
         }
     }

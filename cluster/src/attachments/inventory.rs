@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures_util::future::join_all;
 use store::Engine;
 use tally::ids::{AttachmentId, NodeId};
@@ -50,7 +51,57 @@ pub struct LostAttachmentPage {
 }
 
 impl<E: Engine> Attachments<E> {
-    /// Counts the attachments that forms reference but `voters` lack. Ignores attachments that no member stores.
+    /// Asks a member how many attachments it lacks, see [`Self::lacking`]. Attachments that no live member stores are
+    /// ignored. Also fails if the member is silent, or runs a release before 0.4.0.
+    pub(crate) async fn lacking_on(
+        &self,
+        member: NodeId,
+        index: u64,
+    ) -> Result<Option<u64>, AttachmentFailure> {
+        let (mut live, alive) = (self.storing_members(), self.node.alive());
+        live.retain(|member| alive.contains(&member.0));
+        if member == self.node.id() {
+            return self.lacking(index, &live).await;
+        }
+        let request = wire::attachments::LACKING_REQUEST.encode(&(index, live));
+        let answer = self.ask(member, Route::AttachmentLacking, request).await?;
+        wire::attachments::LACKING_RESPONSE.decode(answer).map_err(unavailable)
+    }
+
+    /// How many attachments this node has to fetch from the `live` members until it is complete through the log `index`.
+    /// `None` if it does not know yet. Fails if only a scan can tell.
+    pub(crate) async fn lacking(
+        &self,
+        index: u64,
+        live: &[NodeId],
+    ) -> Result<Option<u64>, AttachmentFailure> {
+        let names = {
+            let backlog = self.backlog.lock();
+            match backlog.lacking(index) {
+                Some(0) => {
+                    backlog.unavailable().ok_or_else(|| unavailable("too many attachments are lost"))?
+                }
+                lacking => return Ok(lacking),
+            }
+        };
+        // A member may have got one of them since the sweep, so ask again.
+        let (asked, mut silent): (BTreeSet<NodeId>, BTreeSet<NodeId>) =
+            self.storing_members().into_iter().partition(|member| live.contains(member));
+        let page = self.absent_page(names, &mut silent).await?;
+        let answered = |member| asked.contains(member) && !silent.contains(member);
+        if !page.unavailable.is_empty() && !live.iter().all(answered) {
+            return Err(unavailable("a live member did not report its attachments"));
+        }
+        let mut backlog = self.backlog.lock();
+        for id in &page.on_peers {
+            backlog.add(*id);
+            backlog.request_sweep();
+        }
+        Ok(Some(units::to_u64(page.on_peers.len())))
+    }
+
+    /// Counts the attachments that forms reference but `voters` lack. Ignores attachments that no member stores. Every
+    /// member checks every file, so this is slow.
     pub(crate) async fn missing_for(
         &self,
         voters: &BTreeSet<u64>,
@@ -94,8 +145,16 @@ impl<E: Engine> Attachments<E> {
         &self,
         names: Vec<AttachmentId>,
     ) -> Result<Vec<AttachmentId>, AttachmentFailure> {
-        let present = self.present(names.clone()).await?;
-        Ok(names.into_iter().zip(present).filter(|(_, present)| !present).map(|(id, _)| id).collect())
+        self.on_disk(move |files| {
+            let absent = |id| files.contains(id).map(|present| (!present).then_some(id)).transpose();
+            names.into_iter().filter_map(absent).collect()
+        })
+        .await
+    }
+
+    /// This node, and the other members that are not edges.
+    fn storing_members(&self) -> Vec<NodeId> {
+        self.sources(None).into_iter().map(|member| member.id).chain([self.node.id()]).collect()
     }
 
     /// Returns the members that store each of `names`. Edges are not asked. A member that does not answer is added to
@@ -106,8 +165,8 @@ impl<E: Engine> Attachments<E> {
         silent: &mut BTreeSet<NodeId>,
     ) -> Vec<BTreeSet<u64>> {
         let mut located = vec![BTreeSet::new(); names.len()];
-        let members = self.sources(None).into_iter().map(|member| member.id).chain([self.node.id()]);
-        let members: Vec<NodeId> = members.filter(|id| !silent.contains(id) && !names.is_empty()).collect();
+        let mut members = self.storing_members();
+        members.retain(|id| !silent.contains(id) && !names.is_empty());
         let answers = join_all(members.iter().map(|member| self.present_on(*member, names))).await;
         for (member, present) in members.into_iter().zip(answers) {
             let Some(present) = present else {
@@ -139,10 +198,14 @@ impl<E: Engine> Attachments<E> {
         member: NodeId,
         names: &[AttachmentId],
     ) -> Result<Vec<bool>, AttachmentFailure> {
+        let request = wire::attachments::CHECK_REQUEST.encode(&names.to_vec());
+        let answer = self.ask(member, Route::AttachmentCheck, request).await?;
+        wire::attachments::CHECK_RESPONSE.decode(answer).map_err(unavailable)
+    }
+
+    async fn ask(&self, member: NodeId, route: Route, request: Bytes) -> Result<Bytes, AttachmentFailure> {
         let member = self.node.member(member).ok_or(AttachmentFailure::Unknown)?;
         let link = self.node.peers().link(&member, Purpose::Bulk);
-        let request = wire::attachments::CHECK_REQUEST.encode(&names.to_vec());
-        let answer = link.call(Route::AttachmentCheck, request, CHECK_DEADLINE).await.map_err(unavailable)?;
-        wire::attachments::CHECK_RESPONSE.decode(answer).map_err(unavailable)
+        link.call(route, request, CHECK_DEADLINE).await.map_err(unavailable)
     }
 }

@@ -6,6 +6,7 @@
 //! Content is verified against its id before it is served. Transfers use the bulk connections, with limited
 //! concurrency.
 
+mod backlog;
 mod describe;
 mod fetch;
 mod hold;
@@ -16,9 +17,9 @@ mod scrub;
 mod serve;
 mod upload;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::type_config::TypeConfigExt as _;
@@ -27,15 +28,13 @@ use store::attachments::AttachmentFiles;
 use store::{AttachmentFileReader, Engine, StoreError};
 use tally::ids::{AttachmentId, LogTime, NodeId};
 use tally::query::StateQueries as _;
-use tally::units;
 use tokio::sync::{Semaphore, watch};
 
+use self::backlog::Backlog;
 use crate::disk::DiskMonitor;
 use crate::local::LocalNode;
 use crate::runtime;
-use crate::settings::{
-    ATTACHMENT_ANSWERS_MAX, ATTACHMENT_FETCHES_MAX, ATTACHMENT_PULLS_MAX, ATTACHMENTS_MISSING_MAX,
-};
+use crate::settings::{ATTACHMENT_ANSWERS_MAX, ATTACHMENT_FETCHES_MAX, ATTACHMENT_PULLS_MAX};
 use crate::types::TypeConfig;
 
 pub(crate) use hold::Holders;
@@ -92,7 +91,8 @@ pub struct AttachmentStatus {
     pub fetched_total: u64,
 }
 
-type PendingFetch = watch::Receiver<Option<Result<(), AttachmentFailure>>>;
+/// Yields the attachment's size.
+type PendingFetch = watch::Receiver<Option<Result<u64, AttachmentFailure>>>;
 
 fn increment(counter: &AtomicU64) {
     counter.fetch_add(1, Ordering::Relaxed);
@@ -109,13 +109,7 @@ pub(crate) struct Attachments<E: Engine> {
     /// Limits how many attachment reads this node serves to its peers at once.
     answers: Semaphore,
     pending: Mutex<BTreeMap<AttachmentId, PendingFetch>>,
-    missing: Mutex<BTreeSet<AttachmentId>>,
-    /// Requests a sweep, which is a scan of all referenced attachments. Set when `missing` may be incomplete.
-    sweep: AtomicBool,
-    /// Number of attachments that the last sweep could not find on any peer. If every peer answered, these attachments
-    /// also count as `lost`.
-    unavailable: AtomicU64,
-    lost: AtomicU64,
+    backlog: Mutex<Backlog>,
     scrubbed: AtomicU64,
     damaged: AtomicU64,
     fetched: AtomicU64,
@@ -130,10 +124,7 @@ impl<E: Engine> Attachments<E> {
             pulls: Semaphore::new(ATTACHMENT_PULLS_MAX),
             answers: Semaphore::new(ATTACHMENT_ANSWERS_MAX),
             pending: Mutex::default(),
-            missing: Mutex::default(),
-            sweep: AtomicBool::new(true),
-            unavailable: AtomicU64::new(0),
-            lost: AtomicU64::new(0),
+            backlog: Mutex::new(Backlog::new()),
             scrubbed: AtomicU64::new(0),
             damaged: AtomicU64::new(0),
             fetched: AtomicU64::new(0),
@@ -152,13 +143,13 @@ impl<E: Engine> Attachments<E> {
 
     pub(crate) fn status(&self) -> AttachmentStatus {
         let files = self.node.machine().attachment_files();
-        let totals = files.totals();
+        let (totals, backlog) = (files.totals(), self.backlog.lock());
         AttachmentStatus {
             count: totals.count,
             bytes: totals.bytes,
             exact: totals.exact,
-            missing: units::to_u64(self.missing.lock().len()) + self.unavailable.load(Ordering::Relaxed),
-            lost: self.lost.load(Ordering::Relaxed),
+            missing: backlog.missing(),
+            lost: backlog.lost(),
             damaged: files.quarantined_count(),
             scrubbed_total: self.scrubbed.load(Ordering::Relaxed),
             scrub_errors_total: self.damaged.load(Ordering::Relaxed),
@@ -201,7 +192,7 @@ impl<E: Engine> Attachments<E> {
         if self.on_disk(move |files| files.quarantine(id)).await? {
             increment(&self.damaged);
             if !self.node.settings().edge && !self.node.storage().writes_to_bucket() {
-                self.note_missing(id);
+                self.backlog.lock().add(id);
             }
             tracing::error!(
                 attachment = tally::ids::hex(&id.0),
@@ -226,16 +217,6 @@ impl<E: Engine> Attachments<E> {
     fn storing_time(&self) -> LogTime {
         let ledger = self.node.machine().view().ledger().unwrap_or_default();
         ledger.log_time.max(self.node.now())
-    }
-
-    /// Adds an attachment to the missing set. If the set is full, requests a sweep to find the attachment later.
-    fn note_missing(&self, id: AttachmentId) {
-        let mut missing = self.missing.lock();
-        if missing.len() < ATTACHMENTS_MISSING_MAX {
-            missing.insert(id);
-        } else if !missing.contains(&id) {
-            self.sweep.store(true, Ordering::Relaxed);
-        }
     }
 
     /// Sleeps. Returns `false` if the node stopped meanwhile.

@@ -1,24 +1,23 @@
 //! Background replication: every member that is not an edge eventually stores every referenced attachment.
 //!
-//! Invariant: a referenced attachment that this node lacks is in the `missing` set, or a pending sweep (a full scan)
-//! will find it. The set has a size limit, so attachments that no peer can send are left to a later sweep.
+//! Invariant: this task alone runs the sweeps of the backlog. Its fetches keep to the configured rate.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use store::{Engine, NewAttachments};
 use tally::ids::{AttachmentId, NodeId};
 use tally::query::StateQueries as _;
 
-use super::{AttachmentFailure, Attachments};
+use super::backlog::{AbsentPage, Backlog, SweepStep};
+use super::{AttachmentFailure, Attachments, transfer_time};
 use crate::runtime::{self, Instant};
-use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX, ATTACHMENTS_MISSING_MAX};
+use crate::settings::{ATTACHMENT_NAMES_MAX, ATTACHMENT_PULLS_MAX};
 
 /// Interval between checks for newly referenced attachments.
 const ROUND: Duration = Duration::from_millis(500);
-/// Delay between two pages of a full scan for missing attachments, to limit disk load.
+/// Delay between two pages of a sweep, to limit disk load.
 const SWEEP_PAUSE: Duration = Duration::from_millis(20);
 /// Maximum number of fetch attempts per round.
 const TRIED_MAX: usize = 64;
@@ -29,23 +28,12 @@ const SWEEP_PAGES_MAX: usize = 64;
 /// Minimum pause between sweeps while some attachments are unavailable. A slow sweep is followed by a longer pause.
 const SWEEP_REPEAT_MIN: Duration = Duration::from_secs(5);
 
-/// A pass over all referenced attachments.
-struct Sweep {
-    began: Instant,
-    after: Option<AttachmentId>,
-    /// Number of attachments that this sweep could not find on any peer. If every peer answered, these attachments also
-    /// count as `lost`.
-    unavailable: u64,
-    lost: u64,
-    /// Members that failed to answer. They are skipped for the rest of this sweep, because each request would cost a
-    /// timeout.
-    silent: BTreeSet<NodeId>,
-}
-
-/// The running sweep, and when the next one is due.
 #[derive(Default)]
 struct Sweeps {
-    running: Option<Sweep>,
+    /// How long the latest sweep has scanned, without its waits for the queue.
+    scanned: Duration,
+    /// Members that failed to answer. They are skipped until the sweep waits or ends: each request would cost a timeout.
+    silent: BTreeSet<NodeId>,
     repeat_at: Option<Instant>,
 }
 
@@ -56,16 +44,12 @@ impl<E: Engine> Attachments<E> {
             return;
         }
         let (mut after, mut sweeps) = (None, Sweeps::default());
-        let (mut idle, mut wait) = (0_u32, 0_u32);
+        let (mut idle, mut wait, mut pause) = (0_u32, 0_u32, ROUND);
         let mut storage = self.node.storage();
-        while self.sleep(ROUND).await {
+        while self.sleep(std::mem::replace(&mut pause, ROUND)).await {
             if std::mem::replace(&mut storage, self.node.storage()) != storage {
-                // Storage has switched from the nodes to a bucket or back. Reset the missing and lost counts.
-                sweeps = Sweeps::default();
-                self.missing.lock().clear();
-                self.unavailable.store(0, Ordering::Relaxed);
-                self.lost.store(0, Ordering::Relaxed);
-                self.sweep.store(true, Ordering::Relaxed);
+                // Storage has switched from the nodes to a bucket or back.
+                *self.backlog.lock() = Backlog::new();
             }
             if storage.writes_to_bucket() {
                 continue;
@@ -73,115 +57,121 @@ impl<E: Engine> Attachments<E> {
             let named = self.note_referenced().await;
             if let Err(error) = named.and(self.sweep(&mut sweeps).await) {
                 tracing::warn!(%error, "referenced attachments could not be checked");
-                self.sweep.store(true, Ordering::Relaxed);
             }
             if wait > 0 {
                 wait -= 1;
                 continue;
             }
-            let (tried, succeeded) = self.pull_batch(&mut after).await;
-            idle = if tried > 0 && succeeded == 0 { (idle + 1).min(IDLE_ROUNDS_MAX) } else { 0 };
+            let (succeeded, failed) = self.pull_batch(&mut after).await;
+            if succeeded + self.note_failed(&failed).await > 0 {
+                // More may be waiting, and the batch has kept to the rate.
+                (idle, pause) = (0, Duration::ZERO);
+            } else {
+                idle = if failed.is_empty() { 0 } else { (idle + 1).min(IDLE_ROUNDS_MAX) };
+            }
             wait = idle;
         }
     }
 
-    /// Adds newly referenced attachments that are not stored here to the missing set.
+    /// Queues newly referenced attachments that are not stored here.
     async fn note_referenced(&self) -> Result<(), AttachmentFailure> {
-        let NewAttachments::These(names) = self.node.machine().take_new_attachments() else {
-            self.sweep.store(true, Ordering::Relaxed);
-            return Ok(());
+        // Read the index first. The list then has every reference through it.
+        let index = self.node.machine().view().index();
+        let absent = match self.node.machine().take_new_attachments() {
+            NewAttachments::These(names) if names.is_empty() => Ok(Some(names)),
+            NewAttachments::These(names) => self.absent(names).await.map(Some),
+            NewAttachments::Any => Ok(None),
         };
-        for names in names.chunks(ATTACHMENT_NAMES_MAX) {
-            self.absent(names.to_vec()).await?.into_iter().for_each(|id| self.note_missing(id));
-        }
-        Ok(())
+        let checked = absent.as_ref().map(drop).map_err(Clone::clone);
+        self.backlog.lock().referenced(index, absent.unwrap_or(None));
+        checked
     }
 
-    /// Starts a sweep of all referenced attachments if one is due. The sweep advances only while the set of missing
-    /// attachments has capacity for another page of ids.
+    /// Starts a sweep if one is due, and advances it by a limited number of pages.
     async fn sweep(&self, sweeps: &mut Sweeps) -> Result<(), AttachmentFailure> {
-        let now = runtime::now();
-        if sweeps.running.is_none()
-            && (self.sweep.swap(false, Ordering::Relaxed) || sweeps.repeat_at.is_some_and(|at| at <= now))
-        {
-            sweeps.running =
-                Some(Sweep { began: now, after: None, unavailable: 0, lost: 0, silent: BTreeSet::new() });
+        if sweeps.repeat_at.take_if(|at| *at <= runtime::now()).is_some() {
+            self.backlog.lock().request_sweep();
+        }
+        if self.backlog.lock().start_sweep() {
+            *sweeps = Sweeps::default();
         }
         for _ in 0..SWEEP_PAGES_MAX {
-            let has_space = self.missing.lock().len() + ATTACHMENT_NAMES_MAX <= ATTACHMENTS_MISSING_MAX;
-            let Some(sweep) = sweeps.running.as_mut().filter(|_| has_space) else { break };
-            // Take a new view for each page: a sweep can be long, and a view pins old row versions.
-            let names = self.node.machine().view().attachments(sweep.after, ATTACHMENT_NAMES_MAX)?;
-            let Some(last) = names.last().copied() else {
-                self.unavailable.store(sweep.unavailable, Ordering::Relaxed);
-                self.lost.store(sweep.lost, Ordering::Relaxed);
-                let factor = if sweep.silent.is_empty() { 10 } else { 1 };
-                let pause = SWEEP_REPEAT_MIN.max(runtime::since(sweep.began) * factor);
-                let repeat_at = (sweep.unavailable > 0).then(|| runtime::now() + pause);
-                *sweeps = Sweeps { running: None, repeat_at };
+            let (began, step) = (runtime::now(), self.backlog.lock().sweep_step());
+            let Some(step @ (SweepStep::Queue(after) | SweepStep::Count(after))) = step else {
+                sweeps.silent.clear();
                 break;
             };
-            let unavailable = self.note_absent(names, &mut sweep.silent).await?;
-            sweep.after = Some(last);
-            sweep.unavailable += unavailable;
-            sweep.lost += if sweep.silent.is_empty() { unavailable } else { 0 };
+            // Take a new view for each page: a sweep can be long, and a view pins old row versions.
+            let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX)?;
+            match (step, names.last().copied()) {
+                (SweepStep::Count(_), last) => {
+                    let absent = self.absent(names).await?;
+                    self.backlog.lock().count_page(last, &absent);
+                }
+                (SweepStep::Queue(_), Some(last)) => {
+                    let page = self.absent_page(names, &mut sweeps.silent).await?;
+                    self.backlog.lock().queue_page(last, page);
+                }
+                (SweepStep::Queue(_), None) => {
+                    let factor = if sweeps.silent.is_empty() { 10 } else { 1 };
+                    let pause = SWEEP_REPEAT_MIN.max(sweeps.scanned * factor);
+                    sweeps.repeat_at = self.backlog.lock().end_sweep().then(|| runtime::now() + pause);
+                    break;
+                }
+            }
             if !self.sleep(SWEEP_PAUSE).await {
                 break;
             }
+            sweeps.scanned += runtime::since(began);
         }
         Ok(())
     }
 
-    /// Marks each attachment in `names` as missing if only peers store it. Returns the number that no node stores.
-    async fn note_absent(
+    /// Finds out which of `names` are not stored here, and whether a peer has them.
+    pub(super) async fn absent_page(
         &self,
         names: Vec<AttachmentId>,
         silent: &mut BTreeSet<NodeId>,
-    ) -> Result<u64, AttachmentFailure> {
-        let (absent, mut unavailable) = (self.absent(names).await?, 0);
+    ) -> Result<AbsentPage, AttachmentFailure> {
+        let (absent, mut page) = (self.absent(names).await?, AbsentPage::default());
         for (id, holders) in absent.iter().zip(self.locate(&absent, silent).await) {
             if holders.is_empty() {
-                self.missing.lock().remove(id);
-                unavailable += 1;
+                page.unavailable.push(*id);
             } else if !holders.contains(&self.node.id().0) {
-                self.note_missing(*id);
+                page.on_peers.push(*id);
             }
         }
-        Ok(unavailable)
+        Ok(AbsentPage { all_answered: silent.is_empty(), ..page })
     }
 
-    /// Handles a failed fetch. If no peer has the attachment, or the missing set is more than half full, removes the
-    /// attachment from the set and leaves it to the next sweep.
-    fn note_failed(&self, id: AttachmentId, error: &AttachmentFailure) {
-        let mut missing = self.missing.lock();
-        if *error == AttachmentFailure::Unknown || missing.len() > ATTACHMENTS_MISSING_MAX / 2 {
-            missing.remove(&id);
-            self.sweep.store(true, Ordering::Relaxed);
+    /// Records failed fetches. Returns how many of the attachments no peer has; these leave the queue.
+    async fn note_failed(&self, failed: &[AttachmentId]) -> usize {
+        let located = self.locate(failed, &mut BTreeSet::from([self.node.id()])).await;
+        let mut backlog = self.backlog.lock();
+        for (id, holders) in failed.iter().zip(&located) {
+            backlog.failed(*id, !holders.is_empty());
         }
+        located.iter().filter(|holders| holders.is_empty()).count()
     }
 
-    /// Fetches the next missing attachments, round-robin. Returns the numbers of attempts and of successes.
-    async fn pull_batch(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, usize) {
-        let batch: Vec<AttachmentId> = {
-            let missing = self.missing.lock();
-            let later = missing.iter().filter(|id| after.is_none_or(|after| **id > after));
-            later.take(TRIED_MAX).copied().collect()
-        };
-        *after = batch.last().copied();
-        let mut succeeded = 0_usize;
+    /// Fetches queued attachments for about one round. Returns the number of successes, and the failures.
+    async fn pull_batch(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, Vec<AttachmentId>) {
+        let (began, batch) = (runtime::now(), self.backlog.lock().next(*after, TRIED_MAX));
+        let (mut succeeded, mut failed, mut bytes) = (0, Vec::new(), 0);
         for group in batch.chunks(ATTACHMENT_PULLS_MAX) {
+            *after = group.last().copied();
             let fetched = group.iter().map(|id| self.fetch_in_background(*id));
-            let fetched = futures_util::future::join_all(fetched).await;
-            for (id, fetched) in group.iter().zip(fetched) {
+            for (id, fetched) in group.iter().zip(futures_util::future::join_all(fetched).await) {
                 match fetched {
-                    Ok(()) => succeeded += 1,
-                    Err(error) => self.note_failed(*id, &error),
+                    Ok(size) => (succeeded, bytes) = (succeeded + 1, bytes + size),
+                    Err(_) => failed.push(*id),
                 }
             }
-            if self.node.should_stop() {
+            let due = began + transfer_time(bytes, self.node.settings().attachment_rates.pull_bytes_per_s);
+            if !self.sleep(runtime::remaining(due)).await || runtime::since(began) >= ROUND {
                 break;
             }
         }
-        (batch.len(), succeeded)
+        (succeeded, failed)
     }
 }

@@ -5,7 +5,6 @@
 //! attachment that was stored or renewed in the last 48 hours, measured by the timestamps in the Raft log.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use store::attachments::Condition;
@@ -35,7 +34,7 @@ impl<E: Engine> Attachments<E> {
                 tracing::warn!(%error, "scrubbing the attachments failed; retrying later");
             }
             // Request a scan for missing attachments: files can disappear without this process noticing.
-            self.sweep.store(true, Ordering::Relaxed);
+            self.backlog.lock().request_sweep();
         }
     }
 

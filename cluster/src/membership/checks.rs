@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use store::Engine;
 use tally::ids::NodeId;
 use tally::query::StateQueries as _;
@@ -18,8 +19,12 @@ use crate::{quorum, runtime};
 /// the caller gets a specific error instead of a timeout.
 const CATCH_UP_MAX: Duration = Duration::from_secs(20);
 const PROMOTE_LAG_ENTRIES_MAX: u64 = 1_000;
-/// Interval between checks of a new voter's attachments.
-const ATTACHMENTS_PAUSE: Duration = Duration::from_millis(500);
+/// Interval between checks of the voters' attachments.
+const ATTACHMENTS_PAUSE: Duration = Duration::from_millis(250);
+/// How long a removal waits for the remaining voters to become complete, before it scans their attachments.
+const COMPLETE_MAX: Duration = Duration::from_secs(3);
+/// Longest scan of a removal. It ends before the timeout of the whole change.
+const SCAN_MAX: Duration = Duration::from_secs(15);
 
 impl<E: Engine> Membership<E> {
     /// Refuses a member whose release does not support the active feature level. That member could not apply the log.
@@ -71,17 +76,30 @@ impl<E: Engine> Membership<E> {
     pub(super) async fn wait_complete(&self, id: NodeId, target: &BTreeSet<u64>) -> Result<(), OperateError> {
         let deadline = runtime::now() + CATCH_UP_MAX;
         self.wait_caught_up(id).await?;
-        if self.node.storage().writes_to_bucket() {
-            return Ok(());
-        }
+        let Some(index) = self.attachments_index()? else { return Ok(()) };
         loop {
-            let lacking = self.missing_for(target).await?.lacking.get(&id).copied();
-            let Some(lacking) = lacking else { return Ok(()) };
+            let lacking = match self.attachments.lacking_on(id, index).await {
+                Ok(lacking) => lacking,
+                // It runs an older release, or too many attachments are lost.
+                Err(_) => Some(self.missing_for(target).await?.lacking.get(&id).copied().unwrap_or(0)),
+            };
+            let refusal = match lacking {
+                Some(0) => return Ok(()),
+                Some(count) => texts::learner_lacks_attachments(id.0, count),
+                None => texts::attachments_unchecked(id.0),
+            };
             if runtime::now() >= deadline {
-                return Err(OperateError::Precondition(texts::learner_lacks_attachments(id.0, lacking)));
+                return Err(OperateError::Precondition(refusal));
             }
             runtime::sleep(ATTACHMENTS_PAUSE).await;
         }
+    }
+
+    /// The log index through which voters must store all attachments. `None` if they need to store none.
+    fn attachments_index(&self) -> Result<Option<u64>, OperateError> {
+        let view = self.node.view();
+        let is_empty = view.attachments(None, 1).map_err(OperateError::failed)?.is_empty();
+        Ok((!is_empty && !self.node.storage().writes_to_bucket()).then(|| view.index()))
     }
 
     /// Refuses to remove a running voter while attachments are being moved to the bucket. Nodes do not replicate
@@ -100,16 +118,35 @@ impl<E: Engine> Membership<E> {
         target: &BTreeSet<u64>,
         forced: bool,
     ) -> Result<(), OperateError> {
-        if self.node.storage().writes_to_bucket() {
+        let Some(index) = self.attachments_index()? else { return Ok(()) };
+        let needed = if forced { 1 } else { target.len() / 2 + 1 };
+        if self.wait_voters_complete(target, needed, index).await {
             return Ok(());
         }
-        let missing = self.missing_for(target).await?;
+        // Incomplete voters may have enough copies together, and some voters may be unable to answer.
+        let late = |_| OperateError::Precondition(texts::voters_incomplete());
+        let missing = runtime::timeout(SCAN_MAX, self.missing_for(target)).await.map_err(late)??;
         let refusal = match (forced, missing.without_voter, missing.without_majority) {
             (true, 0, _) | (false, _, 0) => return Ok(()),
             (true, count, _) => texts::attachments_without_voter(count),
             (false, _, count) => texts::attachments_without_majority(count),
         };
         Err(OperateError::Precondition(refusal))
+    }
+
+    /// Waits briefly until `needed` of `voters` store all attachments through `index`. Returns whether they do.
+    async fn wait_voters_complete(&self, voters: &BTreeSet<u64>, needed: usize, index: u64) -> bool {
+        let deadline = runtime::now() + COMPLETE_MAX;
+        loop {
+            let live = voters & &self.node.alive();
+            let answers =
+                join_all(live.iter().map(|id| self.attachments.lacking_on(NodeId(*id), index))).await;
+            let enough = answers.iter().filter(|answer| **answer == Ok(Some(0))).count() >= needed;
+            if enough || runtime::now() >= deadline {
+                return enough;
+            }
+            runtime::sleep(ATTACHMENTS_PAUSE).await;
+        }
     }
 
     /// Counts the attachments that `target` lacks. Retries until every live member has reported, because any of them

@@ -27,10 +27,11 @@ pub(crate) enum Route {
     AttachmentHold,
     AttachmentRead,
     AttachmentCheck,
+    AttachmentLacking,
 }
 
 impl Route {
-    const ALL: [Self; 19] = [
+    const ALL: [Self; 20] = [
         Self::Append,
         Self::Heartbeat,
         Self::Vote,
@@ -50,6 +51,7 @@ impl Route {
         Self::AttachmentHold,
         Self::AttachmentRead,
         Self::AttachmentCheck,
+        Self::AttachmentLacking,
     ];
 
     /// The route of a request path, or `None` if this release does not know it.
@@ -78,6 +80,7 @@ impl Route {
             Self::AttachmentHold => "https://rakit/peer/1/blob/hold",
             Self::AttachmentRead => "https://rakit/peer/1/blob/read",
             Self::AttachmentCheck => "https://rakit/peer/1/blob/check",
+            Self::AttachmentLacking => "https://rakit/peer/1/blob/lacking",
         }
     }
 

@@ -114,6 +114,7 @@ impl<E: Engine> Handlers<E> {
                 let names = wire::attachments::CHECK_REQUEST.decode(read_frame(body).await?)?;
                 wire::attachments::CHECK_RESPONSE.encode(&self.attachments.present(names).await?)
             }
+            Route::AttachmentLacking => self.lacking(read_frame(body).await?).await?,
         };
         Ok(PeerBody::whole(response))
     }
@@ -122,6 +123,11 @@ impl<E: Engine> Handlers<E> {
         let result = self.membership.change_here(wire::change::decode_request(frame)?).await;
         let coded = self.node.view().ledger().is_ok_and(|ledger| ledger.level >= wire::change::CODED_LEVEL);
         Ok(wire::change::encode_response(&result, coded))
+    }
+
+    async fn lacking(&self, frame: Bytes) -> Result<Bytes, Refusal> {
+        let (index, live) = wire::attachments::LACKING_REQUEST.decode(frame)?;
+        Ok(wire::attachments::LACKING_RESPONSE.encode(&self.attachments.lacking(index, &live).await?))
     }
 
     async fn hello(&self) -> Hello {

@@ -19,17 +19,18 @@ use tally::sample::{
 };
 use tally::station::Submission;
 
+use super::catching_up::without_scrub;
 use super::harness::{TIMEOUT, World, member, settings, until};
 use crate::settings::{ATTACHMENT_UNNAMED_MS, Settings};
 use crate::{AttachmentFailure, Cluster, DiskLevel, Member, MemberRole, ProposeError, StoredAttachment};
 
-const OFFICER: Principal = sample::signed_in(1);
+pub(super) const OFFICER: Principal = sample::signed_in(1);
 
-fn content(number: u8, length: usize) -> Vec<u8> {
+pub(super) fn content(number: u8, length: usize) -> Vec<u8> {
     (0..length).map(|place| number.wrapping_add(u8::try_from(place % 253).unwrap())).collect()
 }
 
-async fn store<E: Engine>(
+pub(super) async fn store<E: Engine>(
     node: &Cluster<E>,
     bytes: &[u8],
     deadline: Duration,
@@ -53,11 +54,11 @@ async fn read<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> Result<Vec<u8>,
     }
 }
 
-fn path(id: AttachmentId) -> String {
+pub(super) fn path(id: AttachmentId) -> String {
     format!("blobs/{}/{}", &hex(&id.0)[..3], hex(&id.0))
 }
 
-fn holds<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> bool {
+pub(super) fn holds<E: Engine>(node: &Cluster<E>, id: AttachmentId) -> bool {
     node.machine().attachment_files().contains(id).unwrap()
 }
 
@@ -66,7 +67,7 @@ fn station(number: u64) -> StationCode {
 }
 
 /// Defines a village with stations, a contest and an officer.
-async fn define_election(node: &Cluster<MemoryEngine>) {
+pub(super) async fn define_election(node: &Cluster<MemoryEngine>) {
     let defined = |number| station_definition(&station(number).to_string());
     let mut contest = Contest { partial_forms: true, ..sample::contest() };
     contest.options = [contest.options[0].clone()].into();
@@ -74,7 +75,7 @@ async fn define_election(node: &Cluster<MemoryEngine>) {
     let regions = ["11", "1101", "110101", "1101012001"].map(region_definition).to_vec();
     for (principal, command) in [
         (Principal::Operator, Command::DefineRegions(regions)),
-        (Principal::Operator, Command::DefineStations((1..9).map(defined).collect())),
+        (Principal::Operator, Command::DefineStations((1..600).map(defined).collect())),
         (Principal::Operator, Command::DefineContest(contest)),
         (Principal::System, Command::DefineAccounts(vec![account])),
         (Principal::System, open_session(1, 1, "admin")),
@@ -85,7 +86,7 @@ async fn define_election(node: &Cluster<MemoryEngine>) {
     }
 }
 
-fn report(number: u64, attachments: &[AttachmentId], holders: &[u64]) -> Item {
+pub(super) fn report(number: u64, attachments: &[AttachmentId], holders: &[u64]) -> Item {
     let submission = Submission {
         form: Form { votes: vec![5], ..Form::default() },
         confirm: RuleSet(!1),
@@ -94,7 +95,7 @@ fn report(number: u64, attachments: &[AttachmentId], holders: &[u64]) -> Item {
         holders: holders.iter().copied().map(NodeId).collect(),
         ..Submission::default()
     };
-    let key = [u8::try_from(number).unwrap(); 16];
+    let key = u128::from(number).to_be_bytes();
     Item {
         request: Some(RequestIdentity { key: RequestKey(key), fingerprint: Fingerprint(key) }),
         command: FormStep::Report { submission }.on(ppwp(), station(number)),
@@ -248,7 +249,7 @@ async fn lost_attachments_do_not_block_membership_changes() {
     let mut added = Vec::new();
     for _ in 0..2 {
         let id = leader.allocate_node().await.unwrap();
-        added.push((id, world.start_empty(settings(id.0)).await));
+        added.push((id, world.start_empty(without_scrub(id.0)).await));
         leader.add_member(member(id.0)).await.unwrap();
     }
     leader.replace(NodeId(dead), added[0].0).await.unwrap();

@@ -4,6 +4,7 @@
 #![allow(clippy::indexing_slicing, reason = "tests may panic")]
 
 mod attachments;
+mod catching_up;
 mod changes;
 mod confirmation;
 mod deposed;

@@ -380,6 +380,26 @@ tests:
             exp_annotations:
               summary: 'a:9443 lacks photos that accepted forms name, for an hour now'
               runbook_url: docs/operating/alerts.md#attachmentsmissing
+  - name: AttachmentsNearLimit
+    interval: 1m
+    input_series:
+      - series: 'rakit_attachments{job="rakit",instance="a:9443"}'
+        values: '800000x3 800001x3'
+      - series: 'rakit_attachments_bytes{job="rakit",instance="b:9443"}'
+        values: '160000000000x3 160000000001x3'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: AttachmentsNearLimit, exp_alerts: []}
+      - eval_time: 5m
+        alertname: AttachmentsNearLimit
+        exp_alerts:
+          - exp_labels: {job: rakit, instance: 'a:9443', severity: warning}
+            exp_annotations:
+              summary: 'a:9443 stores over 80 % of the photos that nodes should hold'
+              runbook_url: docs/operating/alerts.md#attachmentsnearlimit
+          - exp_labels: {job: rakit, instance: 'b:9443', severity: warning}
+            exp_annotations:
+              summary: 'b:9443 stores over 80 % of the photos that nodes should hold'
+              runbook_url: docs/operating/alerts.md#attachmentsnearlimit
   - name: AttachmentsDamaged
     interval: 1m
     input_series:

@@ -165,6 +165,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} lacks photos that accepted forms name, for an hour now'
           runbook_url: docs/operating/alerts.md#attachmentsmissing
+      - alert: AttachmentsNearLimit
+        expr: rakit_attachments > 800e3 or rakit_attachments_bytes > 160e9
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} stores over 80 % of the photos that nodes should hold'
+          runbook_url: docs/operating/alerts.md#attachmentsnearlimit
       - alert: AttachmentsDamaged
         expr: increase(rakit_attachments_scrub_errors_total[1h]) > 0 or rakit_attachments_damaged > 0
         labels: {severity: warning}

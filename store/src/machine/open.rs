@@ -214,8 +214,9 @@ impl<E: Engine> Machine<E> {
         *core = Core { failure: core.failure.take(), ..fresh };
         self.shared.entries_since_flush.store(0, Ordering::Release);
         self.shared.bytes_since_flush.store(0, Ordering::Release);
-        *self.shared.dirty.lock() = DirtyRegions::ALL;
-        *self.shared.attachments.lock() = NewAttachments::Any;
+        // Hold both locks until the state is published, or a caller could take `Any` and still scan the old state.
+        let (mut dirty, mut attachments) = (self.shared.dirty.lock(), self.shared.attachments.lock());
+        (*dirty, *attachments) = (DirtyRegions::ALL, NewAttachments::Any);
         self.shared.state.store(state);
         Ok(self.applied())
     }

@@ -74,6 +74,11 @@ catalog! {
     attachments_without_majority(count):
         "{count} lampiran akan ada di kurang dari mayoritas; tunggu sampai simpul lain mengambilnya",
         "{count} attachments would be on less than a majority; wait until the others have fetched them";
+    attachments_unchecked(node): "simpul {node} masih memeriksa lampirannya; coba lagi nanti",
+        "node {node} is still checking its attachments; try again later";
+    voters_incomplete():
+        "terlalu sedikit simpul lain yang melaporkan semua lampiran; tunggu sampai mereka mengambilnya, dan perbarui rilis lama",
+        "too few of the other voters report all attachments; wait until they have fetched them, and upgrade old releases";
     attachments_still_moving(node):
         "simpul {node} mungkin masih memegang foto yang belum pindah; selesaikan dulu `rakit attachments move`",
         "node {node} may still hold photos that have not moved; finish `rakit attachments move` first";

@@ -10,6 +10,7 @@ mod hostile;
 mod intake;
 mod later;
 mod moving;
+mod releases;
 mod shared;
 
 use std::path::{Path, PathBuf};

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use store::attachments::ENGINE_BYTES_MAX;
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
-use tally::ids::{AttachmentId, LogTime};
+use tally::ids::{AttachmentId, LogTime, NodeId};
 
 use super::fields::{Reader, WireError, Writer};
 use super::frame::{Codec, Kind};
@@ -20,6 +20,10 @@ pub(crate) const HOLD_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentHo
 pub(crate) const CHECK_REQUEST: Codec<Vec<AttachmentId>> = Codec::new(Kind::AttachmentCheckRequest);
 /// For each requested attachment, in request order: whether the peer stores it.
 pub(crate) const CHECK_RESPONSE: Codec<Vec<bool>> = Codec::new(Kind::AttachmentCheckResponse);
+/// A log index, and the members whose attachments count.
+pub(crate) const LACKING_REQUEST: Codec<(u64, Vec<NodeId>)> = Codec::new(Kind::AttachmentLackingRequest);
+/// Zero if the peer is complete through that index. `None` if it does not know yet.
+pub(crate) const LACKING_RESPONSE: Codec<Option<u64>> = Codec::new(Kind::AttachmentLackingResponse);
 pub(crate) const READ_REQUEST: Codec<Part> = Codec::new(Kind::AttachmentReadRequest);
 /// `None` means that the attachment is missing or unreadable.
 pub(crate) const READ_RESPONSE: Codec<Option<PartResponse>> = Codec::new(Kind::AttachmentReadResponse);

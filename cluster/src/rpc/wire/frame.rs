@@ -66,6 +66,9 @@ pub(crate) enum Kind {
     AttachmentCheckRequest = 34,
     /// Which of the requested attachments the receiver stores.
     AttachmentCheckResponse = 35,
+    /// Asks how many referenced attachments the receiver lacks.
+    AttachmentLackingRequest = 36,
+    AttachmentLackingResponse = 37,
     /// A leader notifies a peer that the peer has lost an acknowledged entry. The response contains the peer's last
     /// index.
     Fenced = 40,

@@ -107,6 +107,8 @@ fn frames_match_golden_bytes() {
     assert_eq!(hex(&attachments::READ_RESPONSE.encode(&Some(a_part_response()))), GOLDEN_ATTACHMENT_FOUND);
     assert_eq!(hex(&attachments::CHECK_REQUEST.encode(&names[..1].to_vec())), GOLDEN_ATTACHMENT_CHECK);
     assert_eq!(hex(&attachments::CHECK_RESPONSE.encode(&vec![false])), GOLDEN_ATTACHMENT_CHECKED);
+    assert_eq!(hex(&attachments::LACKING_REQUEST.encode(&(9, vec![NodeId(2)]))), GOLDEN_LACKING_REQUEST);
+    assert_eq!(hex(&attachments::LACKING_RESPONSE.encode(&Some(3))), GOLDEN_LACKING_RESPONSE);
     assert_eq!(hex(&membership::encode(&a_membership())), GOLDEN_MEMBERSHIP);
     assert_eq!(hex(&change::encode_request(&Change::Promote(NodeId(4)))), GOLDEN_CHANGE);
 }
@@ -321,6 +323,8 @@ fn decode_as_every_kind(body: &[u8]) {
     drop(attachments::READ_RESPONSE.decode(frame(Kind::AttachmentReadResponse)));
     drop(attachments::CHECK_REQUEST.decode(frame(Kind::AttachmentCheckRequest)));
     drop(attachments::CHECK_RESPONSE.decode(frame(Kind::AttachmentCheckResponse)));
+    drop(attachments::LACKING_REQUEST.decode(frame(Kind::AttachmentLackingRequest)));
+    attachments::LACKING_RESPONSE.decode(frame(Kind::AttachmentLackingResponse)).ok();
     drop(change::decode_request(frame(Kind::ChangeRequest)));
     drop(change::decode_response(frame(Kind::ChangeResponse)));
     drop(membership::decode(&Bytes::copy_from_slice(body)));
@@ -389,3 +393,5 @@ const GOLDEN_ATTACHMENT_CHECK: &str = concat!(
     "0101",
 );
 const GOLDEN_ATTACHMENT_CHECKED: &str = "01230000000556d0ee420000000100";
+const GOLDEN_LACKING_REQUEST: &str = "0124000000141a6f7d3d0000000000000009000000010000000000000002";
+const GOLDEN_LACKING_RESPONSE: &str = "0125000000095c8b4d1f010000000000000003";
