@@ -71,7 +71,7 @@ where
             let answer = self.publisher.notice(&UNAVAILABLE, StatusCode::SERVICE_UNAVAILABLE, &request);
             return Either::Left(ready(Ok(answer)));
         }
-        if let Some(response) = self.publisher.hit(&request) {
+        if let Some(response) = self.publisher.hit(&request, |cached| !cached.is_fallback()) {
             return Either::Left(ready(Ok(response)));
         }
         let source = Source::parse(request.uri().path());
@@ -84,6 +84,12 @@ where
             let for_people = matches!(source, Source::Html(_));
             let path = request.uri().path();
             let demanded = publisher.demand.get(path, address, || render(&publisher, path, source)).await;
+            if matches!(demanded, RenderOutcome::Refused(_))
+                && !publisher.queries.withheld()
+                && let Some(response) = publisher.hit(&request, |_| true)
+            {
+                return Ok(response);
+            }
             // Answer 404s here too, without forwarding them to the router. The route handler would repeat the lookup on
             // the thread that serves cache hits.
             Ok(match demanded {
@@ -115,7 +121,8 @@ async fn render(publisher: &Arc<Publisher>, path: &str, source: Source) -> Rende
         let conditions = own.conditions();
         let view = own.queries.local()?;
         let rendered = source.render(&*view, conditions)?;
-        let read = own.snapshot.load().round;
+        // Before the first round, 0 would mean that no client has requested the page.
+        let read = own.snapshot.load().round.max(1);
         let cached = rendered.map(|rendered| {
             rendered.page.compress();
             Arc::new(CachedPage::new(source, rendered, conditions, Moment::of(&*view), read))
@@ -147,14 +154,17 @@ static NOT_FOUND: LazyLock<Page> = LazyLock::new(|| Page::compressed(Kind::Notic
 static UNAVAILABLE: LazyLock<Page> = LazyLock::new(|| Page::plain(Kind::Notice, web::UNAVAILABLE.clone()));
 
 impl Publisher {
-    /// The response from the cache, if the page is cached.
-    fn hit<B>(&self, request: &Request<B>) -> Option<Response<FrontBody>> {
+    /// The response from the cache, if the page is cached and `accepts` returns true for it.
+    fn hit<B>(&self, request: &Request<B>, accepts: fn(&CachedPage) -> bool) -> Option<Response<FrontBody>> {
         let snapshot = self.snapshot.load();
         let cached = snapshot.pages.get(request.uri().path())?;
         if cached.source.bypasses_cache(request.uri().query()) {
             return None;
         }
         cached.note_read(snapshot.round);
+        if !accepts(cached) {
+            return None;
+        }
         self.hits.fetch_add(1, Ordering::Relaxed);
         Some(self.answer(&cached.page, cached.valid_at(snapshot.moment), request))
     }

@@ -24,7 +24,7 @@ pub(super) struct RoundState {
     pub(super) top: Top,
 }
 
-/// The top pages (nation and provinces), by path. They are rendered even if no client requests them.
+/// The top pages (nation and provinces), by path. They are cached even if no client requests them.
 pub(super) type Top = BTreeMap<Box<str>, Source>;
 
 /// Dirty marks: the regions whose pages may have changed.

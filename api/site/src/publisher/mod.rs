@@ -4,8 +4,9 @@
 //! page matches the state at the log index in its response headers. The task runs several rounds a second. Each round
 //! checks the pages marked dirty in that round or the one before, and renders the changed ones, most popular first.
 //!
-//! The top pages (nation and provinces) are always rendered. Any other page is rendered on demand and kept current
-//! while clients request it. Once they stop, it is evicted at its next change, so an idle node renders almost nothing.
+//! A page is rendered on demand and kept current while clients request it. Once they stop, it is evicted at its next
+//! change, so a node without readers renders almost nothing. The top pages (nation and provinces) stay cached.
+//! Without readers they are rendered only every few seconds, as a fallback for the flood of requests after a failover.
 
 mod cache;
 mod demand;

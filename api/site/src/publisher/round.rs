@@ -34,6 +34,8 @@ const ROUND_MAX: Duration = Duration::from_millis(100);
 const REST_FACTOR: u32 = 3;
 /// A page is kept current for this many rounds after its last request. That is about a minute.
 const WARM_ROUNDS: u64 = 240;
+/// A changed top page without readers is due after this many rounds. That is five seconds or more.
+pub(super) const FALLBACK_ROUNDS: u64 = 20;
 /// Maximum number of contests whose top-level pages are rendered in advance, without a client request.
 const EAGER_CONTESTS_MAX: usize = 8;
 
@@ -75,8 +77,8 @@ impl Publisher {
         }
     }
 
-    /// Runs one round and publishes the result atomically. A changed page is rendered again if it is a top page or was
-    /// read recently. Otherwise it is evicted.
+    /// Runs one round and publishes the result atomically. A changed page is rendered again if it was read
+    /// recently. Otherwise a top page is kept as a fallback, and any other page is evicted.
     ///
     /// # Errors
     /// Fails if the state cannot be read. The cached pages stay, and the next round retries.
@@ -159,8 +161,8 @@ fn run_round(
     Ok(())
 }
 
-/// Lists the pages that are always rendered: the home page and the overall results of each ballot. A national contest
-/// that is not split into constituencies also gets its province pages.
+/// Lists the pages that are cached without a request: the home page and the overall results of each ballot. A
+/// national contest that is not split into constituencies also gets its province pages.
 fn top(view: &dyn StateView) -> Result<Top, ReadError> {
     let mut top = Top::from([("/".into(), Source::Html(Target::Home))]);
     for ballot in ballots(view.catalog(), RegionCode::NATION).iter().take(EAGER_CONTESTS_MAX) {
@@ -183,7 +185,7 @@ fn top(view: &dyn StateView) -> Result<Top, ReadError> {
 enum Urgency {
     /// The stored data behind the page has changed.
     Changed,
-    /// A national or provincial page is not cached. These pages are always rendered.
+    /// A national or provincial page is not cached.
     Missing,
     /// The page's data is current, but the poll interval or staleness notice on the page is outdated.
     ConditionsChanged,
@@ -195,10 +197,12 @@ struct RenderJob {
     urgency: Urgency,
     /// Whether this page is one of the most popular pages.
     first: bool,
-    /// The publisher round in which a client last requested the page.
+    /// The publisher round in which a client last requested the page; 0 if no client has.
     read: u64,
     /// Log index of the cached version.
     index: u64,
+    /// The last state view in which the cached version was valid.
+    valid_at: Moment,
 }
 
 struct Round<'a> {
@@ -218,28 +222,48 @@ impl Round<'_> {
         demanded: Pages,
         more: &mut dyn FnMut() -> bool,
     ) -> Result<(Arc<Pages>, usize), ReadError> {
-        let (mut due, mut cold) = (self.missing(current, &demanded), Vec::new());
-        for (path, cached) in current.pages.iter().chain(&demanded) {
+        let (mut due, mut evicted) = (self.missing(current, &demanded), Vec::new());
+        // A repair or the end of a rehearsal marks all pages. No fallback may keep the results from before.
+        let is_all = self.marks.all || self.before.all;
+        // A changed page that is not rendered keeps the last state view in which it was valid:
+        // - the previous round's view, if that round checked the page;
+        // - the view that the page was rendered from, if it was rendered on demand after that round.
+        let checked = current.pages.iter().filter(|(path, _)| !demanded.contains_key(*path));
+        let checked = checked.map(|(path, cached)| (path, cached, current.moment));
+        let unchecked = demanded.iter().map(|(path, cached)| (path, cached, cached.moment));
+        for (path, cached, valid_at) in checked.chain(unchecked) {
             let Some(urgency) = self.urgency(cached)? else { continue };
-            let (path, source, read) = (path.clone(), cached.source, cached.last_read());
-            if !self.is_warm(read) && !self.top.contains_key(&path) {
-                cold.push(path);
-            } else {
-                let first = source.is_most_popular();
-                due.push(RenderJob { path, source, urgency, first, read, index: cached.moment.index });
+            let (source, read, index) = (cached.source, cached.last_read(), cached.moment.index);
+            let is_unread = !self.is_warm(read);
+            if is_unread && !self.top.contains_key(path) {
+                evicted.push(path.clone());
+                continue;
             }
+            // A page that missed its round may hold results from before a repair, so it stays due.
+            let missed_round = cached.is_behind() && !cached.is_fallback();
+            if is_all {
+                evicted.extend(cached.is_fallback().then(|| path.clone()));
+            } else if is_unread && urgency == Urgency::Changed && !missed_round {
+                cached.fall_behind(valid_at);
+                if self.number < cached.keep_as_fallback(self.number) + FALLBACK_ROUNDS {
+                    continue;
+                }
+            }
+            let (path, first) = (path.clone(), source.is_most_popular());
+            due.push(RenderJob { path, source, urgency, first, read, index, valid_at });
         }
-        if due.is_empty() && cold.is_empty() && demanded.is_empty() {
+        if due.is_empty() && evicted.is_empty() && demanded.is_empty() {
             return Ok((Arc::clone(&current.pages), current.bytes));
         }
         let mut pages = (*current.pages).clone();
         pages.extend(demanded);
-        for path in &cold {
+        for path in &evicted {
             pages.remove(path);
         }
         // Sort by urgency. Break ties by putting the most popular pages first, then the most recently read, then the
         // most outdated.
-        due.sort_unstable_by_key(|due| (due.urgency, Reverse(due.first), Reverse(due.read), due.index));
+        let read = |due: &RenderJob| Reverse(self.is_warm(due.read).then_some(due.read));
+        due.sort_unstable_by_key(|due| (due.urgency, Reverse(due.first), read(due), due.index));
         let mut time = true;
         for (place, due) in due.into_iter().enumerate() {
             // Always render at least one page, so that a slow machine makes progress.
@@ -247,11 +271,7 @@ impl Round<'_> {
             if time {
                 self.render(&mut pages, due)?;
             } else if let Some(cached) = pages.get(&due.path).filter(|_| due.urgency == Urgency::Changed) {
-                // No time is left to render this page. Record the last state view in which it was valid:
-                // - the previous round's view, if that round checked the page;
-                // - the view that the page was rendered from, if it was rendered on demand after that round.
-                let checked = current.pages.get(&due.path).is_some_and(|before| Arc::ptr_eq(before, cached));
-                cached.fall_behind(if checked { current.moment } else { cached.moment });
+                cached.fall_behind(due.valid_at);
             }
         }
         let bytes = shrink(&mut pages, |path| self.top.contains_key(path), BYTES_MAX);
@@ -260,18 +280,18 @@ impl Round<'_> {
 
     /// Whether a page was requested recently enough to be kept current. `read` is the round of its last request.
     const fn is_warm(&self, read: u64) -> bool {
-        read + WARM_ROUNDS >= self.number
+        read > 0 && read + WARM_ROUNDS >= self.number
     }
 
     /// Render jobs for the top pages (nation and provinces) that are not cached.
     fn missing(&self, current: &Snapshot, demanded: &Pages) -> Vec<RenderJob> {
         let absent = |path: &str| !current.pages.contains_key(path) && !demanded.contains_key(path);
         let missing = self.top.iter().filter(|(path, _)| absent(path));
-        let (urgency, read, index) = (Urgency::Missing, self.number, 0);
+        let (urgency, read, index, valid_at) = (Urgency::Missing, 0, 0, Moment::default());
         missing
             .map(|(path, source)| {
                 let first = source.is_most_popular();
-                RenderJob { path: path.clone(), source: *source, urgency, first, read, index }
+                RenderJob { path: path.clone(), source: *source, urgency, first, read, index, valid_at }
             })
             .collect()
     }

@@ -41,10 +41,13 @@ pub(super) struct CachedPage {
     pub(super) conditions: Conditions,
     /// The state view that the page was rendered from.
     pub(super) moment: Moment,
-    /// The publisher round in which a client last requested the page.
+    /// The publisher round in which a client last requested the page; 0 if no client has.
     read: AtomicU64,
-    /// Set if the page is stale: its data has changed, but no publisher round has had time to render it again. Holds
-    /// the last state view for which the page was valid.
+    /// The round since which the page is a fallback: it is stale because it has no readers, and is served only if
+    /// on-demand rendering is refused.
+    fallback_since: OnceLock<u64>,
+    /// Set if the page is stale: its data has changed, but no publisher round has rendered it again. Holds the last
+    /// state view for which the page was valid.
     behind: OnceLock<Moment>,
 }
 
@@ -58,7 +61,8 @@ impl CachedPage {
     ) -> Self {
         let SourceOutput { subject, version, page } = output;
         let (conditions, read) = (source.relevant_conditions(conditions), AtomicU64::new(read));
-        Self { page, source, subject, version, conditions, moment, read, behind: OnceLock::new() }
+        let (fallback_since, behind) = Default::default();
+        Self { page, source, subject, version, conditions, moment, read, fallback_since, behind }
     }
 
     /// Records that a client requested the page in `round`. Writes at most once per round, to avoid contention.
@@ -78,6 +82,15 @@ impl CachedPage {
         self.behind.get_or_init(|| {
             if snapshot_view.index > self.moment.index { snapshot_view } else { self.moment }
         });
+    }
+
+    /// Marks the page as a fallback. Returns the round in which it was first marked.
+    pub(super) fn keep_as_fallback(&self, round: u64) -> u64 {
+        *self.fallback_since.get_or_init(|| round)
+    }
+
+    pub(super) fn is_fallback(&self) -> bool {
+        self.fallback_since.get().is_some()
     }
 
     pub(super) fn is_behind(&self) -> bool {

@@ -36,6 +36,9 @@ impl Ready for Publisher {
             Some(cached) if cached.source.bypasses_cache(request.query) => return None,
             Some(cached) => {
                 cached.note_read(snapshot.round);
+                if cached.is_fallback() {
+                    return None;
+                }
                 self.hits.fetch_add(1, Ordering::Relaxed);
                 (&cached.page, cached.valid_at(snapshot.moment))
             }

@@ -1,6 +1,7 @@
 //! Tests of render rounds that run out of time, and of the top pages (nation and provinces).
 
 use super::*;
+use crate::publisher::round::FALLBACK_ROUNDS;
 use crate::publisher::snapshot::shrink;
 
 /// The home, national and province pages that change when station [`CHANGED`] reports a form.
@@ -13,6 +14,13 @@ impl Fixture {
         // A round always renders its first page, so count only the others.
         let mut others = 1..pages;
         self.publisher.round_while(&mut || others.next().is_some()).unwrap();
+    }
+
+    /// Gives the pages of [`ABOVE`] a reader, so that the rounds keep them current.
+    async fn read_above(&self) {
+        for path in ABOVE {
+            assert_eq!(self.get(path).await.status, StatusCode::OK);
+        }
     }
 
     fn report(&self) {
@@ -30,6 +38,7 @@ async fn pages_with_new_results_are_rendered_first() {
     const OTHER: &str = "/api/v1/results/ppwp/12";
     let fixture = rendered();
     fixture.publisher.round().unwrap();
+    fixture.read_above().await;
     fixture.report();
     // Simulate enough load to raise the poll interval.
     fixture.publisher.hits.fetch_add(1_000_000, Ordering::Relaxed);
@@ -51,6 +60,7 @@ async fn pages_with_new_results_are_rendered_first() {
 async fn page_keeps_the_old_index_header_until_rerendered() {
     let fixture = rendered();
     fixture.publisher.round().unwrap();
+    fixture.read_above().await;
     let before = fixture.country.freshness().index.to_string();
     fixture.report();
     let after = fixture.country.freshness().index.to_string();
@@ -77,6 +87,7 @@ async fn page_keeps_the_old_index_header_until_rerendered() {
 async fn index_header_does_not_decrease_while_rendering_is_deferred() {
     let fixture = rendered();
     fixture.publisher.round().unwrap();
+    fixture.read_above().await;
     fixture.country.report(station("1201011001002"), form([90, 30, 20]));
     fixture.publisher.round().unwrap();
     let index = async || fixture.get("/ppwp/11").await.header("rakit-index").to_owned();
@@ -97,16 +108,70 @@ async fn rarely_read_station_page_is_evicted_instead_of_rerendered() {
         fixture.publisher.round().unwrap();
     }
     assert_eq!(fixture.publisher.kept().0, top + 1, "nothing changed, nothing left");
+    fixture.read_above().await;
     fixture.report();
     fixture.publisher.round().unwrap();
     assert_eq!(fixture.publisher.kept().0, top);
     let views = fixture.country.views();
-    for path in ABOVE {
-        assert_eq!(fixture.get(path).await.status, StatusCode::OK);
-    }
+    fixture.read_above().await;
     assert!(fixture.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
     assert_eq!(fixture.country.views(), views, "the top pages are cached and current");
     assert!(fixture.get(&form_page).await.text().contains("Formulir dikirim"), "made again on demand");
+}
+
+/// A node whose pages of [`ABOVE`] are fallbacks, and the log index of those pages.
+fn with_fallbacks() -> (Fixture, String) {
+    let fixture = rendered();
+    fixture.publisher.round().unwrap();
+    let before = fixture.country.freshness().index.to_string();
+    fixture.report();
+    fixture.publisher.round().unwrap();
+    (fixture, before)
+}
+
+#[tokio::test]
+async fn first_reader_of_an_unread_top_page_gets_current_results() {
+    let (fixture, _) = with_fallbacks();
+    assert_eq!(fixture.fast_head("/ppwp/11"), None, "the round has not rendered the page");
+    let page = fixture.get("/ppwp/11").await;
+    assert!(page.text().contains("3 dari 6 TPS masuk"));
+    assert_eq!(page.header("rakit-index"), fixture.country.freshness().index.to_string());
+    fixture.country.report(station("1101011001003"), form([90, 30, 20]));
+    fixture.publisher.round().unwrap();
+    let newest = format!("\r\nrakit-index: {}\r\n", fixture.country.freshness().index);
+    assert!(fixture.fast_head("/ppwp/11").unwrap().contains(&newest), "the rounds keep it current again");
+}
+
+#[tokio::test]
+async fn full_render_queue_serves_the_fallback_with_its_old_index() {
+    let (fixture, before) = with_fallbacks();
+    let _busy = fixture.publisher.demand.fill_queue();
+    let page = fixture.get("/ppwp/11").await;
+    assert_eq!((page.status, page.header("rakit-index")), (StatusCode::OK, before.as_str()));
+    assert!(page.text().contains("2 dari 6 TPS masuk"));
+    fixture.publisher.round().unwrap();
+    assert!(fixture.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
+}
+
+#[tokio::test]
+async fn fallback_is_rendered_again_without_a_reader() {
+    let (fixture, _) = with_fallbacks();
+    for _ in 0..FALLBACK_ROUNDS {
+        fixture.publisher.round().unwrap();
+    }
+    let _busy = fixture.publisher.demand.fill_queue();
+    assert!(fixture.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
+}
+
+#[tokio::test]
+async fn fallback_is_dropped_when_all_pages_are_dirty() {
+    let (fixture, _) = with_fallbacks();
+    fixture.country.mark_dirty();
+    fixture.round_of(1);
+    let _busy = fixture.publisher.demand.fill_queue();
+    assert_eq!(fixture.get("/ppwp/11").await.status, StatusCode::SERVICE_UNAVAILABLE);
+    fixture.publisher.round().unwrap();
+    assert!(fixture.get("/ppwp/11").await.text().contains("3 dari 6 TPS masuk"));
 }
 
 #[tokio::test]
