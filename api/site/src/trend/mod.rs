@@ -31,10 +31,11 @@ use self::series::Series;
 /// Maximum time that a request waits for the series to catch up with the change feed. After the timeout, catching up
 /// continues in the background.
 const WAIT: Duration = Duration::from_secs(3);
-/// The pause between background reads of the feed. It is short enough that new events are still in memory.
-const READ_INTERVAL: Duration = Duration::from_secs(4);
+/// The pause between background reads of the feed. Under load, an event leaves the write buffer within about four
+/// seconds. It then costs a database read.
+const READ_INTERVAL: Duration = Duration::from_secs(1);
 /// Minimum time between two saves. After a restart, the events since the last save are read again.
-const SAVE_INTERVAL: Duration = Duration::from_secs(30);
+const SAVE_INTERVAL: Duration = Duration::from_secs(10);
 const FILE: &str = "trends";
 
 /// All time series of the vote count that this node keeps.

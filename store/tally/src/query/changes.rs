@@ -59,7 +59,11 @@ pub(super) fn changes<Q: StateQueries + ?Sized>(
     }
     drop_overflow(&mut found, limit, &mut cut);
     let next_after = cut.unwrap_or_else(|| state.index().max(after));
-    let changes = found.into_iter().map(|(_, change)| entry(state, change)).collect::<Result<_, _>>()?;
+    // An entry is large, and `collect` into a `Result` would copy all entries each time the vector grows.
+    let mut changes = Vec::with_capacity(found.len());
+    for (_, change) in found {
+        changes.push(entry(state, change)?);
+    }
     Ok(ChangePage { changes, next_after })
 }
 
