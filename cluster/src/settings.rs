@@ -136,7 +136,7 @@ pub const APPLY_LAG_ENTRIES_MAX: u64 = 5_000;
 pub const APPEND_BYTES_MAX: usize = 1024 * 1024;
 /// Maximum number of appends in flight to one peer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 4;
-/// Maximum time that a proposal waits for the previous group of proposals to complete, in milliseconds. On a slow
+/// Maximum time that a proposal waits for the previous group and the commit delay, in milliseconds. On a slow
 /// network the wait times out, so several groups are in flight at once.
 pub const GROUP_WAIT_MS_MAX: u64 = 10;
 /// From this feature level on, followers forward writes over one stream.

@@ -14,7 +14,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::runtime::{self, Instant};
 
-/// Maximum number of proposals inside Raft at once. It is enough for several flushes, so that the disk never idles.
+/// Maximum number of proposals inside Raft at once. It is enough for several large groups.
 const SLOTS: usize = 256;
 /// CoDel's target delay: a proposal may wait this long without indicating overload.
 const TARGET: Duration = Duration::from_millis(50);

@@ -1,8 +1,9 @@
 //! Passes proposals to Raft in groups. The proposals of a group are appended, flushed and applied together.
 //!
-//! Invariant: if Raft is idle, a proposal is passed on at once. Otherwise it waits until the previous group is applied,
-//! but at most [`GROUP_WAIT_MS_MAX`].
+//! Invariant: a proposal waits only for the previous group and, under load, for the commit delay. Together they take at
+//! most [`GROUP_WAIT_MS_MAX`], rounded up by the timer. A lone client never waits.
 
+use std::ops::{Range, RangeInclusive};
 use std::time::Duration;
 
 use openraft::errors::ClientWriteError;
@@ -10,14 +11,24 @@ use openraft::impls::ProgressResponder;
 use openraft::type_config::alias::{OneshotReceiverOf, WriteResponderOf};
 use store::Engine;
 use tally::outcome::Answer;
+use tally::units;
 use tokio::sync::{mpsc, watch};
 
 use super::attempt::Attempt;
 use crate::adapter::RaftHandle;
 use crate::error::ProposeError;
-use crate::runtime;
+use crate::runtime::{self, Instant};
 use crate::settings::{GROUP_WAIT_MS_MAX, ITEMS_IN_FLIGHT_MAX};
 use crate::types::{ProposalBytes, RaftLogId, TypeConfig};
+
+/// The commit delay gathers more proposals, because larger groups need fewer messages and flushes. The timer rounds it
+/// up to about a millisecond. A longer delay saves more CPU time, but leaves cores idle.
+const COMMIT_DELAY: Duration = Duration::from_micros(1);
+/// The delay follows a group of this size. After a smaller group, few proposals would arrive meanwhile. A larger one
+/// already shares its fixed costs.
+const DELAY_AFTER_PROPOSALS: RangeInclusive<usize> = 4..=64;
+/// The delay applies only this many milliseconds after that group began. It would slow down faster groups too much.
+const DELAY_AFTER_MS: Range<u64> = 2..GROUP_WAIT_MS_MAX - 1;
 
 type Committed = OneshotReceiverOf<TypeConfig, RaftLogId>;
 
@@ -61,10 +72,10 @@ async fn run<E: Engine>(
     mut applied: watch::Receiver<u64>,
     mut queue: mpsc::Receiver<QueuedWrite>,
 ) {
-    let mut before: Option<Committed> = None;
+    let mut before: Option<(Committed, usize, Instant)> = None;
     let mut group = Vec::new();
     while queue.recv_many(&mut group, ITEMS_IN_FLIGHT_MAX).await > 0 {
-        if let Some(committed) = before.take() {
+        if let Some((committed, proposals, began)) = before.take() {
             // Wait until the previous batch of writes is applied. Waiting only for its commit would double the number
             // of batches.
             let done = async {
@@ -73,14 +84,19 @@ async fn run<E: Engine>(
                 }
             };
             runtime::timeout(Duration::from_millis(GROUP_WAIT_MS_MAX), done).await.ok();
+            let elapsed_ms = units::millis(runtime::since(began));
+            if DELAY_AFTER_PROPOSALS.contains(&proposals) && DELAY_AFTER_MS.contains(&elapsed_ms) {
+                runtime::sleep(COMMIT_DELAY).await;
+            }
         }
         group.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
+        let (proposals, began) = (group.len(), runtime::now());
         // Submit the writes back to back: openraft combines all writes waiting in its channel into one append.
         for QueuedWrite { proposal, responder, committed } in group.drain(..) {
             if raft.client_write_ff(proposal, Some(responder)).await.is_err() {
                 return;
             }
-            before = Some(committed);
+            before = Some((committed, proposals, began));
         }
     }
 }
