@@ -743,6 +743,28 @@ tests:
             exp_annotations:
               summary: 'No majority of the voters is ready for officers: forms are not taken'
               runbook_url: docs/operating/alerts.md#majoritynotready
+  - name: MajorityNotReady, when only a learner is left to make up the majority
+    interval: 1m
+    input_series:
+      - series: 'rakit_ready{job="rakit",instance="a:9443",listener="officer"}'
+        values: '1x60'
+      - series: 'rakit_ready{job="rakit",instance="b:9443",listener="officer"}'
+        values: '1x29 0x30'
+      - series: 'rakit_ready{job="rakit",instance="d:9443",listener="officer"}'
+        values: '1x60'
+      - series: 'rakit_build_info{job="rakit",instance="d:9443",role="learner"}'
+        values: '1x60'
+      - series: 'rakit_members{job="rakit",instance="a:9443",role="voter"}'
+        values: '3x60'
+    alert_rule_test:
+      - {eval_time: 29m, alertname: MajorityNotReady, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MajorityNotReady
+        exp_alerts:
+          - exp_labels: {job: rakit, severity: critical}
+            exp_annotations:
+              summary: 'No majority of the voters is ready for officers: forms are not taken'
+              runbook_url: docs/operating/alerts.md#majoritynotready
   - name: HeartbeatsUnanswered, when a node is away anyway
     interval: 1m
     input_series:

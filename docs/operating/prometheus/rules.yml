@@ -43,9 +43,11 @@ groups:
   # Who leads, who follows, how far behind.
   - name: rakit-agreement
     rules:
+      # A learner can be ready too, and counts as 0.
       - alert: MajorityNotReady
         expr: |-
-          2 * sum by (job) (rakit_ready{listener="officer"}) <= max by (job) (rakit_members{role="voter"})
+          2 * sum by (job) (0 * rakit_build_info{role="learner"} or on (job, instance) rakit_ready{listener="officer"})
+            <= max by (job) (rakit_members{role="voter"})
           or (count by (job) (up{job=~"rakit(-cluster-.+)?"}) unless on (job) rakit_ready{listener="officer"})
           or (absent(rakit_ready{listener="officer"}) unless on () up{job=~"rakit(-cluster-.+)?"})
         for: 1m
