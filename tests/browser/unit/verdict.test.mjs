@@ -33,6 +33,11 @@ test("API refusals are shown to the officer", () => {
   assert.equal(next(401, { code: "unauthenticated" }), "sign-in");
 });
 
+test("an upload that arrived too slowly is tried again", () => {
+  const upload = (status, code) => verdict({ kind: "upload" }, { status, body: { code } }).next;
+  assert.deepEqual([upload(400, "bad-request"), upload(422, "infected")], ["again", "refused"]);
+});
+
 test("the digest tells another officer's revision from the phone's own", () => {
   const stale = (digest, write) => verdict(write ?? WRITE, { status: 412, body: { code: "stale-revision", current_revision: 3, digest } });
   assert.deepEqual(stale("ab"), { next: "stale", own: true, revision: 3 });

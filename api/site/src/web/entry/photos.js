@@ -74,7 +74,7 @@ export async function uploaded(ids, token, progress) {
     if (photo.sha256 === null) {
       await progress([names.length, photos.length]);
       const answer = await upload(token, blobOf(photo));
-      const end = verdict({ kind: "photo" }, answer?.status === 201 && answer.body?.sha256 ? { ...answer, body: { receipt: true } } : answer);
+      const end = verdict({ kind: "upload" }, answer?.status === 201 && answer.body?.sha256 ? { ...answer, body: { receipt: true } } : answer);
       if (end.next === "sign-in") return { end: "sign-in" };
       if (end.next !== "accepted") return { end: end.next === "again" ? "again" : "refused", retryAfterMs: end.retryAfterMs, problem: answer?.body, photo: photo.id };
       photo.sha256 = answer.body.sha256;

@@ -40,7 +40,8 @@ export function verdict(write, answer) {
   if (status === 412 && write.kind === "report" && problem.code === "stale-revision") {
     return { next: "stale", own: problem.digest === write.digest, revision: problem.current_revision };
   }
-  const waits = status === 408 || status === 425 || status === 429 || status >= 500;
+  // An upload gets 400 if it arrives too slowly or breaks off. The photo itself may be fine.
+  const waits = status === 408 || status === 425 || status === 429 || status >= 500 || (status === 400 && write.kind === "upload");
   if (waits) return { next: "again", retryAfterMs: answer.retryAfterMs };
   if ((status === 422 || status === 400) && photoUnknown(problem)) return { next: "photos" };
   // An error without a problem code came from a proxy or a captive portal.
