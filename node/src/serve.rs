@@ -89,6 +89,7 @@ fn start(
     }
     let running = supervisor::starting(|| {
         if bound.officer.is_some() {
+            settings.attachments.upload_origin().into_iter().for_each(api_site::web::entry::upload_to);
             // Prepare the entry app's files while the data opens. The officer router waits for them, so the node is not
             // ready until this thread ends.
             drop(std::thread::Builder::new().name("rakit-entry".into()).spawn(api_site::web::entry::prepare));

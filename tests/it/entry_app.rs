@@ -4,6 +4,7 @@
 //! Invariant: the script uses only the officer listener, like a phone. `tests::browser` kills and starts nodes on the
 //! script's behalf.
 
+use std::net::TcpListener;
 use std::path::PathBuf;
 
 use kit::clamd::Clamd;
@@ -147,6 +148,22 @@ async fn photos_are_uploaded_before_the_form_at_feature_level_4() {
 #[tokio::test]
 async fn form_is_sent_first_and_its_photos_follow() {
     play_with_outage("numbers-first", VILLAGE.1).await;
+}
+
+#[tokio::test]
+async fn photos_go_to_the_upload_node_unless_it_fails() {
+    // The script opens a load balancer on this port. Until then, the listener keeps the nodes from choosing it.
+    let port = kit::ports::free(1).unwrap();
+    let (reserved, scanner) =
+        (TcpListener::bind(("127.0.0.1", port)).unwrap(), Clamd::start().await.unwrap());
+    let url = ("RAKIT_ATTACHMENTS_UPLOAD_URL".to_owned(), format!("https://127.0.0.1:{port}"));
+    let cluster = cluster(vec![scanner.setting(), url]).await;
+    let (learner, _process) = cluster.add_node("unggah", false).await;
+    drop(reserved);
+    let mut settings = settings(&cluster);
+    settings["officers"].as_array_mut().unwrap().push(json!(learner.officer));
+    settings["uploadPort"] = json!(port);
+    browser::play(cluster, "upload-nodes", &settings).await;
 }
 
 #[tokio::test]

@@ -1,10 +1,12 @@
-//! Runs `rakit` against a test cluster, and imports its regions and contests.
+//! Runs `rakit` against a test cluster: imports its regions and contests, and adds nodes.
 
 use kit::command::CommandOutput;
 use kit::country::{contests_json, regions_csv};
+use kit::node::Node;
+use kit::process::Process;
 use serde_json::Value;
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, ready};
 use crate::files::text;
 use crate::program::{command, run, write_file};
 
@@ -23,6 +25,19 @@ impl Cluster {
         let path = self.folder().join(name);
         write_file(&path, content);
         text(&path).to_owned()
+    }
+
+    /// Adds a learner or an edge with the environment of the first node, and waits until it is ready.
+    pub async fn add_node(&self, name: &str, edge: bool) -> (Node, Process) {
+        let invitation = self.folder().join(format!("{name}.json"));
+        let host = self.invite(&invitation, if edge { &["--edge"] } else { &[] }).await;
+        let mut guest = self.guest(name, edge);
+        guest.environment.extend(self.nodes()[0].environment.clone());
+        run(&mut guest.join(&invitation)).await.expect_code(0);
+        guest.id = host.guest().await.unwrap();
+        let process = guest.start().unwrap();
+        ready(&guest).await;
+        (guest, process)
     }
 
     /// Imports these villages with their station counts, and the contest of [`kit::country`].

@@ -5,6 +5,7 @@
 use std::panic::AssertUnwindSafe;
 
 use api_contract::error::{Code, Problem};
+use api_contract::routes::OfficerCall;
 use api_http::TlsMarker;
 use api_site::page::accepts_gzip;
 use axum::body::Body;
@@ -67,8 +68,14 @@ pub(super) async fn around<F: Future<Output = Response>>(
     let reads = matches!(method, Method::GET | Method::HEAD);
     let fresh = request.uri().query().is_some_and(asks_for_freshness);
     let waits = request.uri().query().is_some_and(asks_to_wait);
+    // The entry app may come from another host than the node that takes its photos. An upload needs a bearer token and
+    // uses no cookie, so any origin may send it.
+    let is_upload = state.listener == Listener::Officer && path == OfficerCall::UploadAttachment.route().path;
     let mut response = if state.listener == Listener::Public && !reads {
-        other_method(&request, id)
+        let refusal = Problem { allow: Some("GET, HEAD".to_owned()), ..Problem::new(Code::MethodNotAllowed) };
+        preflight(&request, "GET, HEAD", "*").unwrap_or_else(|| refusal.respond(id))
+    } else if is_upload && let Some(allowed) = preflight(&request, "POST", "Authorization, Content-Type") {
+        allowed
     } else {
         let answered = AssertUnwindSafe(run(request)).catch_unwind().await;
         answered.unwrap_or_else(|_| {
@@ -90,6 +97,10 @@ pub(super) async fn around<F: Future<Output = Response>>(
         response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
     complete(state, &mut response, id);
+    if state.listener == Listener::Public || is_upload {
+        response.headers_mut().insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
+        response.headers_mut().insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
+    }
     let took = (!waits).then(|| began.elapsed());
     let status = response.status();
     if let Some(took) = took.filter(|took| *took >= SLOW)
@@ -102,18 +113,16 @@ pub(super) async fn around<F: Future<Output = Response>>(
     response
 }
 
-/// The public listener's response to a request that is not a read: a CORS preflight response, or else a refusal.
-fn other_method(request: &Request, id: &str) -> Response {
-    if request.method() != Method::OPTIONS || !request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD) {
-        return Problem { allow: Some("GET, HEAD".to_owned()), ..Problem::new(Code::MethodNotAllowed) }
-            .respond(id);
-    }
+/// The response to a CORS preflight request; `None` for any other request.
+fn preflight(request: &Request, methods: &'static str, headers: &'static str) -> Option<Response> {
+    let is_preflight =
+        request.method() == Method::OPTIONS && request.headers().contains_key(ACCESS_CONTROL_REQUEST_METHOD);
     let allowed = [
-        (ACCESS_CONTROL_ALLOW_METHODS, "GET, HEAD"),
-        (ACCESS_CONTROL_ALLOW_HEADERS, "*"),
+        (ACCESS_CONTROL_ALLOW_METHODS, methods),
+        (ACCESS_CONTROL_ALLOW_HEADERS, headers),
         (ACCESS_CONTROL_MAX_AGE, "86400"),
     ];
-    (StatusCode::NO_CONTENT, allowed).into_response()
+    is_preflight.then(|| (StatusCode::NO_CONTENT, allowed).into_response())
 }
 
 /// The request's idempotency key in the format used in logs and stored state: 32 hexadecimal digits, regardless of how
@@ -217,10 +226,6 @@ fn complete(state: &HandlerState, response: &mut Response, id: &str) {
     headers.extend(
         HeaderValue::from_str(id).ok().map(|id| (const { HeaderName::from_static("request-id") }, id)),
     );
-    if state.listener == Listener::Public {
-        headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*"));
-        headers.insert(ACCESS_CONTROL_EXPOSE_HEADERS, HeaderValue::from_static("*"));
-    }
     if !headers.contains_key(CACHE_CONTROL) {
         let caching = match state.listener {
             Listener::Public if fresh => PUBLIC_CACHING,

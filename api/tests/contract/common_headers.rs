@@ -115,3 +115,18 @@ async fn responses_have_the_headers_that_http_and_cors_require() {
     let anonymous = call(&world.officer, "GET", "/api/v1/accounts", &[], None).await;
     assert_eq!((anonymous.status, anonymous.header("www-authenticate")), (401, "Bearer"));
 }
+
+#[tokio::test]
+async fn officer_listener_allows_other_origins_only_for_uploads() {
+    let world = World::new().await;
+    let asks = [("origin", "https://petugas.example"), ("access-control-request-method", "POST")];
+    for (method, path, status, origin) in [
+        ("OPTIONS", "/api/v1/attachments", 204, "*"),
+        ("POST", "/api/v1/attachments", 401, "*"),
+        ("OPTIONS", "/api/v1/accounts", 401, ""),
+    ] {
+        let answer = call(&world.officer, method, path, &asks, None).await;
+        assert_eq!((answer.status, answer.header("access-control-allow-origin")), (status, origin), "{path}");
+        assert_eq!(answer.header("access-control-allow-credentials"), "");
+    }
+}

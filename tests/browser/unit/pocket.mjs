@@ -51,7 +51,7 @@ function opening() {
 delete globalThis.BroadcastChannel;
 const phone = {
   indexedDB: { open: opening }, IDBKeyRange: { bound: (lower, upper) => ({ lower, upper }) }, navigator: { onLine: true }, location: { host: "entri.example" },
-  dispatchEvent: () => true,
+  dispatchEvent: () => true, document: { querySelector: () => null },
 };
 for (const [name, value] of Object.entries(phone)) Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
 

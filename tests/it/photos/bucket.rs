@@ -10,7 +10,6 @@ use tests::program::{command, path_of, rakit, run, write_file};
 use tests::wait;
 
 use super::{World, key, name, named_photo, object_store, report, upload_photo};
-use crate::joining::join;
 
 #[tokio::test]
 async fn config_check_tests_bucket_access_without_printing_credentials() {
@@ -154,19 +153,10 @@ async fn new_nodes_serve_photos_from_the_bucket_without_local_copies() {
     let large = officer.upload("application/pdf", pdf("", &[padding])).await.expect_status(201).json();
     report(&officer, &stations()[1], &large).await;
     let photos = [named_photo(&officer, 0).await, large];
-    let mut guests = Vec::new();
-    for (name, flags) in [("voter", &[][..]), ("edge", &["--edge"])] {
-        let invitation = cluster.folder().join(format!("{name}.json"));
-        let host = cluster.invite(&invitation, flags).await;
-        let mut guest = cluster.guest(name, name == "edge");
-        guest.environment.extend(store.settings());
-        join(&guest, &invitation, &[]).await.expect_code(0);
-        host.guest().await.unwrap();
-        guests.push((serve(std::slice::from_ref(&guest)).await, guest));
-    }
+    let guests = [cluster.add_node("voter", false).await, cluster.add_node("edge", true).await];
     cluster.kill(2).await;
     cluster.rakit(&["node", "replace", "3", "4"]).await.expect_code(0);
-    for (_, guest) in &guests {
+    for (guest, _) in &guests {
         for uploaded in &photos {
             wait::until("a photo", async || {
                 (world.download(&guest.public, uploaded).await == 200).then_some(())

@@ -56,7 +56,7 @@ impl Default for Bucket {
 }
 
 /// The scheme and host of an HTTP(S) URL; `None` if the URL has a user name, query or unusual character.
-fn origin(url: &str) -> Option<String> {
+pub(super) fn origin(url: &str) -> Option<String> {
     let is_plain = url.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":/._-[]".contains(&byte));
     let uri = url.parse::<http::Uri>().ok().filter(|_| is_plain && reqwest::Url::parse(url).is_ok())?;
     let scheme = uri.scheme_str().filter(|scheme| matches!(*scheme, "http" | "https"))?;

@@ -6,7 +6,7 @@ use crate::text;
 
 /// Every settings key, in file order. A key's environment variable is `RAKIT_` followed by the key in upper case, with
 /// each `.` replaced by `_`.
-pub const KEYS: [&str; 57] = [
+pub const KEYS: [&str; 58] = [
     "node.name",
     "node.data",
     "listeners.public.address",
@@ -46,6 +46,7 @@ pub const KEYS: [&str; 57] = [
     "scrub.rows_per_second",
     "attachments.pull_bytes_per_second",
     "attachments.scrub_bytes_per_second",
+    "attachments.upload_url",
     "scanner.address",
     "scanner.deadline_ms",
     "scanner.scans_max",

@@ -209,6 +209,7 @@ fn check(settings: &Settings, name: &str) -> Result<(), Failure> {
         )));
     }
     check_common_name(settings, name)?;
+    check_upload_url(settings, name)?;
     let limits = &settings.limits;
     let of_address = limits.of_address();
     check_ranges(
@@ -289,6 +290,16 @@ fn check_common_name(settings: &Settings, name: &str) -> Result<(), Failure> {
         )));
     }
     Ok(())
+}
+
+fn check_upload_url(settings: &Settings, name: &str) -> Result<(), Failure> {
+    if settings.attachments.upload_url.is_empty() || settings.attachments.upload_origin().is_some() {
+        return Ok(());
+    }
+    Err(Failure::usage(text!(
+        "{name}: attachments.upload_url harus seperti https://foto.contoh.id:8081, tanpa jalur, garis bawah, atau alamat IPv6",
+        "{name}: attachments.upload_url must look like https://foto.example:8081, without a path, underscore or IPv6 address"
+    )))
 }
 
 fn check_sms(settings: &Settings, name: &str) -> Result<(), Failure> {

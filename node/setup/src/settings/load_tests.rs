@@ -76,6 +76,7 @@ fn every_setting_can_be_overridden() {
         "{content}\n[telemetry]\notlp_endpoint = \"http://127.0.0.1:4318\"\notlp_percent = 5\n[sms]\nnumbers = '9168'\n[site]\nleader_map = false\n"
     );
     let content = content
+        + "[attachments]\nupload_url = 'https://foto.example'\n"
         + "[bucket]\nurl = 's3://foto'\nendpoint = 'https://s3.example'\nca = 'a'\ncredentials_file = 'b'\n";
     let settings = parse(&content, "rakit.toml", &limits).expect("valid");
     let mut found = Vec::new();
@@ -88,6 +89,24 @@ fn every_setting_can_be_overridden() {
     found.sort();
     known.sort();
     assert_eq!(found, known);
+}
+
+#[test]
+fn upload_url_must_be_an_origin_that_a_browser_may_call() {
+    let with = |url| [changed("attachments.upload_url", url)];
+    let settings = parse(WHOLE, "rakit.toml", &with("https://foto.example:8081/")).expect("valid");
+    assert_eq!(settings.attachments.upload_origin().as_deref(), Some("https://foto.example:8081"));
+    for url in [
+        "foto.example",
+        "http://foto.example",
+        "https://foto.example/unggah",
+        "https://[::1]:8081",
+        "https://foto_1.example",
+        "https://a.example https://b.example",
+        "https://a.example\"; script-src *",
+    ] {
+        assert!(refusal(WHOLE, &with(url)).contains("attachments.upload_url must look like"), "{url}");
+    }
 }
 
 #[test]

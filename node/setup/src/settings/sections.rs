@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::bucket::Bucket;
+use super::bucket::{Bucket, origin};
 use crate::failure::Failure;
 use crate::text;
 
@@ -245,7 +245,7 @@ impl Default for Scrub {
     }
 }
 
-/// Rate limits for background work on attachments.
+/// Where the entry app uploads attachments, and rate limits for background work on them.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Attachments {
@@ -253,12 +253,28 @@ pub struct Attachments {
     pub pull_bytes_per_second: u64,
     /// Bytes per second for rereading and verifying attachments.
     pub scrub_bytes_per_second: u64,
+    /// The URL that the upload nodes share. If unset, the key is omitted from the file, because earlier releases refuse it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub upload_url: String,
+}
+
+impl Attachments {
+    /// Scheme and host of `upload_url`; `None` if it is unset or invalid. A content security policy must be able to
+    /// name the host, which rules out IPv6 addresses and underscores.
+    pub fn upload_origin(&self) -> Option<String> {
+        let url = self.upload_url.trim_end_matches('/');
+        origin(url).filter(|origin| origin == url && url.starts_with("https://") && !url.contains(['[', '_']))
+    }
 }
 
 impl Default for Attachments {
     fn default() -> Self {
         let pace = cluster::AttachmentRates::default();
-        Self { pull_bytes_per_second: pace.pull_bytes_per_s, scrub_bytes_per_second: pace.scrub_bytes_per_s }
+        Self {
+            pull_bytes_per_second: pace.pull_bytes_per_s,
+            scrub_bytes_per_second: pace.scrub_bytes_per_s,
+            upload_url: String::new(),
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 //! All files of a release share one versioned URL prefix, so a device never mixes two releases. Only the page and the
 //! service worker have fixed URLs, and they are revalidated on every load.
 
-use std::sync::{LazyLock, Once};
+use std::sync::{LazyLock, Once, OnceLock};
 use std::thread;
 
 use axum::Router;
@@ -79,6 +79,7 @@ const SOURCES: &[Source] = &sources! {
 
 struct EntryBundle {
     version: String,
+    policy: HeaderValue,
     page: Page,
     worker: Page,
     files: Vec<(&'static str, Page)>,
@@ -96,7 +97,15 @@ impl EntryBundle {
     }
 }
 
-static BUNDLE: LazyLock<EntryBundle> = LazyLock::new(build_bundle);
+static UPLOAD_ORIGIN: OnceLock<String> = OnceLock::new();
+static BUNDLE: LazyLock<EntryBundle> =
+    LazyLock::new(|| build_bundle(UPLOAD_ORIGIN.get().map_or("", String::as_str)));
+
+/// Makes the app upload its photos to other nodes. Call it before [`prepare`]. `origin` is a scheme and a host, and must
+/// need no escaping.
+pub fn upload_to(origin: String) {
+    UPLOAD_ORIGIN.get_or_init(|| origin);
+}
 
 /// The URL segment that changes whenever any file does.
 fn version() -> String {
@@ -133,7 +142,8 @@ fn loads_first(source: &Source) -> bool {
     source.media_type != "image/png" && !["verifier.js", "sms.js"].contains(&source.name)
 }
 
-fn build_bundle() -> EntryBundle {
+/// `upload_origin` is not part of the version, so a change of it downloads only the page again.
+fn build_bundle(upload_origin: &str) -> EntryBundle {
     let version = version();
     let address = |source: &Source| format!("/entri/{version}/{}", source.name);
     let scripts = SOURCES.iter().filter(|source| source.media_type == SCRIPT && loads_first(source));
@@ -143,13 +153,16 @@ fn build_bundle() -> EntryBundle {
     let listed: Vec<String> = kept.map(|source| format!("\"{}\"", address(source))).collect();
     let filled = |template: &str| {
         let text = template.replace("{{version}}", &version).replace("{{preloads}}", &preloads.join("\n"));
-        Bytes::from(text.replace("\"{{files}}\"", &listed.join(",")))
+        Bytes::from(text.replace("\"{{files}}\"", &listed.join(",")).replace("{{uploads}}", upload_origin))
     };
     let compressed = |source: &Source| {
         let kind = Kind::Asset(source.media_type);
         (source.name, Page::smallest(kind, body(source)))
     };
+    let policy =
+        POLICY.replace("connect-src 'self'", format!("connect-src 'self' {upload_origin}").trim_end());
     EntryBundle {
+        policy: HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static(POLICY)),
         page: Page::smallest(Kind::Asset("text/html; charset=utf-8"), filled(PAGE)),
         worker: Page::smallest(Kind::Asset(SCRIPT), filled(&without_comment_lines(WORKER))),
         files: SOURCES.iter().map(compressed).collect(),
@@ -167,10 +180,10 @@ enum Caching {
 fn answer(page: &Page, request: &Request, caching: Caching) -> Response {
     let mut response = page.respond(request.method(), request.headers()).map(Body::new);
     let headers = response.headers_mut();
+    headers.insert(header::CONTENT_SECURITY_POLICY, BUNDLE.policy.clone());
     let mut set = |name: header::HeaderName, value: &'static str| {
         headers.insert(name, HeaderValue::from_static(value));
     };
-    set(header::CONTENT_SECURITY_POLICY, POLICY);
     set(header::HeaderName::from_static("permissions-policy"), PERMISSIONS);
     set(header::HeaderName::from_static("cross-origin-opener-policy"), "same-origin");
     set(header::HeaderName::from_static("cross-origin-resource-policy"), "same-origin");

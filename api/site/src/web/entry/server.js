@@ -1,4 +1,4 @@
-// Calls to the server: same host, with a deadline. A missing response is distinct from an error.
+// Calls to the server, with a deadline. A missing response is distinct from an error.
 
 import { retryAfterMs } from "./backoff.js";
 import { noteServerTime } from "./clock.js";
@@ -6,8 +6,13 @@ import { noteServerTime } from "./clock.js";
 const READ_MS_MAX = 12_000;
 const WRITE_MS_MAX = 25_000;
 const UPLOAD_MS_MAX = 180_000;
+/** The upload nodes are skipped for `SKIP_MS` once the app's own host has taken this many photos in a row instead. */
+const FALLBACKS_MIN = 2;
+const SKIP_MS = 10 * 60 * 1000;
 
 let answered = null;
+let fallbacks = 0;
+let skipUntil = 0;
 
 /** Whether the server answered the last call; null before the first. */
 export function reached() {
@@ -67,6 +72,23 @@ export function send(method, path, token, headers, text) {
   return ask(path, { method, headers: all, body: text }, WRITE_MS_MAX);
 }
 
-export function upload(token, blob) {
-  return ask("/api/v1/attachments", { method: "POST", headers: { ...bearer(token), "Content-Type": blob.type }, body: blob }, UPLOAD_MS_MAX);
+/** Whether a node took the photo, refused it, or is busy. The load of busy upload nodes must not move to the voters. */
+function nodeWorks(answer) {
+  const { sha256, code } = answer?.body ?? {};
+  return Boolean(sha256 || code === "overloaded" || (code && [400, 413, 415, 422].includes(answer.status)));
+}
+
+/** Uploads to the upload nodes if the page names their address. If they fail, it uploads to the app's own host. */
+export async function upload(token, blob) {
+  // With "no-store", Chrome would repeat the CORS preflight for each photo.
+  const options = { method: "POST", headers: { ...bearer(token), "Content-Type": blob.type }, body: blob, cache: "default" };
+  const post = (origin) => ask(`${origin}/api/v1/attachments`, options, UPLOAD_MS_MAX);
+  const origin = performance.now() >= skipUntil && document.querySelector("meta[name=unggah]")?.content;
+  const first = origin ? await post(origin) : null;
+  const answer = nodeWorks(first) ? first : await post("");
+  // One fallback proves nothing, because the phone's own link may have failed.
+  fallbacks = answer !== first && answer?.body?.sha256 ? fallbacks + 1 : 0;
+  if (fallbacks < FALLBACKS_MIN) skipUntil = 0;
+  else if (origin) skipUntil = performance.now() + SKIP_MS;
+  return answer;
 }

@@ -4,6 +4,8 @@
 const STORE = "entri-{{version}}";
 const FILES = ["{{files}}"];
 const PAGE = "/entri/";
+/** What the page must contain. A browser installs this worker again when one of these changes. */
+const MARKS = ["/entri/{{version}}/", '"unggah" content="{{uploads}}"'];
 
 /** Whether the app has stored its module for SMS, which a first visit does not load. */
 async function usesSms() {
@@ -17,8 +19,9 @@ async function keep() {
   await store.addAll(FILES);
   if (await usesSms()) await store.add("/entri/{{version}}/sms.js");
   const page = await fetch(PAGE, { cache: "no-cache" });
-  // The page may come from a node of another release. Then installation fails, and the old release stays.
-  if (!(await page.clone().text()).includes("/entri/{{version}}/")) throw new Error("the page is of another release");
+  // The page may come from a node with another release or upload address. Then installation fails, and the old page stays.
+  const text = await page.clone().text();
+  if (!MARKS.every((mark) => text.includes(mark))) throw new Error("the page is of another release");
   await store.put(PAGE, page);
   await self.skipWaiting();
 }

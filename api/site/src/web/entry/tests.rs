@@ -94,7 +94,7 @@ fn request_gets_gzip_instead_of_waiting_for_brotli() {
     let mut request = HeaderMap::new();
     request.insert("accept-encoding", HeaderValue::from_static("gzip, br"));
     let encoding = |page: &Page| page.respond(&Method::GET, &request).headers()["content-encoding"].clone();
-    let page = build_bundle().page;
+    let page = build_bundle("").page;
     assert_eq!(encoding(&page), "gzip");
     page.compress();
     assert_eq!(encoding(&page), "br");
