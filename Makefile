@@ -140,7 +140,8 @@ chaos: optimised releases ## every fault on real processes and 200 simulated run
 	$(bin)/rakit-chaos snapshot
 	$(bin)/rakit-chaos snapshot --megabytes 256 --cuts 3
 	$(bin)/rakit-chaos backup
-	for nodes in 3 5; do $(bin)/rakit-chaos drill --nodes $$nodes || exit 1; done
+	for options in '--nodes 3' '--nodes 5' --bucket; do $(bin)/rakit-chaos drill $$options || exit 1; done
+	$(bin)/rakit-chaos live bucket --seconds 180
 	$(bin)/rakit-chaos log
 	$(bin)/rakit-chaos sms $(ARGS)
 	for bug in wiped-directory new-key swapped-numbers kept-outbox stolen-secret; do $(call noticed,$(bin)/rakit-chaos sms --messages 2000 --inject $$bug $(ARGS)) || exit 1; done

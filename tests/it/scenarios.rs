@@ -30,6 +30,21 @@ async fn user_credentials_stay_valid_after_each_runbook() {
 }
 
 #[tokio::test]
+async fn photos_in_a_bucket_survive_each_runbook() {
+    let ended = chaos(&["drill", "--bucket", "--writes", "20"]).await.expect_code(0);
+    assert!(ended.stderr.contains("restore: 3 voters"), "{ended:?}");
+}
+
+#[tokio::test]
+async fn photos_survive_wrong_bytes_from_the_store_and_kills_during_a_move() {
+    // The other faults take a minute together. `photos::bucket_faults` has them without load.
+    let faults = ["--fault", "wrong bytes from the store", "--fault", "kill of one during a move"];
+    let arguments = [&["live", "bucket", "--seconds", "8", "--no-latency-limits"][..], &faults].concat();
+    let ended = chaos(&arguments).await.expect_code(0);
+    assert!(ended.stdout.contains("kept   a photo is where its form says"), "{ended:?}");
+}
+
+#[tokio::test]
 async fn checkers_catch_bugs_injected_into_the_transparency_log() {
     let ended = chaos(&["log", "--hours-offline", "1"]).await.expect_code(0);
     for verdict in [

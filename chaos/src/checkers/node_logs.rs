@@ -42,6 +42,7 @@ const CAUSES: &[Cause] = &[
     // The node may read its certificate files while they are being replaced, and find that they do not match. The
     // replacement is complete by the node's next poll.
     Cause { text: "new certificates are not used", fault: "new authority" },
+    Cause { text: "the bucket fails", fault: "store" },
     // A node with a skewed clock must warn the operator.
     Cause { text: "this node's clock is wrong", fault: "clock" },
 ];

@@ -19,7 +19,7 @@ use kit::clamd::Clamd;
 use kit::command::CommandOutput;
 use kit::country;
 use kit::form;
-use kit::seaweed::Seaweed;
+use kit::seaweed::{Seaweed, key};
 use serde_json::{Value, json};
 use tests::client::{Officer, send};
 use tests::cluster::Cluster;
@@ -131,11 +131,6 @@ async fn object_store() -> Seaweed {
 
 fn name(uploaded: &Value) -> &str {
     uploaded["sha256"].as_str().unwrap()
-}
-
-/// The object key of the upload `name` under `folder` in the test's bucket.
-fn key(folder: &str, name: &str) -> String {
-    format!("2029/{folder}/{}/{name}", &name[..2])
 }
 
 /// Uploads a photo that is unique for each `number`. Retries on 503, as a phone does.

@@ -25,6 +25,11 @@ pub const URL: &str = "s3://foto/2029";
 /// SeaweedFS's port flags. They get consecutive port numbers, in this order.
 const PORTS: [&str; 4] = ["master.port", "volume.port", "filer.port", "s3.port"];
 
+/// The key of the attachment `name` in `folder`, which is `photos` or `trash`.
+pub fn key(folder: &str, name: &str) -> String {
+    format!("2029/{folder}/{}/{name}", name.get(..2).unwrap_or_default())
+}
+
 /// A running SeaweedFS. Stops on drop.
 #[derive(Debug)]
 pub struct Seaweed {
@@ -103,6 +108,12 @@ impl Seaweed {
     pub async fn put(&self, key: &str, media_type: &str, bytes: Vec<u8>) -> bool {
         let request = self.request(Method::PUT, key).header("Content-Type", media_type).body(bytes);
         request.send().await.is_ok_and(|response| response.status().is_success())
+    }
+
+    pub async fn get(&self, key: &str) -> io::Result<Vec<u8>> {
+        let response =
+            self.request(Method::GET, key).send().await.and_then(reqwest::Response::error_for_status);
+        response.map_err(io::Error::other)?.bytes().await.map(Vec::from).map_err(io::Error::other)
     }
 
     /// Whether an object with this key exists. Panics if SeaweedFS does not answer.

@@ -11,6 +11,7 @@ mod users;
 use std::path::PathBuf;
 
 use kit::clamd::Clamd;
+use kit::seaweed::Seaweed;
 
 pub use self::plan::Plan;
 use self::runbooks::Runbook;
@@ -28,19 +29,23 @@ pub fn run(plan: &Plan, rakit: PathBuf, say: &mut dyn FnMut(&str)) -> Result<(),
         let parent = plan.common.parent_dir();
         let scanner = Clamd::start_in(&parent, &kit::clamd::eicar()).await.map_err(harness)?;
         let sms = ("RAKIT_SMS_NUMBERS".to_owned(), "+628110000001".to_owned());
+        let store = if plan.bucket { Some(Seaweed::start(&parent).await.map_err(harness)?) } else { None };
         let blueprint = Blueprint {
             nodes: plan.nodes,
             level: plan.level,
-            overrides: vec![scanner.setting(), sms],
+            overrides: store.iter().flat_map(Seaweed::settings).chain([scanner.setting(), sms]).collect(),
             guests: 1,
             stations: users::STATIONS,
             ..Blueprint::new(rakit, &plan.common)
         };
-        runner::run(&blueprint, say, async |stage| Box::pin(play(stage, plan)).await).await
+        runner::run(&blueprint, say, async |stage| Box::pin(play(stage, plan, store)).await).await
     })
 }
 
-async fn play(stage: &mut Stage<'_>, plan: &Plan) -> Result<(), RunError> {
+async fn play(stage: &mut Stage<'_>, plan: &Plan, store: Option<Seaweed>) -> Result<(), RunError> {
+    if let Some(store) = store {
+        stage.fleet.use_bucket(store).await?;
+    }
     let mut users = Users::prepare(stage, Runbook::ALL.len()).await?;
     if plan.level >= tally::amendment::DISQUALIFICATION_LEVEL {
         users.decide(&stage.fleet).await?;

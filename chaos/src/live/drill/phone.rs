@@ -74,16 +74,18 @@ pub(super) struct Phone {
 }
 
 impl Phone {
-    /// Uploads a photo and submits form `number` with that photo attached. Returns the photo's SHA-256.
+    /// Sends a photo to `uploads`, and form `number` with that photo to `client`. Returns the photo's SHA-256.
     pub(super) async fn report(
         &self,
         client: &HttpClient,
+        uploads: &HttpClient,
         station: &str,
         number: u64,
     ) -> Result<String, RunError> {
         client.set_token(Some(self.token.clone()));
+        uploads.set_token(Some(self.token.clone()));
         let photo =
-            client.upload(MediaType::Jpeg, scenario::photo(number)?).await.map_err(violation)?.value.sha256;
+            uploads.upload(MediaType::Jpeg, scenario::photo(number)?).await.map_err(violation)?.value.sha256;
         let mut body = country::body(number)?;
         body.attachments = vec![photo.clone()];
         client.put_tally((country::CONTEST, station), 0, Uuid::new_v4(), &body).await.map_err(violation)?;

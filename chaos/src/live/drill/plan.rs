@@ -18,6 +18,9 @@ pub struct Plan {
     /// Number of forms to write before and after each step
     #[arg(long, value_name = "N", default_value_t = 300, value_parser = value_parser!(u64).range(1..=2_000))]
     pub writes: u64,
+    /// Keep the photos in an object store
+    #[arg(long)]
+    pub bucket: bool,
     #[command(flatten)]
     pub common: CommonArguments,
 }

@@ -59,7 +59,7 @@ impl Runbook {
             Self::NewAuthority => {
                 loaded(stage, writes, async |stage| scenario::replace_authority(&stage.fleet).await).await
             }
-            Self::LostMajority => recover(stage, users, writes).await,
+            Self::LostMajority => recover(stage, users, plan).await,
             Self::Restore => restore(stage, users, plan).await,
         }
     }
@@ -98,14 +98,17 @@ async fn replace_leader(fleet: &mut Fleet) -> Result<(), RunError> {
     until_done(fleet, &["node", "replace", &fleet.id(lost).to_string(), &new.to_string()]).await
 }
 
-/// Follows `docs/operating/lost-majority.md`. One photo is deleted from the surviving node, as if it had not been
-/// replicated yet.
-async fn recover(stage: &mut Stage<'_>, users: &mut Users, writes: u64) -> Result<(), RunError> {
-    let script = async |stage: &mut Stage<'_>| disaster::inject(&mut stage.fleet, stage.record, writes).await;
+/// Follows `docs/operating/lost-majority.md`. Without a bucket, one photo is deleted from the surviving node, as if
+/// it had not been replicated yet.
+async fn recover(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
+    let script =
+        async |stage: &mut Stage<'_>| disaster::inject(&mut stage.fleet, stage.record, plan.writes).await;
     let survivor = stage.under_load(Load::Abandoned, 0, script).await?;
-    users.lose_newest_photo(&stage.fleet.data_of(survivor)?)?;
-    let (kept, plan) = disaster::plan_and_apply(&mut stage.fleet, survivor).await?;
-    begin_epoch(stage, users, kept, &plan).await
+    if !plan.bucket {
+        users.lose_newest_photo(&stage.fleet.data_of(survivor)?)?;
+    }
+    let (kept, printed) = disaster::plan_and_apply(&mut stage.fleet, survivor).await?;
+    begin_epoch(stage, users, plan, kept, &printed).await
 }
 
 /// Follows `backup.md` and `restore.md` in `docs/operating`. The backup has no photos.
@@ -120,9 +123,11 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
         backup.get("index").and_then(Value::as_u64).ok_or_else(|| harness(format!("no index in {backup}")))
     };
     let kept = stage.under_load(Load::Abandoned, 0, script).await?;
-    users.lose_all_photos();
+    if !plan.bucket {
+        users.lose_all_photos();
+    }
     let restored = stage.fleet.restore(&backups, plan.nodes).await?;
-    begin_epoch(stage, users, kept, &restored).await
+    begin_epoch(stage, users, plan, kept, &restored).await
 }
 
 /// `kept` is the log index that the runbook reported. Checks that the cluster has all writes up to that index and no
@@ -130,6 +135,7 @@ async fn restore(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Resul
 async fn begin_epoch(
     stage: &mut Stage<'_>,
     users: &mut Users,
+    plan: &Plan,
     kept: u64,
     printed: &Value,
 ) -> Result<(), RunError> {
@@ -141,11 +147,15 @@ async fn begin_epoch(
     let operator = stage.fleet.officers(0);
     sign_in(&operator).await?;
     stage.officers.set_token(operator.token());
-    users.begin_epoch(printed.get("photos_lost").and_then(Value::as_u64));
+    if plan.bucket {
+        until_done(&stage.fleet, &["attachments", "move", "--to", "bucket", "--take-over"]).await?;
+    }
+    // The commands do not count the photos in a bucket, and none of those may be lost.
+    users.begin_epoch(printed.get("photos_lost").and_then(Value::as_u64).or(plan.bucket.then_some(0)));
     Ok(())
 }
 
-/// Adds voters and an edge node under load, until the cluster has its planned size again.
+/// Adds voters, an edge and an upload node under load, until the cluster has its planned size again.
 pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Plan) -> Result<(), RunError> {
     loaded(stage, plan.writes, async |stage| {
         let fleet = &mut stage.fleet;
@@ -153,7 +163,7 @@ pub(super) async fn fill_up(stage: &mut Stage<'_>, users: &mut Users, plan: &Pla
             let (_, new) = fleet.join_and_start(&Guest::default()).await?;
             until_done(fleet, &["node", "promote", &new.to_string()]).await?;
         }
-        users.keep_edge(fleet).await
+        users.keep_non_voters(fleet).await
     })
     .await?;
     let voters = voters(&stage.fleet).await?;

@@ -49,6 +49,8 @@ pub(super) struct Users {
     /// is removed when the drill checks it.
     announced: Vec<Option<u64>>,
     edge: Option<usize>,
+    /// The learner that takes the phones' photos.
+    upload_node: Option<usize>,
     /// The station that had a revote, if any. When this is set, the drill has also disqualified one option of the
     /// contest.
     repeated: Option<String>,
@@ -124,7 +126,7 @@ impl Users {
 
         as_admin(fleet, &["rehearsal", "begin"]).await?;
         let practice = (country::station(officers::STATIONS), now_ms());
-        phone.report(&fleet.officers(0), &practice.0, record.next_form()).await?;
+        phone.report(&fleet.officers(0), &fleet.officers(0), &practice.0, record.next_form()).await?;
         as_admin(fleet, &["rehearsal", "end", "--yes"]).await?;
         let file = fleet.folder().join("contests.json");
         kit::write_file(
@@ -147,9 +149,10 @@ impl Users {
             lost_photos,
             announced,
             edge: None,
+            upload_node: None,
             repeated: None,
         };
-        users.keep_edge(fleet).await?;
+        users.keep_non_voters(fleet).await?;
         Ok(users)
     }
 
@@ -167,10 +170,12 @@ impl Users {
         as_admin(fleet, &["contests", "disqualify", country::CONTEST, "--number", "3"]).await
     }
 
-    /// Adds an edge node, unless the previous edge node is still a member.
-    pub(super) async fn keep_edge(&mut self, fleet: &mut Fleet) -> Result<(), RunError> {
-        if self.edge.is_none_or(|edge| !fleet.members().contains(&edge)) {
-            self.edge = Some(fleet.join_and_start(&Guest { edge: true, ..Guest::default() }).await?.0);
+    /// Adds an edge and an upload node, unless the previous ones are still members.
+    pub(super) async fn keep_non_voters(&mut self, fleet: &mut Fleet) -> Result<(), RunError> {
+        for (place, edge) in [(&mut self.edge, true), (&mut self.upload_node, false)] {
+            if place.is_none_or(|place| !fleet.members().contains(&place)) {
+                *place = Some(fleet.join_and_start(&Guest { edge, ..Guest::default() }).await?.0);
+            }
         }
         Ok(())
     }
@@ -225,9 +230,13 @@ impl Users {
             Some(sheet) => Some(sheet.sign_in(&client).await?),
             None => None,
         };
-        let photo =
-            new.as_ref().unwrap_or(&self.phone).report(&client, &station, stage.record.next_form()).await?;
-        self.photos.push(photo);
+        // After a disaster there is no upload node until the cluster is filled up. The app then uses any node.
+        let uploads = match self.upload_node.filter(|place| stage.fleet.members().contains(place)) {
+            Some(place) => stage.fleet.officer_at(place)?,
+            None => stage.fleet.officers(0),
+        };
+        let phone = new.as_ref().unwrap_or(&self.phone);
+        self.photos.push(phone.report(&client, &uploads, &station, stage.record.next_form()).await?);
         self.reported.push(station);
         Ok(())
     }

@@ -45,6 +45,11 @@ impl Fleet {
         HttpClient::new(Arc::clone(&self.transport), settings_of(self.officer_urls(guests), 30_000, 7_000))
     }
 
+    /// An officer client that is bound to one node, and is not signed in.
+    pub(in crate::live) fn officer_at(&self, place: usize) -> Result<HttpClient, RunError> {
+        Ok(self.client(&self.spec(place)?.officer, 30_000))
+    }
+
     fn officer_urls(&self, guests: usize) -> Vec<String> {
         let first = self.nodes.len();
         let guests = first..first + guests.min(setup::GUESTS_MAX);

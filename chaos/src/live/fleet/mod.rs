@@ -5,6 +5,7 @@
 //! position in the fleet (`place`) never changes and is independent of its node ID.
 
 mod blueprint;
+mod bucket;
 mod clients;
 mod disasters;
 mod guests;
@@ -21,6 +22,7 @@ use std::time::Duration;
 use kit::command::{self, CommandOutput};
 use kit::node::{ADMIN, PASSWORD};
 use kit::ports;
+use kit::seaweed::Seaweed;
 use tempfile::TempDir;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -43,6 +45,7 @@ pub(super) struct Fleet {
     nodes: Vec<Node>,
     links: Option<Links>,
     hosts: Option<Hosts>,
+    store: Option<Seaweed>,
     transport: Arc<HttpTransport>,
     base_port: u16,
     overrides: Vec<(String, String)>,
@@ -83,8 +86,17 @@ impl Fleet {
             blueprint.links.then(|| Links::open(setup::proxies(base_port, blueprint.nodes))).transpose()?;
         let namespaces: Vec<String> =
             hosts.iter().flat_map(|hosts| (0..blueprint.nodes).map(|place| hosts.space(place))).collect();
-        let mut fleet =
-            Self { nodes: Vec::new(), links, hosts, transport, base_port, overrides, rakit, folder };
+        let mut fleet = Self {
+            nodes: Vec::new(),
+            links,
+            hosts,
+            store: None,
+            transport,
+            base_port,
+            overrides,
+            rakit,
+            folder,
+        };
         for (place, (spec, disk)) in specs.into_iter().zip(disks).enumerate() {
             let node = fleet.add("node", spec);
             blueprint.founder(place).clone_into(&mut node.spec.program);
@@ -319,9 +331,9 @@ impl Fleet {
         let transport = Arc::new(HttpTransport::new(&authority)?);
         let (rakit, overrides, base_port) =
             (self.rakit.clone(), self.overrides.clone(), self.second_cluster_port());
-        let (links, hosts) = (None, None);
+        let (links, hosts, store) = (None, None, None);
         let mut fleet =
-            Self { nodes: Vec::new(), links, hosts, transport, base_port, overrides, rakit, folder };
+            Self { nodes: Vec::new(), links, hosts, store, transport, base_port, overrides, rakit, folder };
         for spec in kit::node::parse(&self.rakit, printed).map_err(harness)? {
             fleet.add("restored", spec);
         }

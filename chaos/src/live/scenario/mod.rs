@@ -33,6 +33,7 @@ use std::path::PathBuf;
 use futures_util::future::join_all;
 use kit::clamd::Clamd;
 use kit::node::ADMIN;
+use kit::seaweed::Seaweed;
 use tokio::time::Instant;
 
 use self::audience::{AudienceClients, AudienceContext, AudienceObservations};
@@ -56,6 +57,10 @@ use crate::report::{Operation, OperationOutcome, RunReport, Stretch};
 pub use self::bugs::ScenarioBug;
 pub use self::scenarios::Scenario;
 pub(in crate::live) use self::watch::NodeProbe;
+
+/// With these settings, the scrub of the bucket removes uploads during a run, and a move takes some seconds.
+const BUCKET_SETTINGS: [(&str, &str); 2] =
+    [("RAKIT_BUCKET_KEEP_UNNAMED_S", "30"), ("RAKIT_ATTACHMENTS_PULL_BYTES_PER_SECOND", "400000")];
 
 /// Runs the plan and reports each fault to `say`. Returns the observations even if the run fails.
 ///
@@ -151,8 +156,17 @@ async fn play(
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(harness(error)),
         started => started.map_err(|missing| missing.to_string()),
     };
-    let (mut kinds, blueprint) = prepare(plan, rakit, scanner.as_ref().ok())?;
+    let (mut kinds, mut blueprint) = prepare(plan, rakit, scanner.as_ref().ok())?;
+    let mut store = None;
+    if plan.scenario == Scenario::Bucket {
+        let settings = store.insert(Seaweed::start(&parent).await.map_err(harness)?).settings();
+        blueprint.overrides.extend(settings);
+        blueprint.overrides.extend(BUCKET_SETTINGS.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    }
     runner::run(&blueprint, say, async |stage| {
+        if let Some(store) = store {
+            stage.fleet.use_bucket(store).await?;
+        }
         // Record the start time in the format of the nodes' logs.
         report.numbers.push(("began".to_owned(), jiff::Timestamp::now().to_string()));
         if let Some(why) = &stage.skipped {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 
-use super::faults::Kind;
+use super::faults::{BucketFault, Kind};
 use super::verdicts;
 
 /// Number of forms in an election night's busiest hour, at 23 forms a second (docs/operating/capacity.md).
@@ -42,6 +42,8 @@ pub enum Scenario {
     Interruptions,
     /// Runs two releases in one cluster at the maximum write rate.
     SideBySide,
+    /// Photos are in an object store that dies, hangs, fills up or returns wrong bytes. Nodes die too, also while photos move.
+    Bucket,
     /// Runs the faults of the other scenarios in turn.
     Mixed,
 }
@@ -73,7 +75,10 @@ impl Scenario {
             Self::SideBySide => {
                 "nodes of two releases in one cluster, an hour of election night in ten minutes"
             }
-            Self::Mixed => "all of these in turn",
+            Self::Bucket => {
+                "an object store that dies, hangs, fills up or is wrong; kills, also during a move"
+            }
+            Self::Mixed => "all of these in turn, except hosts and bucket",
         }
     }
 
@@ -130,9 +135,10 @@ impl Scenario {
             ],
             // Each release must take a turn as leader, and must apply entries that the other release proposed.
             Self::SideBySide => vec![Kind::HandOver, Kind::HandOver, Kind::KillOne],
+            Self::Bucket => [Self::Kills.kinds(), BucketFault::ALL.map(Kind::Bucket).into()].concat(),
             Self::Mixed => {
-                // A fleet uses either namespaces or proxies, not both.
-                let others = [Self::Mixed, Self::Hosts];
+                // A fleet uses either namespaces or proxies, not both. This one keeps its photos on the nodes.
+                let others = [Self::Mixed, Self::Hosts, Self::Bucket];
                 let parts =
                     Self::value_variants().iter().copied().filter(|scenario| !others.contains(scenario));
                 let mut kinds: Vec<Kind> = parts.flat_map(Self::kinds).collect();
@@ -158,6 +164,7 @@ impl Scenario {
             | Self::Upgrades
             | Self::Interruptions
             | Self::SideBySide
+            | Self::Bucket
             | Self::Disks => 0,
         }
     }
@@ -195,7 +202,7 @@ impl Scenario {
     ) -> usize {
         let extended = self.rolls_through_nodes() && elapsed_seconds < seconds.saturating_add(seconds / 2);
         let for_verdict = if extended { verdicts::faults_min(seconds, self.in_turn(nodes)) } else { 0 };
-        let each_kind = if self == Self::Upgrades { kinds } else { 0 };
+        let each_kind = if matches!(self, Self::Upgrades | Self::Bucket) { kinds } else { 0 };
         usize::try_from(for_verdict).unwrap_or(usize::MAX).max(each_kind)
     }
 
@@ -210,9 +217,9 @@ impl Scenario {
 
     /// Returns the minimum (faults, acknowledged writes) that a run of this duration needs to be valid.
     pub fn least(self, seconds: u64) -> (usize, u64) {
-        // These scenarios have slow steps: hanging a disk, running a rollout, replacing the CA, or checking the one
-        // node that is left running.
-        let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors);
+        // These scenarios have slow steps: hanging a disk, running a rollout, replacing the CA, checking the one node
+        // that is left running, or restarting the object store.
+        let slow = matches!(self, Self::Disks | Self::Operators | Self::Survivors | Self::Bucket);
         // A rollout is the slowest fault, because it waits for each node twice.
         let seconds_each = if self.rolls_through_nodes() {
             40

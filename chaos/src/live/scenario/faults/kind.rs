@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::bucket::BucketFault;
 use crate::rng::Rng;
 
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -70,6 +71,7 @@ pub(in crate::live::scenario) enum Kind {
     FillStateFile,
     /// The certificate authority and all certificates are replaced without a restart.
     NewAuthority,
+    Bucket(BucketFault),
 }
 
 /// The capability that a fault needs from the machine or the fleet.
@@ -152,6 +154,11 @@ impl Kind {
             Self::FillInRollOut => ("full disk of one during a roll-out", Disks, None, One),
             Self::FillStateFile => ("roll-out without room for its state", Disks, Some(1_500), Around),
             Self::NewAuthority => ("new authority", Nothing, Some(1_500), All),
+            Self::Bucket(BucketFault::Kill) => ("kill of the store", Nothing, Some(1_500), All),
+            Self::Bucket(BucketFault::Pause) => ("pause of the store", Nothing, Some(1_500), All),
+            Self::Bucket(BucketFault::Fill) => ("full store", Nothing, Some(1_500), All),
+            Self::Bucket(BucketFault::Damage) => ("wrong bytes from the store", Nothing, Some(1_500), All),
+            Self::Bucket(BucketFault::KillInMove) => ("kill of one during a move", Nothing, Some(1_500), One),
         };
         Traits { name, needs, gap_max_ms, targets }
     }

@@ -1,9 +1,10 @@
-//! The faults of a live scenario: against nodes, their machines and the network.
+//! The faults of a live scenario: against nodes, their machines, the network and the object store.
 //!
 //! Invariant: each fault is undone before its function returns: links are healed, disks have power and space, clocks
 //! are correct, and processes are ready.
 
 mod authority;
+mod bucket;
 mod interrupted;
 mod kind;
 mod machines;
@@ -15,6 +16,7 @@ mod rollouts;
 use std::time::Duration;
 
 pub(in crate::live) use self::authority::replace as replace_authority;
+pub(super) use self::bucket::BucketFault;
 use self::interrupted::interrupted;
 use self::kind::Targets;
 pub(super) use self::kind::{Kind, Needs, PlannedFault};
@@ -74,6 +76,7 @@ impl PlannedFault {
             | Kind::FillInRollOut
             | Kind::FillStateFile => interrupted(self, fleet, releases).await,
             Kind::NewAuthority => authority::replace(fleet).await,
+            Kind::Bucket(kind) => bucket::inject(kind, self, fleet).await,
             Kind::PowerOne => machines::crash(self, fleet, Fault::CutOne).await,
             Kind::PowerAll => machines::crash(self, fleet, Fault::CutAll).await,
             Kind::FillOne => machines::crash(self, fleet, Fault::FillOne).await,
@@ -81,10 +84,10 @@ impl PlannedFault {
             Kind::SkewOne | Kind::SkewLeader => machines::skew(self, fleet).await,
             Kind::Flap => network::flap(self, fleet).await,
             Kind::Reset => network::reset(self, fleet),
-            Kind::CutLeader | Kind::CutOne => {
-                network::inject(self, fleet, LinkFault::Cut, Some(silence)).await
+            Kind::CutLeader | Kind::CutOne | Kind::CutMinority => {
+                let silence = (self.kind != Kind::CutMinority).then_some(silence);
+                network::inject(self, fleet, LinkFault::Cut, silence).await
             }
-            Kind::CutMinority => network::inject(self, fleet, LinkFault::Cut, None).await,
             Kind::MuteLeader => network::inject(self, fleet, LinkFault::Mute, None).await,
             Kind::DeafenLeader => network::inject(self, fleet, LinkFault::Deafen, None).await,
             Kind::Bridge => network::inject(self, fleet, LinkFault::Bridge, None).await,
