@@ -32,7 +32,7 @@ async function firstVisitIsSmall(stage) {
   await phone.open();
   await phone.prepared();
   if (bytes === 0 || bytes > 60 * 1024) throw new Error(`a first visit brings ${bytes} bytes`);
-  process.stdout.write(`${JSON.stringify({ measured: "first_visit_bytes", bytes })}\n`);
+  process.stdout.write(`${JSON.stringify({ measured: { first_visit_bytes: bytes } })}\n`);
   // From now on the app opens without any network.
   stage.door.shut();
   await phone.page.reload();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import { pastedNumber } from "../../../api/site/src/web/entry/digits.js";
+import { pastedNumber } from "../../../api/site/src/web/entry/words.js";
 
 test("separators, units and other scripts are read", () => {
   const read = { "1.234": "1234", "1 234": "1234", "1,234": "1234", "245 suara": "245", "245\u00a0": "245", "\u0662\u0664\u0665": "245", "\u06f2\u06f4\u06f5": "245", "\uff12\uff14\uff15": "245", "0041": "0041" };

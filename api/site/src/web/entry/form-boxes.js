@@ -1,9 +1,8 @@
 // The form's input boxes: digits only, with each number in words below. Wheel and arrow keys change nothing.
 
-import { pastedNumber, plainDigits } from "./digits.js";
 import { button, h, point } from "./dom.js";
 import { countMax, partsOf, votePointers } from "./shape.js";
-import { grouped, inWords } from "./words.js";
+import { grouped, inWords, pastedNumber, plainDigits } from "./words.js";
 
 const FILTER_FROM = 12;
 

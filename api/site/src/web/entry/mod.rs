@@ -38,7 +38,6 @@ const SOURCES: &[Source] = &sources! {
     "canonical.js": SCRIPT,
     "checks.js": SCRIPT,
     "clock.js": SCRIPT,
-    "digits.js": SCRIPT,
     "dom.js": SCRIPT,
     "drafts.js": SCRIPT,
     "drain.js": SCRIPT,
@@ -184,10 +183,11 @@ fn answer(page: &Page, request: &Request, caching: Caching) -> Response {
     let mut set = |name: header::HeaderName, value: &'static str| {
         headers.insert(name, HeaderValue::from_static(value));
     };
-    set(header::HeaderName::from_static("permissions-policy"), PERMISSIONS);
-    set(header::HeaderName::from_static("cross-origin-opener-policy"), "same-origin");
     set(header::HeaderName::from_static("cross-origin-resource-policy"), "same-origin");
     if caching == Caching::Revalidate {
+        // These two apply only to a page, so the versioned files go without them.
+        set(header::HeaderName::from_static("permissions-policy"), PERMISSIONS);
+        set(header::HeaderName::from_static("cross-origin-opener-policy"), "same-origin");
         set(header::CACHE_CONTROL, "no-cache");
     }
     response
