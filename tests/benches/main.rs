@@ -23,12 +23,15 @@ mod flood;
 mod forms;
 mod intake;
 mod load;
+mod many_photos;
 mod officers;
 mod pages;
+mod photo_cluster;
 mod photos;
 mod postgres;
 mod report;
 mod servers;
+mod slow_phones;
 mod wire;
 mod writes;
 
@@ -55,8 +58,8 @@ struct Arguments {
     /// Directory for all data of the run; must be on a disk
     #[arg(long, default_value_os_t = std::env::temp_dir())]
     dir: PathBuf,
-    /// Parts to run. The default is disk, writes and pages; the others are writes-journal, photos, intake, forms,
-    /// logins, flood, country and election
+    /// Parts to run. The default is disk, writes and pages; the others are writes-journal, photos, many-photos,
+    /// intake, forms, logins, flood, country and election
     #[arg(long, value_delimiter = ',', default_value = "disk,writes,pages")]
     only: Vec<String>,
     /// For the forms and election parts: forms sent per second
@@ -86,10 +89,13 @@ struct Arguments {
     /// For the photos part: gigabytes to fill the store with
     #[arg(long, default_value_t = 1, value_name = "N")]
     gigabytes: u32,
-    /// For the photos part: number of nodes in the cluster
+    /// For the many-photos part: number of small photos to store
+    #[arg(long, default_value_t = 100_000, value_name = "N", value_parser = clap::value_parser!(u32).range(2_000..=100_000_000))]
+    photos: u32,
+    /// For the parts with photos: number of nodes in the cluster
     #[arg(long, default_value_t = 3, value_name = "N")]
     nodes: u16,
-    /// For the intake part: where photos are stored
+    /// For the parts with photos: where photos are stored
     #[arg(long, value_delimiter = ',', default_value = "nodes,bucket", value_parser = ["nodes", "bucket"])]
     storage: Vec<String>,
     /// For the intake part: number of phones that upload concurrently, each at 64 kbit/s
@@ -152,7 +158,10 @@ async fn main() {
         flood::measure(&rakit, arguments.duration, &mut report).await;
     }
     if wanted("photos") {
-        photos::measure(&arguments.dir, arguments.nodes, arguments.gigabytes, &mut report).await;
+        photos::measure(&arguments, &mut report).await;
+    }
+    if wanted("many-photos") {
+        Box::pin(many_photos::measure(&arguments, &mut report)).await;
     }
     if wanted("intake") {
         intake::measure(&arguments, &mut report).await;
