@@ -8,7 +8,7 @@ use kit::wait::{PATIENCE, poll};
 use rustix::process::Signal;
 use tokio::time::sleep;
 
-use super::kind::PlannedFault;
+use super::kind::{BucketFault, PlannedFault};
 use super::machines;
 use crate::live::fleet::Fleet;
 use crate::live::officers::{PHOTOGRAPHED, PHOTOGRAPHED_FIRST};
@@ -19,20 +19,6 @@ use crate::live::{RunError, country, harness, operator, require};
 const HANG_FACTOR: u32 = 6;
 /// Photos that a fault needs. A node moves eight at a time, so a kill can then interrupt it.
 const PHOTOS_MIN: usize = 12;
-
-#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub(in crate::live::scenario) enum BucketFault {
-    Kill,
-    Pause,
-    Fill,
-    Damage,
-    KillInMove,
-}
-
-impl BucketFault {
-    pub(in crate::live::scenario) const ALL: [Self; 5] =
-        [Self::Kill, Self::Pause, Self::Fill, Self::Damage, Self::KillInMove];
-}
 
 pub(super) async fn inject(
     kind: BucketFault,

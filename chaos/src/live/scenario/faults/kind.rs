@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use super::bucket::BucketFault;
 use crate::rng::Rng;
 
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
@@ -72,6 +71,21 @@ pub(in crate::live::scenario) enum Kind {
     /// The certificate authority and all certificates are replaced without a restart.
     NewAuthority,
     Bucket(BucketFault),
+}
+
+/// A fault of the object store, or a node's death while photos move.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(in crate::live::scenario) enum BucketFault {
+    Kill,
+    Pause,
+    Fill,
+    Damage,
+    KillInMove,
+}
+
+impl BucketFault {
+    pub(in crate::live::scenario) const ALL: [Self; 5] =
+        [Self::Kill, Self::Pause, Self::Fill, Self::Damage, Self::KillInMove];
 }
 
 /// The capability that a fault needs from the machine or the fleet.

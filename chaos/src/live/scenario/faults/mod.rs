@@ -16,10 +16,9 @@ mod rollouts;
 use std::time::Duration;
 
 pub(in crate::live) use self::authority::replace as replace_authority;
-pub(super) use self::bucket::BucketFault;
 use self::interrupted::interrupted;
 use self::kind::Targets;
-pub(super) use self::kind::{Kind, Needs, PlannedFault};
+pub(super) use self::kind::{BucketFault, Kind, Needs, PlannedFault};
 use self::network::LinkFault;
 pub(super) use self::network::{heal, slow_down};
 pub(super) use self::releases::Releases;
