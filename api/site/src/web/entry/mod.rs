@@ -21,7 +21,8 @@ use crate::page::{Kind, Page};
 #[cfg(test)]
 mod tests;
 
-/// The content security policy: only the app's own files and host, and no markup built from strings.
+/// The content security policy: only the app's own files and host, and no markup built from strings. `build_bundle` adds
+/// the address of the upload nodes.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; connect-src 'self'; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types entri";
 /// The permissions policy: allows only the camera, which the app uses to scan activation codes.
 const PERMISSIONS: &str = "camera=(self), microphone=(), geolocation=()";
