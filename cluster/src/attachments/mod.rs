@@ -17,7 +17,7 @@ mod scrub;
 mod serve;
 mod upload;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -109,6 +109,8 @@ pub(crate) struct Attachments<E: Engine> {
     /// Limits how many attachment reads this node serves to its peers at once.
     answers: Semaphore,
     pending: Mutex<BTreeMap<AttachmentId, PendingFetch>>,
+    /// Uploads that this node has just stored, and is replicating to a majority.
+    replicating: Mutex<BTreeSet<AttachmentId>>,
     backlog: Mutex<Backlog>,
     scrubbed: AtomicU64,
     damaged: AtomicU64,
@@ -124,6 +126,7 @@ impl<E: Engine> Attachments<E> {
             pulls: Semaphore::new(ATTACHMENT_PULLS_MAX),
             answers: Semaphore::new(ATTACHMENT_ANSWERS_MAX),
             pending: Mutex::default(),
+            replicating: Mutex::default(),
             backlog: Mutex::new(Backlog::new()),
             scrubbed: AtomicU64::new(0),
             damaged: AtomicU64::new(0),

@@ -25,8 +25,10 @@ impl<E: Engine> Attachments<E> {
         let _slot =
             slot.map_err(|_| unavailable("too many concurrent attachment requests"))?.map_err(unavailable)?;
         // Verify the whole file when a peer reads its first part. Otherwise an attachment whose only copy is damaged
-        // would seem to be available until the scrubber finds the damage.
-        if part.offset == 0 && self.open_here(part.id).await?.is_none() {
+        // would seem to be available until the scrubber finds the damage. A new upload was hashed a moment ago, and
+        // the peer checks what it receives.
+        let is_new = self.replicating.lock().contains(&part.id);
+        if part.offset == 0 && !is_new && self.open_here(part.id).await?.is_none() {
             return Ok(None);
         }
         let length = usize::try_from(part.length).unwrap_or(usize::MAX).min(ATTACHMENT_PART_BYTES);

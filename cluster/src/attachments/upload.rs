@@ -3,13 +3,15 @@
 //! Invariant: an upload holds one buffer in memory. When [`AttachmentUpload::finish`] succeeds, the attachment is durable on
 //! a majority of each configuration.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
+use parking_lot::Mutex;
 use store::attachments::{AttachmentRecord, AttachmentWriter};
 use store::{AttachmentMetadata, Engine};
-use tally::ids::NodeId;
+use tally::ids::{AttachmentId, NodeId};
 
 use super::{AttachmentFailure, Attachments, blocking};
 use crate::quorum::is_majority;
@@ -33,6 +35,15 @@ pub struct AttachmentUpload<E: Engine> {
     buffer: BytesMut,
 }
 
+/// Removes an id from the set on drop, so that a cancelled upload leaves no entry.
+struct Replicating<'a>(&'a Mutex<BTreeSet<AttachmentId>>, AttachmentId);
+
+impl Drop for Replicating<'_> {
+    fn drop(&mut self) {
+        self.0.lock().remove(&self.1);
+    }
+}
+
 impl<E: Engine> Attachments<E> {
     pub(crate) async fn begin_upload(self: &Arc<Self>) -> Result<AttachmentUpload<E>, AttachmentFailure> {
         let writer = self.on_disk(|files| files.begin(ATTACHMENT_BYTES_MAX)).await?;
@@ -42,7 +53,7 @@ impl<E: Engine> Attachments<E> {
     /// Replaces an attachment's metadata on this node, for example after a later virus scan.
     pub(crate) async fn set_metadata(
         &self,
-        id: tally::ids::AttachmentId,
+        id: AttachmentId,
         about: AttachmentMetadata,
     ) -> Result<bool, AttachmentFailure> {
         self.on_disk(move |files| files.set_metadata(id, &about)).await
@@ -76,6 +87,8 @@ impl<E: Engine> AttachmentUpload<E> {
             writer.finish(&about, at)
         })
         .await?;
+        self.attachments.replicating.lock().insert(record.id);
+        let _replicating = Replicating(&self.attachments.replicating, record.id);
         let holding = self.attachments.hold(&[record.id], deadline).await;
         let holders = holding.of(record.id);
         let enough = is_majority(&self.attachments.node.configurations(), &holders);

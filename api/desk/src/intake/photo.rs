@@ -9,7 +9,7 @@ use std::io::{self, Cursor, Write};
 use api_contract::media::MediaType;
 use bytes::Bytes;
 use image::codecs::png::PngEncoder;
-use image::{DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits};
+use image::{ColorType, DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Limits, RgbImage};
 use mozjpeg::{ColorSpace, Compress};
 
 /// Maximum number of pixels in an image. Typical phone photos have fewer.
@@ -139,7 +139,17 @@ fn open_decoder(format: ImageFormat, bytes: &[u8]) -> Result<impl ImageDecoder, 
 fn decode(mut decoder: impl ImageDecoder) -> Result<DynamicImage, PhotoFault> {
     // Read the orientation first, because decoding consumes the decoder. If it is unreadable, do not rotate.
     let orientation = decoder.orientation().unwrap_or(image::metadata::Orientation::NoTransforms);
-    let mut pixels = DynamicImage::from_decoder(decoder).map_err(|error| unreadable(&error))?;
+    let mut pixels = if decoder.color_type() == ColorType::Rgb8 {
+        // Start with white pixels. For zeroed memory, jemalloc takes new pages from the kernel, and their page faults
+        // add a fifth to the time for a photo.
+        let (width, height) = decoder.dimensions();
+        let length = usize::try_from(decoder.total_bytes()).map_err(|_| PhotoFault::Pixels)?;
+        let mut samples = vec![u8::MAX; length];
+        decoder.read_image(&mut samples).map_err(|error| unreadable(&error))?;
+        RgbImage::from_raw(width, height, samples).ok_or(PhotoFault::Unreadable)?.into()
+    } else {
+        DynamicImage::from_decoder(decoder).map_err(|error| unreadable(&error))?
+    };
     pixels.apply_orientation(orientation);
     Ok(pixels)
 }
