@@ -54,7 +54,7 @@ impl<E: Engine> Attachments<E> {
         }
     }
 
-    /// Checks one attachment and returns the number of bytes read.
+    /// Checks one attachment and returns the number of bytes read or fetched.
     async fn scrub(self: &Arc<Self>, id: AttachmentId) -> Result<u64, AttachmentFailure> {
         let view = self.node.machine().view();
         let named = view.attachment(id)?.is_some();
@@ -78,8 +78,11 @@ impl<E: Engine> Attachments<E> {
         increment(&self.scrubbed);
         if condition == Condition::Damaged {
             self.quarantine(id).await?;
-            if let Err(error) = self.fetch_in_background(id).await {
-                tracing::warn!(%error, attachment = tally::ids::hex(&id.0), "a damaged attachment could not be fetched from a peer yet");
+            match self.fetch_in_background(id).await {
+                Ok(size) => return Ok(size),
+                Err(error) => {
+                    tracing::warn!(%error, attachment = tally::ids::hex(&id.0), "a damaged attachment could not be fetched from a peer yet");
+                }
             }
         }
         Ok(bytes)

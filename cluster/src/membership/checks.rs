@@ -80,8 +80,13 @@ impl<E: Engine> Membership<E> {
         loop {
             let lacking = match self.attachments.lacking_on(id, index).await {
                 Ok(lacking) => lacking,
-                // It runs an older release, or too many attachments are lost.
-                Err(_) => Some(self.missing_for(target).await?.lacking.get(&id).copied().unwrap_or(0)),
+                // It is silent, it runs an older release, or too many attachments are lost.
+                Err(error) => {
+                    if self.node.reminders().due((id, "scan")) {
+                        tracing::warn!(%error, peer = id.0, "a member cannot count its missing attachments; the leader scans all of them");
+                    }
+                    Some(self.missing_for(target).await?.lacking.get(&id).copied().unwrap_or(0))
+                }
             };
             let refusal = match lacking {
                 Some(0) => return Ok(()),

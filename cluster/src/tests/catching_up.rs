@@ -58,7 +58,10 @@ async fn promotion_is_refused_with_the_exact_number_of_missing_attachments() {
     let lacking = ids.iter().filter(|id| !holds(&learner, **id)).count();
     assert!(lacking >= ids.len() - 2 * ATTACHMENT_PULLS_MAX);
     assert_refused(leader.promote(id).await, &format!("has not fetched {lacking} attachments"));
-    assert_eq!(learner.attachment_status().missing, u64::try_from(lacking).unwrap());
+    let (lacking, index) = (u64::try_from(lacking).unwrap(), leader.view().index());
+    assert_eq!(learner.attachment_status().missing, lacking);
+    // The learner reports the number itself, so the leader needs no scan.
+    assert_eq!(leader.features().attachments.lacking_on(id, index).await, Ok(Some(lacking)));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
