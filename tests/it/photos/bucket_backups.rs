@@ -127,6 +127,20 @@ async fn next_backup_repairs_a_damaged_bucket_backup() {
 }
 
 #[tokio::test]
+async fn prune_keeps_the_objects_of_a_backup_whose_manifest_arrives_damaged() {
+    let (store, world) = (object_store().await, World::with(1, Vec::new()).await);
+    back_up(&world, &store, BACKUPS).await.expect_code(0);
+    named_photo(&world.cluster.admin(0).await, 0).await;
+    let backup = back_up(&world, &store, BACKUPS).await.expect_code(0).json();
+    let key = format!("cadangan/backups/{}.manifest", backup["backup"].as_str().unwrap());
+    let manifest = store.get(&key).await.unwrap();
+    assert!(store.put(&key, "text/plain", b"rusak".to_vec()).await);
+    assert_eq!(prune(&store).await.expect_code(0).json()["freed_bytes"], 0);
+    assert!(store.put(&key, "text/plain", manifest).await);
+    assert_eq!(verify(&store).await.expect_code(0).json()["sha256"], backup["sha256"]);
+}
+
+#[tokio::test]
 async fn failed_bucket_backup_leaves_the_earlier_backup_intact() {
     let (mut store, world) = (object_store().await, World::with(1, Vec::new()).await);
     assert!(verify(&store).await.expect_code(5).stderr.contains(BACKUPS));

@@ -74,20 +74,19 @@ impl Pruning {
         Ok(Self { directory, removed, kept })
     }
 
-    /// The manifests of the backups that pruning keeps. Fails on a manifest from a newer release, because this release
-    /// cannot tell which objects that backup needs.
-    fn kept_manifests(&self, place: &Place) -> Result<Vec<BackupManifest>, Failure> {
+    /// The manifests of the backups that pruning keeps; `None` if one is unreadable. Fails on a manifest from a newer
+    /// release, because this release cannot tell which objects that backup needs.
+    fn kept_manifests(&self, place: &Place) -> Result<Option<Vec<BackupManifest>>, Failure> {
         let read = |id: &String| {
             if self.directory.is_intact(id) {
-                return Some(self.directory.manifest(id).map_err(|error| data::refused(&error)));
+                return self.directory.manifest(id).map(Some).map_err(|error| data::refused(&error));
             }
             // This backup is damaged, but perhaps only in its checksum file. If its manifest still decodes, keep the
             // objects that the manifest lists.
-            BackupManifest::decode(&std::fs::read(place.dir().join(format!("backups/{id}.manifest"))).ok()?)
-                .ok()
-                .map(Ok)
+            let frame = std::fs::read(place.dir().join(format!("backups/{id}.manifest")));
+            Ok(frame.ok().and_then(|frame| BackupManifest::decode(&frame).ok()))
         };
-        self.kept.iter().filter_map(read).collect()
+        self.kept.iter().map(read).collect()
     }
 }
 
@@ -107,7 +106,7 @@ pub(super) fn prune(place: &mut Place, keep: u32, dry_run: bool, output: &Output
         }
         Lock::hold(bucket, async |lock| {
             let plan = Pruning::plan(place, keep, Some(lock)).await?;
-            let freed = place::remove(bucket, lock, &plan.removed, &plan.kept_manifests(place)?).await?;
+            let freed = place::remove(bucket, lock, &plan.removed, plan.kept_manifests(place)?).await?;
             Ok((plan, freed))
         })
         .await

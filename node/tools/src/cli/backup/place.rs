@@ -169,14 +169,16 @@ pub(super) async fn remove(
     bucket: &Bucket,
     lock: &mut Lock<'_>,
     ids: &[String],
-    kept: &[BackupManifest],
+    kept: Option<Vec<BackupManifest>>,
 ) -> Result<u64, Failure> {
-    let needed: BTreeSet<String> =
-        kept.iter().flat_map(|manifest| &manifest.objects).map(object_key).collect();
     for key in ids.iter().flat_map(|id| manifest_keys(id).into_iter().rev()) {
         lock.renew().await?;
         bucket.remove(&key).await?;
     }
+    // The store may have sent wrong bytes for an intact manifest. Any object could belong to that backup.
+    let Some(kept) = kept else { return Ok(0) };
+    let needed: BTreeSet<String> =
+        kept.iter().flat_map(|manifest| &manifest.objects).map(object_key).collect();
     let mut freed_bytes = 0_u64;
     for shard in bucket.entries("objects/").await?.folders {
         for file in bucket.entries(&format!("objects/{shard}/")).await?.files {
