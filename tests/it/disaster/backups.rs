@@ -84,7 +84,8 @@ async fn restore_applies_the_given_settings_file() {
     take(&backups, &cluster, &[0], &[]).await.expect_code(0);
     let old = fs::read_to_string(cluster.nodes()[0].settings()).unwrap();
     let old = old.replace("[listeners.officer]\n", "[listeners.officer]\nproxies = \"127.0.0.9\"\n")
-        + "[timers]\nprofile = \"wan\"\n[sms]\nnumbers = \"+628110000001\"\n";
+        + "[timers]\nprofile = \"wan\"\n[sms]\nnumbers = \"+628110000001\"\n"
+        + "[attachments]\nupload_url = \"https://foto.example\"\n";
     let old = cluster.write("old.toml", &old);
     let plain = rakit(["restore", text(&backups), "--cluster-dir", text(&plain)]).await.expect_code(0);
     assert!(plain.stdout.contains("all settings have their defaults"), "{plain:?}");
@@ -99,4 +100,5 @@ async fn restore_applies_the_given_settings_file() {
         found.map(|key| new.pointer(key).unwrap()),
         ["wan", "+628110000001", "127.0.0.9", "127.0.0.1:8091"]
     );
+    assert_eq!(new.pointer("/attachments/upload_url"), None);
 }

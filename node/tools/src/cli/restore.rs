@@ -137,7 +137,10 @@ fn restore(place: &mut Place, arguments: &Arguments, output: &Output) -> Result<
 fn old_settings(file: &Path) -> Result<settings::Settings, Failure> {
     const FILE_BYTES_MAX: u64 = 1024 * 1024;
     let content = node_client::table_file::read_text(file, FILE_BYTES_MAX)?;
-    settings::parse(&content, &file.display().to_string(), &[])
+    let mut model = settings::parse(&content, &file.display().to_string(), &[])?;
+    // The upload nodes are members of the old cluster, and would still accept its restored sessions.
+    model.attachments.upload_url.clear();
+    Ok(model)
 }
 
 /// Lines that tell the operator what to do about the settings. Each ends with a newline.
