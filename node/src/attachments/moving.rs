@@ -10,7 +10,7 @@ use cluster::DiskLevel;
 use cluster::settings::ATTACHMENT_BYTES_MAX;
 use futures_util::future::try_join_all;
 use store::StoreError;
-use tally::ids::AttachmentId;
+use tally::ids::{AttachmentId, hex};
 use tally::query::StateQueries as _;
 use tally::storage::{Storage, StorageChoice};
 use tally::units;
@@ -160,8 +160,8 @@ impl AttachmentStore {
         Ok(true)
     }
 
-    /// Copies one attachment to this node, and returns its size if this call copied it. The inner error means that the
-    /// attachment is damaged and a form references it. That error does not end the pass.
+    /// Copies one attachment to this node, and returns its size if this call copied it. The inner error means that a
+    /// form references the attachment, but the store returns no intact copy. That error does not end the pass.
     async fn copy_one(
         &self,
         bucket: &Bucket,
@@ -170,18 +170,17 @@ impl AttachmentStore {
         if self.on_disk(move |files| files.contains(id)).await? {
             return Ok(Ok(None));
         }
-        let attachment = match find_in_bucket(bucket, id).await {
-            Ok(Some(attachment)) => attachment,
-            Ok(None) => return Ok(Ok(None)),
-            Err(damage @ BucketError::Damaged(_)) => {
-                let is_named = self.cluster.view().attachment(id).map_err(unavailable)?.is_some();
-                return Ok(if is_named { Err(damage) } else { Ok(None) });
+        let fault = match find_in_bucket(bucket, id).await {
+            Ok(Some(attachment)) => {
+                let size = units::to_u64(attachment.bytes.len());
+                return self.store_locally(attachment).await.map(|()| Ok(Some(size)));
             }
+            Ok(None) => unavailable(format!("the store lists {}, but does not return it", hex(&id.0))),
+            Err(damage @ BucketError::Damaged(_)) => damage,
             Err(error) => return Err(error),
         };
-        let size = units::to_u64(attachment.bytes.len());
-        self.store_locally(attachment).await?;
-        Ok(Ok(Some(size)))
+        let is_named = self.cluster.view().attachment(id).map_err(unavailable)?.is_some();
+        Ok(if is_named { Err(fault) } else { Ok(None) })
     }
 
     /// Stores an attachment durably on this node.
