@@ -65,7 +65,7 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
 
             setup.cluster.kill(old).await;
             let began = Instant::now();
-            let (new, process) = setup.cluster.add_node(&format!("new-{old}"), false).await;
+            let (new, process) = setup.cluster.start_guest(&format!("new-{old}"), false).await;
             let ids = [setup.cluster.nodes()[old].id, new.id].map(|id| id.to_string());
             let replace = async || {
                 program::rakit(["node", "replace", &ids[0], &ids[1], "--ops", ops]).await.done().then_some(())

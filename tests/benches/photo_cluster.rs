@@ -10,7 +10,7 @@ use serde_json::json;
 use tests::client::{Officer, send};
 use tests::cluster::Cluster;
 use tests::pictures::photo;
-use tests::process;
+use tests::{process, wait};
 
 use crate::Arguments;
 use crate::load::percentile;
@@ -59,11 +59,14 @@ impl PhotoCluster {
         (0..self.cluster.nodes().len()).filter_map(|node| self.cluster.pid(node))
     }
 
-    /// Returns the name of the stored file, and the microseconds that the upload took.
+    /// Returns the name of the stored file, and the microseconds that the upload took. Like the app, it repeats
+    /// an upload that gets 503.
     pub(crate) async fn upload(&self, kind: &str, bytes: Vec<u8>) -> (String, u32) {
         let started = Instant::now();
         let request = self.admin.request(Method::POST, "/api/v1/attachments").header("Content-Type", kind);
-        let answer = send(request.body(bytes)).await.expect("an answer").expect_status(201);
+        let request = request.body(bytes);
+        let attempt = async || send(request.try_clone()?).await.ok().filter(|answer| answer.status != 503);
+        let answer = wait::until("an upload", attempt).await.expect_status(201);
         let micros = u32::try_from(started.elapsed().as_micros()).unwrap_or(u32::MAX);
         (answer.json()["sha256"].as_str().expect("a name").to_owned(), micros)
     }

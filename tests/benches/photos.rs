@@ -81,10 +81,11 @@ impl PhotoCluster {
     }
 }
 
+/// A PDF with one large image. It is not marked as JPEG, because `clamd` would extract a JPEG and scan its bytes again.
 fn document(number: u32) -> Vec<u8> {
     let noise = noise(number, FILLING_BYTES);
     let head = format!(
-        "<</Type /XObject /Subtype /Image /Width 9 /Height 9 /Filter /DCTDecode /Length {}>>\nstream\n",
+        "<</Type /XObject /Subtype /Image /Width 9 /Height 9 /Filter /JPXDecode /Length {}>>\nstream\n",
         noise.len()
     );
     pdf("", &[[head.as_bytes(), &noise, b"\nendstream"].concat()])

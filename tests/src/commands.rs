@@ -29,6 +29,13 @@ impl Cluster {
 
     /// Adds a learner or an edge with the environment of the first node, and waits until it is ready.
     pub async fn add_node(&self, name: &str, edge: bool) -> (Node, Process) {
+        let (guest, process) = self.start_guest(name, edge).await;
+        ready(&guest).await;
+        (guest, process)
+    }
+
+    /// Like [`Self::add_node`], but does not wait until the node has caught up.
+    pub async fn start_guest(&self, name: &str, edge: bool) -> (Node, Process) {
         let invitation = self.folder().join(format!("{name}.json"));
         let host = self.invite(&invitation, if edge { &["--edge"] } else { &[] }).await;
         let mut guest = self.guest(name, edge);
@@ -36,7 +43,6 @@ impl Cluster {
         run(&mut guest.join(&invitation)).await.expect_code(0);
         guest.id = host.guest().await.unwrap();
         let process = guest.start().unwrap();
-        ready(&guest).await;
         (guest, process)
     }
 
