@@ -65,7 +65,9 @@ impl PhotoCluster {
         let started = Instant::now();
         let request = self.admin.request(Method::POST, "/api/v1/attachments").header("Content-Type", kind);
         let request = request.body(bytes);
-        let attempt = async || send(request.try_clone()?).await.ok().filter(|answer| answer.status != 503);
+        let attempt = async || {
+            Some(send(request.try_clone()?).await.expect("an answer")).filter(|answer| answer.status != 503)
+        };
         let answer = wait::until("an upload", attempt).await.expect_status(201);
         let micros = u32::try_from(started.elapsed().as_micros()).unwrap_or(u32::MAX);
         (answer.json()["sha256"].as_str().expect("a name").to_owned(), micros)

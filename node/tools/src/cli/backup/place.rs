@@ -165,6 +165,7 @@ impl Place {
 }
 
 /// Removes the backups `ids` from a bucket, then the objects that no manifest in `kept` lists. Returns the freed bytes.
+/// If `kept` is `None`, removes no objects.
 pub(super) async fn remove(
     bucket: &Bucket,
     lock: &mut Lock<'_>,
