@@ -3,8 +3,8 @@
 //!
 //! Invariant: a node reports that it holds an attachment only when the whole file is durable. A command that references
 //! attachments is proposed only if the nodes that hold them are a majority of each Raft configuration (see `rule`).
-//! Content is verified against its id before it is served. Transfers use the bulk connections, with limited
-//! concurrency.
+//! Content is verified against its id before a client gets it, and before a peer stores it. Transfers use the bulk
+//! connections, with limited concurrency.
 
 mod backlog;
 mod describe;
