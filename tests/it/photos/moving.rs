@@ -9,7 +9,7 @@ use tests::pictures::sha256;
 use tests::program::{command, run};
 use tests::{client, releases, wait};
 
-use super::{World, files_below, key, named_photo, object_store, report, upload_photo};
+use super::{World, files_below, key, name, named_photo, object_store, report, upload_photo};
 use crate::stored_data::{node_on, unpack};
 
 /// Starts moving the photos, then kills the command and one follower before the move ends. Returns that follower.
@@ -83,6 +83,31 @@ async fn photo_migration_to_nodes_reads_every_page_of_the_bucket_listing() {
     }
     world.attachments(&["move", "--to", "nodes"]).await.expect_code(0);
     assert_eq!(world.stored(0).len(), 1_100);
+}
+
+#[tokio::test]
+async fn photo_migration_to_nodes_waits_for_the_repair_of_a_damaged_photo() {
+    let store = object_store().await;
+    let world = World::in_bucket(1, &store, &[]).await;
+    let officer = world.cluster.admin(0).await;
+    let photos = [named_photo(&officer, 0).await, named_photo(&officer, 1).await];
+    let damaged = key("photos", name(&photos[0]));
+    let intact = store.get(&damaged).await.unwrap();
+    assert!(store.put(&damaged, "image/jpeg", b"rusak".to_vec()).await);
+    let mut moving = command();
+    moving.args(["attachments", "move", "--to", "nodes", "--cluster"]).arg(world.cluster.file_path());
+    let running = moving.kill_on_drop(true).spawn().unwrap();
+    let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
+    wait::until("a failed pass", async || log().contains("attachments cannot be moved now").then_some(()))
+        .await;
+    let status = world.storage(0).await.unwrap();
+    assert!(status["done"] == false && status["moved"] == 1, "{status}");
+    assert!(status["failure"].as_str().unwrap().contains(name(&photos[0])), "{status}");
+    drop(running);
+
+    assert!(store.put(&damaged, "image/jpeg", intact).await);
+    world.attachments(&["move", "--to", "nodes"]).await.expect_code(0);
+    assert_eq!(world.stored(0).len(), 2);
 }
 
 #[tokio::test]
