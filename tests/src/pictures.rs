@@ -25,8 +25,9 @@ fn note() -> Vec<u8> {
 /// A picture that is unique for each `number`: red on the left, blue on the right.
 pub fn picture(number: u32, (width, height): (u32, u32)) -> RgbImage {
     RgbImage::from_fn(width, height, |x, y| {
-        let shade =
-            u8::try_from(number.wrapping_mul(37).wrapping_add(x * 5 + y * 3 + number) % 60).unwrap_or(0);
+        // Each block of 8 x 8 pixels shows one bit of the number, which survives JPEG compression.
+        let bit = (number >> ((x / 8 + y / 8 * 8) % u32::BITS)) & 1;
+        let shade = u8::try_from((x * 5 + y * 3 + bit * 30) % 60).unwrap_or(0);
         if x < width / 2 { Rgb([250, shade, 10]) } else { Rgb([10, shade, 250]) }
     })
 }
@@ -156,4 +157,18 @@ pub fn packed_objects(content: &[u8]) -> Vec<u8> {
     let data = encoder.finish().expect("memory");
     let head = format!("<</Type /ObjStm /N 1 /First 4 /Filter /FlateDecode /Length {}>>", data.len());
     [head.as_bytes(), b"\nstream\n", &data, b"\nendstream"].concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::photo;
+
+    /// The scanner remembers a clean file, so a benchmark that repeated a photo would time too little work.
+    #[test]
+    fn photos_of_different_numbers_differ() {
+        let photos: BTreeSet<Vec<u8>> = (0..200).map(|number| photo(number, (64, 48))).collect();
+        assert_eq!(photos.len(), 200);
+    }
 }
