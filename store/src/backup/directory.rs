@@ -242,25 +242,39 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(stored)
     }
 
-    /// Removes the backups `ids`, then all objects that no other backup references. Returns the number of bytes freed.
-    /// Manifests are removed first, so a crash leaves only unreferenced objects. The next call removes those.
-    pub fn remove(&mut self, ids: &[String]) -> Result<u64, StoreError> {
-        let failed = || StoreError::file("removing backups");
-        let kept = self.list()?.into_iter().filter(|id| !ids.contains(id));
-        let named = |id: String| {
-            if self.is_intact(&id) {
-                return Some(self.manifest(&id));
+    /// The paths of the objects that are still needed once the backups `ids` are removed. `None` if the manifest of
+    /// another backup is unreadable: the fault may pass, and any object could belong to that backup. Fails on a
+    /// manifest from a newer release.
+    pub fn needed_without(&self, ids: &[String]) -> Result<Option<BTreeSet<String>>, StoreError> {
+        let paths =
+            |manifest: BackupManifest| manifest.objects.into_iter().map(|object| object_path(&object.sha256));
+        let mut needed = Some(self.begun()?.into_iter().flat_map(paths).collect::<BTreeSet<_>>());
+        for id in self.list()?.iter().filter(|id| !ids.contains(id)) {
+            let manifest = if self.is_intact(id) {
+                Some(self.manifest(id)?)
+            } else {
+                // The damage may be in the checksum file alone.
+                let frame = self.disk.read(&manifest_path(id)).ok().flatten();
+                frame.and_then(|frame| BackupManifest::decode(&frame).ok()).filter(|found| found.id == *id)
+            };
+            match (&mut needed, manifest) {
+                (Some(needed), Some(manifest)) => needed.extend(paths(manifest)),
+                _ => needed = None,
             }
-            // The damage may be in the checksum file alone. If the manifest still decodes, keep its objects.
-            BackupManifest::decode(&self.disk.read(&manifest_path(&id)).ok()??).ok().map(Ok)
-        };
-        let mut needed = BTreeSet::new();
-        for manifest in kept.filter_map(named).chain(self.begun()?.map(Ok)) {
-            needed.extend(manifest?.objects.iter().map(|object| object_path(&object.sha256)));
         }
+        Ok(needed)
+    }
+
+    /// Removes the backups `ids`, then the objects that are [no longer needed](Self::needed_without). Returns the
+    /// number of bytes freed; `None` if it is unknown which objects are needed, so that all stay. Manifests are removed
+    /// first, so a crash leaves only unreferenced objects. The next call removes those.
+    pub fn remove(&mut self, ids: &[String]) -> Result<Option<u64>, StoreError> {
+        let failed = || StoreError::file("removing backups");
+        let needed = self.needed_without(ids)?;
         for path in ids.iter().flat_map(|id| [manifest_path(id), hash_path(id)]) {
             self.disk.remove_tree(&path).map_err(failed())?;
         }
+        let Some(needed) = needed else { return Ok(None) };
         let mut freed_bytes = 0_u64;
         for folder in self.disk.list(OBJECTS).map_err(failed())? {
             let folder = format!("{OBJECTS}/{folder}");
@@ -271,7 +285,7 @@ impl<D: Disk> BackupDirectory<D> {
                 self.disk.remove_tree(&path).map_err(failed())?;
             }
         }
-        Ok(freed_bytes)
+        Ok(Some(freed_bytes))
     }
 }
 

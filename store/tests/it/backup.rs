@@ -204,6 +204,38 @@ fn backup_verification_identifies_the_damaged_file() {
     assert_eq!(directory.faults(&directory.manifest(id).unwrap()).unwrap(), []);
 }
 
+#[test]
+fn pruning_keeps_all_objects_while_a_kept_manifest_is_unreadable() {
+    let (_disk, (_log, source)) = founded();
+    let place = tempfile::tempdir().unwrap();
+    let kept = RocksDisk::new(place.path());
+    let mut directory = BackupDirectory::open_or_create(kept.clone()).unwrap();
+    fetch(&source.build_backup().unwrap(), &mut directory);
+    let old = directory.list().unwrap();
+    let other = directory.manifest(&old[0]).unwrap().encode();
+    apply(&source, 5, &reports(4));
+    let new = source.build_backup().unwrap();
+    fetch(&new, &mut directory);
+    let [manifest, checksum] =
+        ["manifest", "sha256"].map(|end| format!("backups/{}.{end}", new.manifest().id));
+
+    // Reading a directory fails, also for root.
+    kept.rename(&manifest, "backups/aside").unwrap();
+    kept.make_directory(&manifest).unwrap();
+    assert_eq!(directory.remove(&old).unwrap(), None);
+    assert_eq!(directory.list().unwrap(), [new.manifest().id.as_str()]);
+    kept.remove_tree(&manifest).unwrap();
+    for wrong in [&b"rusak"[..], &other[..]] {
+        kept.write_whole(&manifest, wrong).unwrap();
+        assert_eq!(directory.remove(&[]).unwrap(), None);
+    }
+
+    kept.rename("backups/aside", &manifest).unwrap();
+    kept.write_whole(&checksum, b"rusak").unwrap();
+    assert!(directory.remove(&[]).unwrap() > Some(0), "a manifest that decodes lists the needed objects");
+    assert_eq!(directory.faults(new.manifest()).unwrap(), []);
+}
+
 /// Tests recovery from a stopped node. Its flushed state includes the first `applied` entries; the rest are only in its
 /// log.
 fn check_recovery<D: Disk>(disk: &D, target: &D, identity: &Identity, applied: usize) {

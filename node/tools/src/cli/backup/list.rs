@@ -5,10 +5,11 @@
 use node_client::operator::block_on;
 use node_client::output::Output;
 use node_setup::failure::Failure;
+use node_setup::messages::print_error;
 use node_setup::{data, text};
 use serde_json::{Value, json};
 use store::RocksDisk;
-use store::backup::{BackupDirectory, BackupManifest};
+use store::backup::BackupDirectory;
 
 use super::check::{damaged, intact, manifest};
 use super::lock::Lock;
@@ -73,28 +74,17 @@ impl Pruning {
         }
         Ok(Self { directory, removed, kept })
     }
-
-    /// The manifests of the backups that pruning keeps; `None` if one is unreadable. Fails on a manifest from a newer
-    /// release, because this release cannot tell which objects that backup needs.
-    fn kept_manifests(&self, place: &Place) -> Result<Option<Vec<BackupManifest>>, Failure> {
-        let read = |id: &String| {
-            if self.directory.is_intact(id) {
-                return self.directory.manifest(id).map(Some).map_err(|error| data::refused(&error));
-            }
-            // This backup is damaged, but perhaps only in its checksum file. If its manifest still decodes, keep the
-            // objects that the manifest lists.
-            let frame = std::fs::read(place.dir().join(format!("backups/{id}.manifest")));
-            Ok(frame.ok().and_then(|frame| BackupManifest::decode(&frame).ok()))
-        };
-        self.kept.iter().map(read).collect()
-    }
 }
 
 pub(super) fn prune(place: &mut Place, keep: u32, dry_run: bool, output: &Output) -> Result<(), Failure> {
     let (Pruning { removed, kept, .. }, freed) = block_on(async {
         let Some(bucket) = &place.bucket()?.filter(|_| !dry_run) else {
             let mut plan = Pruning::plan(place, keep, None).await?;
-            let freed = if dry_run { Ok(0) } else { plan.directory.remove(&plan.removed) };
+            let freed = if dry_run {
+                plan.directory.needed_without(&plan.removed).map(|needed| needed.map(|_| 0))
+            } else {
+                plan.directory.remove(&plan.removed)
+            };
             return Ok((plan, freed.map_err(|error| data::refused(&error))?));
         };
         if bucket.size(place::FORMAT).await?.is_none() {
@@ -106,11 +96,20 @@ pub(super) fn prune(place: &mut Place, keep: u32, dry_run: bool, output: &Output
         }
         Lock::hold(bucket, async |lock| {
             let plan = Pruning::plan(place, keep, Some(lock)).await?;
-            let freed = place::remove(bucket, lock, &plan.removed, plan.kept_manifests(place)?).await?;
+            let needed =
+                plan.directory.needed_without(&plan.removed).map_err(|error| data::refused(&error))?;
+            let freed = place::remove(bucket, lock, &plan.removed, needed).await?;
             Ok((plan, freed))
         })
         .await
     })?;
+    if freed.is_none() {
+        print_error(&text!(
+            "peringatan: tidak ada ruang yang dibebaskan, karena cadangan yang daftar isinya tidak terbaca mungkin memerlukan berkas mana pun; perbaiki atau hapus daftar isi itu, lalu jalankan lagi",
+            "warning: no space is freed, because a backup with an unreadable manifest may need any file; repair or delete that manifest, then run it again"
+        ));
+    }
+    let freed = freed.unwrap_or(0);
     output.answer(
         &json!({"removed": removed, "kept": kept, "freed_bytes": freed, "dry_run": dry_run}),
         || {

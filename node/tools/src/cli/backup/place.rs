@@ -164,22 +164,19 @@ impl Place {
     }
 }
 
-/// Removes the backups `ids` from a bucket, then the objects that no manifest in `kept` lists. Returns the freed bytes.
-/// If `kept` is `None`, removes no objects.
+/// Removes the backups `ids` from a bucket, then the objects that are not `needed`. Returns the freed bytes. If
+/// `needed` is `None`, removes no objects and returns `None`.
 pub(super) async fn remove(
     bucket: &Bucket,
     lock: &mut Lock<'_>,
     ids: &[String],
-    kept: Option<Vec<BackupManifest>>,
-) -> Result<u64, Failure> {
+    needed: Option<BTreeSet<String>>,
+) -> Result<Option<u64>, Failure> {
     for key in ids.iter().flat_map(|id| manifest_keys(id).into_iter().rev()) {
         lock.renew().await?;
         bucket.remove(&key).await?;
     }
-    // The store may have sent wrong bytes for an intact manifest. Any object could belong to that backup.
-    let Some(kept) = kept else { return Ok(0) };
-    let needed: BTreeSet<String> =
-        kept.iter().flat_map(|manifest| &manifest.objects).map(object_key).collect();
+    let Some(needed) = needed else { return Ok(None) };
     let mut freed_bytes = 0_u64;
     for shard in bucket.entries("objects/").await?.folders {
         for file in bucket.entries(&format!("objects/{shard}/")).await?.files {
@@ -191,5 +188,5 @@ pub(super) async fn remove(
             }
         }
     }
-    Ok(freed_bytes)
+    Ok(Some(freed_bytes))
 }
