@@ -67,6 +67,8 @@ async fn new_backup_succeeds_despite_a_damaged_older_manifest() {
     let damaged = fs::read(manifest(&first)).unwrap();
     let prune =
         async |keep| rakit(["backup", "prune", text(&dir), "--keep", keep, "--json"]).await.expect_code(0);
+    let planned = rakit(["backup", "prune", text(&dir), "--keep", "1", "--dry-run"]).await.expect_code(0);
+    assert!(planned.stderr.contains("no space is freed"), "{planned:?}");
     let pruned = prune("1").await;
     assert!(pruned.json()["kept"][0] == *first && pruned.stderr.contains("no space is freed"), "{pruned:?}");
     let second = take(&dir, &cluster, &[0], &[]).await;
