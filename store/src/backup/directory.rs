@@ -265,8 +265,8 @@ impl<D: Disk> BackupDirectory<D> {
         Ok(needed)
     }
 
-    /// Removes the backups `ids`, then the objects that are [no longer needed](Self::needed_without). Returns the
-    /// number of bytes freed; `None` if it is unknown which objects are needed, so that all stay. Manifests are removed
+    /// Removes the backups `ids`, then every object that [`Self::needed_without`] does not list. Returns the number of
+    /// bytes freed. If the needed objects are unknown, removes no object and returns `None`. Manifests are removed
     /// first, so a crash leaves only unreferenced objects. The next call removes those.
     pub fn remove(&mut self, ids: &[String]) -> Result<Option<u64>, StoreError> {
         let failed = || StoreError::file("removing backups");
