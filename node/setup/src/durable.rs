@@ -29,14 +29,17 @@ impl Access {
     }
 }
 
-/// Atomically replaces the contents of `path` with `bytes`.
+/// Atomically replaces the contents of `path` with `bytes`. Concurrent writes are safe: the last rename wins.
 pub fn write(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
     let directory = directory.unwrap_or_else(|| Path::new("."));
     let name = path.file_name().ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
     let mut temporary = std::ffi::OsString::from(".");
     temporary.push(name);
-    temporary.push(format!(".{}.new", std::process::id()));
+    // Threads share a process id, so the name is random. `tempfile` would make the path absolute, which fails below a
+    // directory that the user cannot search.
+    let random = getrandom::u32().map_err(|error| io::Error::other(error.to_string()))?;
+    temporary.push(format!(".{random:08x}.new"));
     let temporary = directory.join(temporary);
     let written = write_and_rename(&temporary, path, bytes, access);
     if written.is_err() {
@@ -48,8 +51,7 @@ pub fn write(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
 }
 
 fn write_and_rename(temporary: &Path, path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
-    let mut file =
-        OpenOptions::new().write(true).create(true).truncate(true).mode(access.mode()).open(temporary)?;
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(access.mode()).open(temporary)?;
     file.write_all(bytes)?;
     file.sync_all()?;
     fs::rename(temporary, path)
@@ -116,5 +118,33 @@ mod tests {
         remove(&path)?;
         assert!(!path.exists());
         Ok(())
+    }
+
+    #[test]
+    fn concurrent_writes_all_succeed_and_leave_whole_files() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("rakit.pid");
+        let contents = [vec![b'a'; 10], vec![b'b'; 100], vec![b'c'; 1_000], vec![b'd'; 10_000]];
+        let write_repeatedly = |bytes: &[u8]| {
+            for _ in 0..50 {
+                write(&path, bytes, Access::Everyone).unwrap();
+                assert!(contents.contains(&fs::read(&path).unwrap()));
+            }
+        };
+        std::thread::scope(|scope| {
+            for bytes in &contents {
+                scope.spawn(|| write_repeatedly(bytes));
+            }
+        });
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn failed_write_leaves_no_temporary_file() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("taken");
+        create_directory(&path).unwrap();
+        assert_eq!(write(&path, b"x", Access::Owner).unwrap_err().kind(), io::ErrorKind::IsADirectory);
+        assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
     }
 }
