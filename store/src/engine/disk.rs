@@ -66,7 +66,7 @@ pub trait Disk: Clone + Send + Sync + 'static {
     fn read_at(&self, path: &str, offset: u64, length: usize) -> io::Result<Bytes>;
     /// Creates a directory and its parents. Also makes the directory's existing entries durable.
     fn make_directory(&self, path: &str) -> io::Result<()>;
-    /// Replaces a whole file atomically.
+    /// Replaces a whole file atomically. Only one thread at a time may write a path.
     fn write_whole(&self, path: &str, bytes: &[u8]) -> io::Result<()>;
     /// Writes a part of a file, creating it if needed.
     fn write_at(&self, path: &str, offset: u64, bytes: &[u8]) -> io::Result<()>;

@@ -35,11 +35,12 @@ impl<E: Engine> Machine<E> {
 
     /// Quarantines the state, durably. The first reason is kept.
     pub fn set_quarantine(&self, reason: &str) -> Result<(), StoreError> {
-        if self.is_quarantined() {
+        // Set it in memory first, so that the node stops serving even if writing the file fails. The scrubber and the
+        // state hash comparison may call this concurrently. Only the first caller writes the file.
+        let first = Some(Arc::new(reason.to_owned()));
+        if self.shared.quarantine.compare_and_swap(&None::<Arc<String>>, first).is_some() {
             return Ok(());
         }
-        // Set it in memory first, so that the node stops serving even if writing the file fails.
-        self.shared.quarantine.store(Some(Arc::new(reason.to_owned())));
         let text = format!("{PREFIX}{reason}\n");
         self.disk().write_whole(FILE, text.as_bytes()).map_err(StoreError::file(format!("writing {FILE}")))
     }

@@ -34,6 +34,29 @@ fn data_directory_refuses_second_creation_and_concurrent_open() {
 }
 
 #[test]
+fn concurrent_quarantines_succeed_and_store_the_reported_reason() {
+    // A long reason takes time to copy, so that the calls overlap.
+    let reasons = ["a", "b", "c", "d"].map(|letter| letter.repeat(4 << 20));
+    for _ in 0..5 {
+        let directory = tempfile::tempdir().unwrap();
+        let (log, machine) = store::create(directory.path(), &IDENTITY).unwrap();
+        let start = std::sync::Barrier::new(reasons.len());
+        std::thread::scope(|scope| {
+            for reason in &reasons {
+                scope.spawn(|| {
+                    start.wait();
+                    machine.set_quarantine(reason).unwrap();
+                });
+            }
+        });
+        let reported = machine.quarantine().unwrap();
+        drop((log, machine));
+        let (_log, machine) = store::open(directory.path(), None).unwrap();
+        assert!(machine.quarantine().is_some_and(|stored| stored == reported));
+    }
+}
+
+#[test]
 fn directory_missing_one_database_is_refused() {
     for (missing, which) in [("log", "log"), ("state-000001", "state")] {
         let directory = tempfile::tempdir().unwrap();
