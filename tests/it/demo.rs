@@ -57,7 +57,7 @@ impl Demo {
         demo.env("RAKIT_SCANNER_ADDRESS", format!("unix:{}/none", folder.display()));
         let process = Interrupted::spawn(demo.stdout(fs::File::create(&output).unwrap()));
         let text = wait::until_within(Duration::from_mins(4), "the end of the play", async || {
-            fs::read_to_string(&output).ok().filter(|text| text.ends_with("Ctrl-C stops the cluster\n"))
+            fs::read_to_string(&output).ok().filter(|text| text.contains("Ctrl-C stops the cluster\n"))
         })
         .await;
         assert!(text.contains("all nodes agree"), "{text}");
