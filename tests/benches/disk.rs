@@ -14,10 +14,9 @@ const BLOCK: [u8; 4096] = [0x5a; 4096];
 /// `f_type` of tmpfs and ramfs in statfs(2).
 const MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
 
-pub(crate) fn must_not_be_memory(folder: &Path) {
-    let found = rustix::fs::statfs(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let kind = u64::try_from(found.f_type).unwrap_or_default();
-    assert!(!MEMORY.contains(&kind), "{} is in memory; name a folder on a disk with --dir", folder.display());
+pub(crate) fn is_directory_on_disk(path: &Path) -> bool {
+    let kind = rustix::fs::statfs(path).map(|found| u64::try_from(found.f_type).unwrap_or_default());
+    path.is_dir() && kind.is_ok_and(|kind| !MEMORY.contains(&kind))
 }
 
 /// Measures the time to append one block to a file and flush it.

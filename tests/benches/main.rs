@@ -114,7 +114,10 @@ async fn main() {
         println!("{}", serde_json::to_string(&done).expect("plain numbers"));
         return;
     }
-    disk::must_not_be_memory(&arguments.dir);
+    if !disk::is_directory_on_disk(&arguments.dir) {
+        eprintln!("{} is not a directory on a disk; name one with --dir", arguments.dir.display());
+        std::process::exit(2);
+    }
     let mut report = Report::default();
     if wanted("disk") {
         disk::measure(&arguments.dir, &mut report);
