@@ -98,6 +98,9 @@ struct Arguments {
     /// For the parts with photos: where photos are stored
     #[arg(long, value_delimiter = ',', default_value = "nodes,bucket", value_parser = ["nodes", "bucket"])]
     storage: Vec<String>,
+    /// For the parts with photos: directory for the object store's data, if it is not to share the nodes' disk
+    #[arg(long, value_name = "DIR")]
+    store_dir: Option<PathBuf>,
     /// For the intake part: number of phones that upload concurrently, each at 64 kbit/s
     #[arg(long, default_value_t = 2_000, value_name = "N")]
     phones: usize,
@@ -116,6 +119,10 @@ async fn main() {
     }
     if !disk::is_directory_on_disk(&arguments.dir) {
         eprintln!("{} is not a directory on a disk; name one with --dir", arguments.dir.display());
+        std::process::exit(2);
+    }
+    if let Some(directory) = arguments.store_dir.as_ref().filter(|directory| !directory.is_dir()) {
+        eprintln!("{} is not a directory; name one with --store-dir", directory.display());
         std::process::exit(2);
     }
     let mut report = Report::default();

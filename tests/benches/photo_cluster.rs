@@ -20,6 +20,8 @@ use crate::report::{Report, Row};
 const PROBES: u32 = 12;
 /// How many times each of these photos is fetched.
 const FETCHES: u32 = 4;
+/// Stores the 16-byte photos of `many-photos` inline in SeaweedFS's filer, which is faster than writing them to volumes.
+const STORE_FLAGS: &[&str] = &["-filer.saveToFilerLimit=17"];
 const VILLAGES: [(&str, u32); 3] = [("3101011001", 900), ("3101011002", 900), ("3101011003", 900)];
 
 pub(crate) struct PhotoCluster {
@@ -43,8 +45,8 @@ impl PhotoCluster {
     /// `storage` is `nodes` or `bucket`.
     pub(crate) async fn start(part: &str, arguments: &Arguments, storage: &str) -> Self {
         let clamd = Clamd::start().await.unwrap();
-        let store =
-            if storage == "bucket" { Some(Seaweed::start(&arguments.dir).await.unwrap()) } else { None };
+        let store = Seaweed::start_with(arguments.store_dir.as_ref().unwrap_or(&arguments.dir), STORE_FLAGS);
+        let store = if storage == "bucket" { Some(store.await.unwrap()) } else { None };
         let settings = store.iter().flat_map(Seaweed::settings).chain([clamd.setting()]).collect();
         let cluster = Cluster::with_settings(&arguments.dir, arguments.nodes, settings).await;
         cluster.all_ready().await;

@@ -1,5 +1,5 @@
-//! Measures the latency of forms while thousands of slow phones upload: first to the node that takes the forms, then to
-//! an upload node.
+//! Measures the latency of forms while thousands of slow phones upload: to the node that takes the forms, there again
+//! with the scanner at low priority, and then to an upload node.
 //!
 //! Invariant: forms are sent from a thread of their own, so the work of playing the phones does not delay them.
 
@@ -15,6 +15,8 @@ use kit::form;
 use kit::node::PASSWORD;
 use kit::seaweed::Seaweed;
 use reqwest::Body;
+use rustix::io::Errno;
+use rustix::process::{Pid, setpriority_process};
 use serde_json::json;
 use tests::client::{Officer, trusting, trusting_from};
 use tests::process;
@@ -33,6 +35,8 @@ const DRIP_BYTES: usize = 2_000;
 const DRIP_INTERVAL: Duration = Duration::from_millis(250);
 /// All slow phones connect within this time. One upload takes longer than this, so all uploads overlap.
 const ARRIVAL: Duration = Duration::from_secs(10);
+/// The `nice` value that the manual gives for a scanner on a voter's machine without systemd.
+const SCANNER_NICENESS: i32 = 15;
 const FORM_INTERVAL: Duration = Duration::from_millis(200);
 
 struct PhoneBenchmark<'a> {
@@ -52,6 +56,11 @@ pub(crate) async fn measure(setup: &PhotoCluster, photos: &[Vec<u8>], count: usi
     let voter = setup.cluster.pid(0).unwrap();
     run.uploads("at the same node", voter, phones().map(|phone| phone.at(&setup.admin.base)), photos).await;
 
+    let servers = [setup.clamd.pid(), setup.store.as_ref().and_then(Seaweed::pid)].into_iter().flatten();
+    servers.clone().for_each(lower_priority);
+    let place = "at the same node, scanner and store at low priority";
+    run.uploads(place, voter, phones().map(|phone| phone.at(&setup.admin.base)), photos).await;
+
     // One core stands for the voters' machines, and the others for a machine that has only photos to do.
     let (learner, process) = setup.cluster.add_node("unggah", false).await;
     let cores = std::thread::available_parallelism().unwrap().get();
@@ -59,11 +68,19 @@ pub(crate) async fn measure(setup: &PhotoCluster, photos: &[Vec<u8>], count: usi
         return;
     }
     setup.node_pids().for_each(|pid| pin(pid.unsigned_abs(), "0"));
-    let others = [Some(process.id()), setup.clamd.pid(), setup.store.as_ref().and_then(Seaweed::pid)];
-    others.into_iter().flatten().for_each(|pid| pin(pid, &format!("1-{}", cores - 1)));
+    servers.chain([process.id()]).for_each(|pid| pin(pid, &format!("1-{}", cores - 1)));
     run.forms_during("without uploads, voters on one core", sleep(ARRIVAL)).await;
     let pid = process.id().cast_signed();
     run.uploads("at an upload node", pid, phones().map(|phone| phone.at(&learner.officer)), photos).await;
+}
+
+/// Linux has a priority for each thread. New threads inherit it.
+fn lower_priority(pid: u32) {
+    for thread in std::fs::read_dir(format!("/proc/{pid}/task")).unwrap() {
+        let id = thread.unwrap().file_name().to_str().and_then(|id| Pid::from_raw(id.parse().ok()?));
+        let set = setpriority_process(Some(id.expect("a thread id")), SCANNER_NICENESS);
+        assert!(matches!(set, Ok(()) | Err(Errno::SRCH)), "{set:?}");
+    }
 }
 
 fn pin(pid: u32, cores: &str) {

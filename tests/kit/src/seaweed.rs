@@ -35,6 +35,7 @@ pub fn key(folder: &str, name: &str) -> String {
 pub struct Seaweed {
     process: Option<Process>,
     base_port: u16,
+    flags: &'static [&'static str],
     http: Client,
     folder: TempDir,
 }
@@ -42,12 +43,17 @@ pub struct Seaweed {
 impl Seaweed {
     /// Starts SeaweedFS with its data below `parent`, and waits until it stores objects.
     pub async fn start(parent: &Path) -> io::Result<Self> {
+        Self::start_with(parent, &[]).await
+    }
+
+    /// Like [`Seaweed::start`], with more flags for `weed server`.
+    pub async fn start_with(parent: &Path, flags: &'static [&'static str]) -> io::Result<Self> {
         let folder = tempfile::Builder::new().prefix("rakit-seaweed-").tempdir_in(parent)?;
         let key = json!({"accessKey": KEY_ID, "secretKey": SECRET});
         let identity = json!({"name": "uji", "credentials": [key], "actions": ["Read", "Write", "List"]});
         write_file(&folder.path().join("s3.json"), &json!({"identities": [identity]}).to_string())?;
         let http = tls::trusting(&[])?.timeout(PATIENCE).build().map_err(io::Error::other)?;
-        let mut store = Self { process: None, base_port: ports::free(1)?, http, folder };
+        let mut store = Self { process: None, base_port: ports::free(1)?, flags, http, folder };
         store.restart(false).await?;
         Ok(store)
     }
@@ -60,7 +66,7 @@ impl Seaweed {
         command.current_dir(self.folder.path());
         command.args(["server", "-dir=.", "-ip=127.0.0.1", "-master.peers=none", "-master.telemetry=false"]);
         command.args(["-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-volume.max=100"]);
-        command.args(["-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"]);
+        command.args(["-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"]).args(self.flags);
         command.arg(if is_full { "-volume.minFreeSpace=100" } else { "-volume.minFreeSpace=64MiB" });
         for (flag, port) in PORTS.iter().zip(self.base_port..) {
             command.args([format!("-{flag}={port}"), format!("-{flag}.grpc={}", port + 4)]);
@@ -70,7 +76,8 @@ impl Seaweed {
         let ready = poll(PATIENCE, async || {
             self.http.get(format!("{}/status", self.endpoint())).send().await.ok()?;
             // Startup needs two writes. The first creates the bucket; the second blocks until the master is 15 s old.
-            let put = async || self.put("ready", "text/plain", b"1".to_vec()).await;
+            // The object is too large to be stored inline in the filer, so it needs a volume.
+            let put = async || self.put("ready", "text/plain", vec![1; 1_024]).await;
             (is_full || (put().await && put().await)).then_some(())
         });
         ready
