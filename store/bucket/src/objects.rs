@@ -4,11 +4,11 @@
 //! Invariant: each list request covers one flat directory, because object stores differ in how they paginate nested
 //! directories.
 
+use aws_lc_rs::digest::{SHA256, digest};
 use bytes::Bytes;
 use object_store::{Attribute, Attributes};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
 use store::attachments::{ENGINE_BYTES_MAX, parse_name};
 use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
 use tally::ids::{AttachmentId, LogTime, hex};
@@ -119,7 +119,11 @@ fn about(attributes: &Attributes) -> Option<AttachmentMetadata> {
 
 impl Bucket {
     pub async fn id_of(&self, bytes: Bytes) -> Result<AttachmentId, BucketError> {
-        self.spawn(async move { AttachmentId(Sha256::digest(&bytes).into()) }).await
+        // On a processor without SHA instructions, aws-lc is faster than the crate `sha2`.
+        let hash = self.spawn(async move { digest(&SHA256, &bytes) }).await?;
+        let mut id = [0; 32];
+        id.copy_from_slice(hash.as_ref());
+        Ok(AttachmentId(id))
     }
 
     /// Stores an attachment, replacing any earlier copy. Returns once the store has confirmed the write.

@@ -10,6 +10,8 @@ use std::io::{self, Read as _};
 
 use flate2::read::ZlibDecoder;
 use lopdf::{Dictionary, Document, LoadOptions, Object};
+use memchr::memchr_iter;
+use memchr::memmem::find;
 use tally::units;
 
 use tokens::{Token, Tokens, name_at};
@@ -93,7 +95,7 @@ pub(super) fn inspect(bytes: &[u8]) -> Result<(), DocumentFault> {
 /// encryption. Returns the number of `/ObjStm` markers.
 fn scan_raw_names(bytes: &[u8]) -> Result<usize, DocumentFault> {
     let mut packed = 0_usize;
-    for (offset, _) in bytes.iter().enumerate().filter(|(_, byte)| **byte == b'/') {
+    for offset in memchr_iter(b'/', bytes) {
         let (name, _) = name_at(bytes, offset + 1);
         if ACTIVE.contains(&name.as_slice()) {
             return Err(active(&name));
@@ -186,10 +188,6 @@ impl TokenScan {
 
 fn is_active(name: &[u8]) -> bool {
     ACTIVE.contains(&name) || ACTIVE_SHORT.contains(&name)
-}
-
-fn find(bytes: &[u8], needle: &[u8]) -> Option<usize> {
-    bytes.windows(needle.len()).position(|window| window == needle)
 }
 
 /// Checks the parsed objects, as a viewer would see them.
