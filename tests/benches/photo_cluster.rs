@@ -75,8 +75,9 @@ impl PhotoCluster {
         (answer.json()["sha256"].as_str().expect("a name").to_owned(), micros)
     }
 
-    /// Uploads photos, attaches them to forms and fetches them, one at a time.
-    pub(crate) async fn probe(&self, when: &str, stations: &mut Vec<String>, report: &mut Report) {
+    /// Uploads photos, attaches them to forms and fetches them, one at a time. Returns the microseconds of each
+    /// upload and of each fetch.
+    pub(crate) async fn time_photos(&self, stations: &mut Vec<String>) -> (Vec<u32>, Vec<u32>) {
         let (mut uploads, mut fetches) = (Vec::new(), Vec::new());
         for _ in 0..PROBES {
             let bytes = photo(stations.len().try_into().unwrap(), (1_600, 1_200));
@@ -99,8 +100,18 @@ impl PhotoCluster {
                 fetches.push(u32::try_from(started.elapsed().as_micros()).unwrap_or(u32::MAX));
             }
         }
-        let resident = self.node_pids().filter_map(process::resident_kib).max().unwrap_or_default();
-        let resident = u32::try_from(resident / 1024).unwrap_or(u32::MAX);
+        (uploads, fetches)
+    }
+
+    /// Resident memory of the node that uses the most.
+    pub(crate) fn memory_mib(&self) -> f64 {
+        let kib = self.node_pids().filter_map(process::resident_kib).max().unwrap_or_default();
+        u32::try_from(kib / 1024).map_or(f64::NAN, f64::from)
+    }
+
+    /// Reports the latency of photos and the nodes' memory.
+    pub(crate) async fn probe(&self, when: &str, stations: &mut Vec<String>, report: &mut Report) {
+        let (mut uploads, mut fetches) = self.time_photos(stations).await;
         let millis = |micros: u32| f64::from(micros) / 1_000.0;
         let at = |what: &str| format!("{when}: {what}");
         let mut row =
@@ -108,6 +119,6 @@ impl PhotoCluster {
         row("photo uploaded, median", "ms", millis(percentile(&mut uploads, 0.5)));
         row("photo fetched, median", "ms", millis(percentile(&mut fetches, 0.5)));
         row("photo fetched, 95 %", "ms", millis(percentile(&mut fetches, 0.95)));
-        row("most memory of a node", "MiB", f64::from(resident));
+        row("most memory of a node", "MiB", self.memory_mib());
     }
 }

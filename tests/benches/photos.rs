@@ -1,10 +1,13 @@
-//! Measures upload time, fetch time and memory after each gigabyte of stored photos.
+//! Measures upload time, fetch time and memory after each gigabyte of stored photos, and then compares the full
+//! cluster with a new one.
 //!
 //! Invariant: large PDF documents fill the store. They take the normal upload path, including the virus scanner and
 //! replication. The timed uploads are ordinary phone photos.
 
+use std::ops::Range;
 use std::time::Instant;
 
+use futures_util::{StreamExt as _, stream};
 use tests::client::send;
 use tests::pictures::pdf;
 use tests::process;
@@ -20,6 +23,8 @@ const FILLING_BYTES: usize = 9_500_000;
 const FILLINGS_PER_GIGABYTE: u32 = 105;
 /// Number of concurrent uploads of the large documents that fill the store.
 const FILLERS: usize = 2;
+/// Number of documents that each cluster gets in one round of the comparison.
+const ROUND_DOCUMENTS: u32 = 10;
 
 pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
     for storage in &arguments.storage {
@@ -31,30 +36,63 @@ pub(crate) async fn measure(arguments: &Arguments, report: &mut Report) {
                 setup.fill(part, gigabyte, report).await;
             }
         }
-        setup.rescan(part, gigabytes, report).await;
+        let new = PhotoCluster::start("photos", arguments, storage).await;
+        let documents = compare([&setup, &new], arguments, stations, report).await;
+        drop(new);
+        setup.rescan(part, documents, report).await;
     }
 }
 
+/// Gives the full and the new cluster the same work, in turns. A host's speed drifts during the hours of filling, so only
+/// this shows the cost of the stored volume. Returns the number of documents in the full cluster.
+async fn compare(
+    clusters: [&PhotoCluster; 2],
+    arguments: &Arguments,
+    stations: Vec<String>,
+    report: &mut Report,
+) -> u32 {
+    let mut stored = arguments.gigabytes * FILLINGS_PER_GIGABYTE;
+    let mut sides = clusters.map(|cluster| (cluster, stations.clone(), Vec::new()));
+    for _ in 0..arguments.rounds {
+        for (cluster, stations, rounds) in &mut sides {
+            let documents = cluster.upload_documents(stored..stored + ROUND_DOCUMENTS).await;
+            let (uploads, fetches) = cluster.time_photos(stations).await;
+            rounds.push([median_ms(documents), median_ms(uploads), median_ms(fetches), cluster.memory_mib()]);
+        }
+        stored += ROUND_DOCUMENTS;
+    }
+    let figures =
+        [("document uploaded", "ms"), ("photo uploaded", "ms"), ("photo fetched", "ms"), ("memory", "MiB")];
+    for (column, (what, unit)) in figures.into_iter().enumerate() {
+        let [full, new] =
+            sides.each_ref().map(|(.., rounds)| rounds.iter().map(|round| round[column]).collect());
+        report.add(Row::pair(&clusters[0].part, &format!("{what}, against a new cluster"), unit, full, new));
+    }
+    stored
+}
+
+fn median_ms(mut micros: Vec<u32>) -> f64 {
+    f64::from(percentile(&mut micros, 0.5)) / 1_000.0
+}
+
 impl PhotoCluster {
+    /// Returns the microseconds of each upload.
+    async fn upload_documents(&self, numbers: Range<u32>) -> Vec<u32> {
+        let uploads = stream::iter(numbers)
+            .map(async |number| self.upload("application/pdf", document(number)).await.1);
+        uploads.buffer_unordered(FILLERS).collect().await
+    }
+
     async fn fill(&self, part: &str, gigabyte: u32, report: &mut Report) {
         let started = Instant::now();
         let cpu = self.nodes_cpu_ms();
-        let filler = |first: u32| async move {
-            let mut micros = Vec::new();
-            for number in (first..FILLINGS_PER_GIGABYTE).step_by(FILLERS) {
-                let bytes = document(gigabyte * 1_000 + number);
-                micros.push(self.upload("application/pdf", bytes).await.1);
-            }
-            micros
-        };
-        let parts = futures_util::future::join_all((0..).take(FILLERS).map(filler)).await;
-        let mut micros: Vec<u32> = parts.into_iter().flatten().collect();
+        let first = gigabyte * FILLINGS_PER_GIGABYTE;
+        let median = median_ms(self.upload_documents(first..first + FILLINGS_PER_GIGABYTE).await);
         let seconds = started.elapsed().as_secs_f64();
         let cpu = u32::try_from(self.nodes_cpu_ms() - cpu).unwrap_or(u32::MAX);
         let what = |what: &str| format!("gigabyte {}: {what}", gigabyte + 1);
         report.add(Row::single(part, &what("time to fill it"), "s", seconds));
         report.add(Row::single(part, &what("nodes' processor time"), "s", f64::from(cpu) / 1_000.0));
-        let median = f64::from(percentile(&mut micros, 0.5)) / 1_000.0;
         report.add(Row::single(part, &what("document of 9.5 MB handed in, median"), "ms", median));
     }
 
@@ -63,7 +101,7 @@ impl PhotoCluster {
     }
 
     /// Times a rescan, which reads every file, checks its hash and scans it.
-    async fn rescan(&self, part: &str, gigabytes: u32, report: &mut Report) {
+    async fn rescan(&self, part: &str, documents: u32, report: &mut Report) {
         let started = Instant::now();
         let ops = &self.cluster.nodes()[0].ops;
         let path = "/api/v1/attachments/rescan";
@@ -75,7 +113,8 @@ impl PhotoCluster {
             (progress["state"] == "done").then_some(())
         })
         .await;
-        let each = started.elapsed().as_secs_f64() / f64::from(gigabytes.max(1));
+        let each =
+            started.elapsed().as_secs_f64() * f64::from(FILLINGS_PER_GIGABYTE) / f64::from(documents.max(1));
         report.add(Row::single(part, "a gigabyte shown to the scanner again", "s", each));
         self.cluster.rakit(&["status"]).await.expect_code(0);
     }
