@@ -14,6 +14,7 @@ use store::attachments::PART_BYTES_MAX;
 use store::{AttachmentFileReader, RocksDisk, StoreError};
 use tally::ids::{AttachmentId, hex};
 use tally::storage::{Storage, StorageChoice};
+use tokio::time::{Instant, timeout_at};
 
 use super::{AttachmentStore, BACKGROUND_MAX, unavailable};
 
@@ -21,6 +22,8 @@ pub(super) const FETCH_DEADLINE: Duration = Duration::from_secs(15);
 /// Timeout for fetching an attachment from another node after all attachments have moved to the bucket. A node then
 /// holds an attachment only if the form was submitted just as that move began.
 const LEFTOVER_DEADLINE: Duration = Duration::from_secs(1);
+/// Timeout for checking whether the damaged objects of one page of lost attachments have been repaired.
+const RECHECK_DEADLINE: Duration = Duration::from_secs(3);
 
 type Lookup = Result<Option<Attachment>, BucketError>;
 
@@ -58,10 +61,18 @@ pub(super) async fn find_in_bucket(bucket: &Bucket, id: AttachmentId) -> Lookup 
 }
 
 impl AttachmentStore {
+    /// Like [`find_in_bucket`], but `None` counts only from the cluster's own bucket. A wrong endpoint answers 404 too.
+    pub(super) async fn find_in_own_bucket(&self, choice: &StorageChoice, id: AttachmentId) -> Lookup {
+        let found = find_in_bucket(self.bucket(choice)?, id).await?;
+        if found.is_none() {
+            self.verified_bucket(choice).await?;
+        }
+        Ok(found)
+    }
+
     /// An intact copy from the bucket or any node. `None` only if the bucket has confirmed that it has no copy.
     pub(super) async fn find(&self, choice: &StorageChoice, id: AttachmentId) -> Lookup {
-        let in_bucket = async || find_in_bucket(self.bucket(choice)?, id).await;
-        let first = in_bucket().await;
+        let first = self.find_in_own_bucket(choice, id).await;
         if matches!(first, Ok(Some(_))) {
             return first;
         }
@@ -72,7 +83,7 @@ impl AttachmentStore {
             return on_nodes;
         }
         first?;
-        match in_bucket().await? {
+        match self.find_in_own_bucket(choice, id).await? {
             None if !has_moved => on_nodes,
             found => Ok(found),
         }
@@ -106,14 +117,20 @@ impl AttachmentStore {
         }
         let damaged = self.state.lock().scrub.as_ref().map(|scrub| scrub.damaged.clone()).unwrap_or_default();
         let suspects = ids.into_iter().filter(|id| !listed.contains(id) || damaged.contains(&hex(&id.0)));
+        let (damaged, deadline) = (&damaged, Instant::now() + RECHECK_DEADLINE);
         let checks = stream::iter(suspects.collect::<Vec<_>>()).map(|id| async move {
+            if damaged.contains(&hex(&id.0)) {
+                // The store may fail or hang on such an object. The scrub's finding holds until a read succeeds.
+                let read = timeout_at(deadline, find_in_bucket(bucket, id)).await;
+                return Ok((!matches!(read, Ok(Ok(Some(_))))).then_some(id));
+            }
             match find_in_bucket(bucket, id).await {
                 Ok(Some(_)) => Ok(None),
                 Ok(None) | Err(BucketError::Damaged(_)) => Ok(Some(id)),
                 Err(error) => Err(error),
             }
         });
-        let lacking: Vec<_> = checks.buffered(BACKGROUND_MAX).try_collect().await?;
+        let lacking: BTreeSet<_> = checks.buffer_unordered(BACKGROUND_MAX).try_collect().await?;
         Ok(lacking.into_iter().flatten().collect())
     }
 }

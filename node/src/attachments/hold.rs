@@ -16,7 +16,6 @@ use tally::query::StateQueries as _;
 use tally::storage::{Storage, StorageChoice};
 use tokio::time::{Instant, timeout_at};
 
-use super::find::find_in_bucket;
 use super::{AttachmentStore, HOLDS_MAX, unavailable};
 
 /// Timeout for all attachment checks of one request. A retry of the request checks only the attachments that are not
@@ -119,7 +118,7 @@ impl AttachmentStore {
             return Ok(());
         }
         let _permit = self.holds.acquire().await.map_err(unavailable)?;
-        match find_in_bucket(self.bucket(choice)?, id).await? {
+        match self.find_in_own_bucket(choice, id).await? {
             Some(attachment) => self.store_locally(attachment).await,
             None => Ok(()),
         }

@@ -123,25 +123,25 @@ impl AttachmentStore {
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
         // The bucket must contain `owner-v1.json`. Without this check, a wrong endpoint could lead to an empty bucket,
         // and the copy would appear complete.
-        let (bucket, mut damaged) = (self.verified_bucket(choice).await?, None);
+        let (bucket, mut fault) = (self.verified_bucket(choice).await?, None);
         for folder in [Folder::Photos, Folder::Trash] {
-            if !self.copy_folder(bucket, folder, choice, &mut damaged).await? {
+            if !self.copy_folder(bucket, folder, choice, &mut fault).await? {
                 return Ok(());
             }
         }
-        damaged.map_or(Ok(()), Err)?;
+        fault.map_or(Ok(()), Err)?;
         self.state.lock().copied_index = Some(choice.index);
         Ok(())
     }
 
     /// Copies one folder to this node. Returns `false` if the move was cancelled. Stores the first error about a
-    /// damaged attachment in `damaged`.
+    /// single attachment in `fault`.
     async fn copy_folder(
         &self,
         bucket: &Bucket,
         folder: Folder,
         choice: &StorageChoice,
-        damaged: &mut Option<BucketError>,
+        fault: &mut Option<BucketError>,
     ) -> Result<bool, BucketError> {
         let mut next = Some(None);
         while let Some(after) = next {
@@ -149,7 +149,7 @@ impl AttachmentStore {
             for objects in page.objects.chunks(BACKGROUND_MAX) {
                 let copies =
                     try_join_all(objects.iter().map(|object| self.copy_one(bucket, object.id))).await?;
-                *damaged = damaged.take().or_else(|| copies.iter().find_map(|copy| copy.clone().err()));
+                *fault = fault.take().or_else(|| copies.iter().find_map(|copy| copy.clone().err()));
                 let sizes: Vec<Option<u64>> = copies.into_iter().flatten().collect();
                 if !self.record_moved(choice, &sizes).await {
                     return Ok(false);
@@ -160,8 +160,8 @@ impl AttachmentStore {
         Ok(true)
     }
 
-    /// Copies one attachment to this node, and returns its size if this call copied it. The inner error means that a
-    /// form references the attachment, but the store returns no intact copy. That error does not end the pass.
+    /// Copies one attachment to this node, and returns its size if this call copied it. The inner error concerns only
+    /// this attachment. The pass continues, but the move cannot end.
     async fn copy_one(
         &self,
         bucket: &Bucket,
@@ -177,7 +177,13 @@ impl AttachmentStore {
             }
             Ok(None) => unavailable(format!("the store lists {}, but does not return it", hex(&id.0))),
             Err(damage @ BucketError::Damaged(_)) => damage,
-            Err(error) => return Err(error),
+            Err(error) => {
+                // If the store still answers, only this object fails. It may be intact, and a form may yet reference it.
+                self.read_owner(bucket).await?;
+                let fault = unavailable(format!("the store does not return {}: {error}", hex(&id.0)));
+                bucket.report(&fault);
+                return Ok(Err(fault));
+            }
         };
         let is_named = self.cluster.view().attachment(id).map_err(unavailable)?.is_some();
         Ok(if is_named { Err(fault) } else { Ok(None) })

@@ -12,7 +12,7 @@ use bucket::{Attachment, BucketError, Folder};
 use bytes::Bytes;
 use cluster::{AttachmentFailure, DiskLevel};
 use futures_util::future::{BoxFuture, join_all};
-use store::{AttachmentFileReader, AttachmentMetadata, RocksDisk};
+use store::{AttachmentFileReader, AttachmentMetadata, RocksDisk, ScanResult};
 use tally::ids::{AttachmentId, hex};
 use tally::query::StateQueries as _;
 use tally::storage::{Storage, StorageChoice};
@@ -77,18 +77,29 @@ impl Content for InFile {
     }
 }
 
+fn verdict(about: &AttachmentMetadata) -> Option<ScanResult> {
+    about.scan.as_ref().map(|scan| scan.verdict)
+}
+
 impl AttachmentStore {
     async fn store_in_bucket(
         &self,
         choice: &StorageChoice,
         bytes: Bytes,
         about: AttachmentMetadata,
-    ) -> Result<AttachmentId, BucketError> {
+    ) -> Result<AttachmentInfo, BucketError> {
         let (began, bucket) = (Instant::now(), self.verified_bucket(choice).await?);
         let id = bucket.id_of(bytes.clone()).await?;
+        // A repeated upload must not undo a rescan's finding. If the lookup fails, the upload goes ahead with its own
+        // verdict, because it may be the repair of that object.
+        let about = match timeout(HEAD_DEADLINE, bucket.head(Folder::Photos, id)).await {
+            Ok(Ok(Some((_, stored)))) if verdict(&stored) == Some(ScanResult::Infected) => stored,
+            _ => about,
+        };
+        let info = info(id, units::to_u64(bytes.len()), &about);
         bucket.put(Folder::Photos, &Attachment { id, bytes, about }).await?;
         self.state.lock().confirmed.insert(choice, id, began);
-        Ok(id)
+        Ok(info)
     }
 
     async fn store_on_nodes(
@@ -177,7 +188,6 @@ impl AttachmentStore {
         about: AttachmentMetadata,
     ) -> Result<(), BucketError> {
         let bucket = self.verified_bucket(choice).await?;
-        let verdict = |about: &AttachmentMetadata| about.scan.as_ref().map(|scan| scan.verdict);
         let head = bucket.head(Folder::Photos, id).await?;
         if head.is_some_and(|(_, stored)| verdict(&stored) != verdict(&about))
             && let Some(stored) = bucket.get(Folder::Photos, id).await?
@@ -210,12 +220,12 @@ impl Attachments for AttachmentStore {
         Box::pin(async move {
             let (choice, about) = (self.choice(), about(media_type, Some(scan)));
             if choice.storage.writes_to_bucket() {
-                let id =
+                let info =
                     self.store_in_bucket(&choice, bytes.clone(), about.clone()).await.map_err(from_bucket)?;
                 // Check the storage choice again. A migration from the bucket to the nodes may have started during the
                 // upload and missed this object.
                 if self.choice().storage.writes_to_bucket() {
-                    return Ok(info(id, units::to_u64(bytes.len()), &about));
+                    return Ok(info);
                 }
             }
             self.store_on_nodes(&bytes, about).await.map_err(from_nodes)

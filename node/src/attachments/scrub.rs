@@ -160,7 +160,7 @@ impl Pass<'_> {
         let age_s = written_s.and_then(|written_s| u64::try_from(self.now_s - written_s).ok());
         let is_old = age_s.is_some_and(|age_s| age_s > self.store.keep_unnamed.as_secs());
         let attempt = async || match (folder, is_named, is_old) {
-            (Folder::Photos, true, _) => self.verify(id).await,
+            (Folder::Photos, true, _) => self.verify(id, written_s.is_some()).await,
             (Folder::Photos, false, true) => self.discard(id).await.map(|()| Finding::Other),
             (Folder::Trash, true, _) => self.restore_from_trash(id, is_old).await.map(|()| Finding::Other),
             (Folder::Trash, false, true) => self.bucket.delete(folder, id).await.map(|()| Finding::Other),
@@ -179,12 +179,13 @@ impl Pass<'_> {
     }
 
     /// Reads a referenced attachment. Repairs a missing or damaged one from any other copy.
-    async fn verify(&self, id: AttachmentId) -> Result<Finding, BucketError> {
+    async fn verify(&self, id: AttachmentId, is_listed: bool) -> Result<Finding, BucketError> {
         let attachment = match self.bucket.get(Folder::Photos, id).await {
             Ok(Some(attachment)) => attachment,
             Ok(None) | Err(BucketError::Damaged(_)) => {
                 let Some(attachment) = self.store.find(self.choice, id).await? else {
-                    return Ok(Finding::Missing);
+                    // `attachments lost` trusts the listing, except for the ids that are recorded as damaged.
+                    return Ok(if is_listed { Finding::Damaged } else { Finding::Missing });
                 };
                 self.bucket.put(Folder::Photos, &attachment).await?;
                 attachment

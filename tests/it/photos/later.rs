@@ -47,6 +47,13 @@ async fn withdraws_infected_photos(world: &World, passes: usize) {
         assert_eq!(rescanned["found"][0], uploaded["sha256"], "{printed}");
         assert!(rescanned["engine"].as_str().is_some_and(|engine| engine.starts_with("ClamAV")), "{printed}");
     }
+    // A scanner without that signature accepts the file again. That must not clear the finding.
+    world.clamd.set_signature("Uji.Lain", b"penanda-yang-lain").unwrap();
+    world.clamd.reload();
+    tests::wait::until("a repeated upload", async || {
+        (officer.upload("application/pdf", bytes.clone()).await.status == 201).then_some(())
+    })
+    .await;
     for node in 0..3 {
         world.cluster.public(node, &path).await.expect_problem(410, "gone");
         let shown = world.cluster.public(node, &page).await.expect_status(200).json();

@@ -5,6 +5,7 @@
 mod bucket;
 mod bucket_backups;
 mod bucket_faults;
+mod bucket_objects;
 mod bucket_site;
 mod hostile;
 mod intake;

@@ -24,6 +24,12 @@ async fn start(cluster: &Cluster) -> Proxy {
     run(cluster, place, "nginx.conf", changes).await
 }
 
+/// Directives that keep nginx's temporary files in `folder`.
+pub(crate) fn temporary_paths(folder: &str) -> String {
+    let kinds = ["client_body", "proxy", "fastcgi", "scgi", "uwsgi"];
+    kinds.map(|kind| format!("    {kind}_temp_path {folder}{kind};\n")).concat()
+}
+
 /// Starts nginx with a shipped configuration file. Applies `changes`, and also replaces the public port and the paths
 /// that nginx writes to.
 pub(crate) async fn run(
@@ -33,8 +39,7 @@ pub(crate) async fn run(
     mut changes: Vec<(&'static str, String)>,
 ) -> Proxy {
     let folder = place.path("");
-    let temporary = ["client_body", "proxy", "fastcgi", "scgi", "uwsgi"];
-    let temporary = temporary.map(|kind| format!("    {kind}_temp_path {folder}{kind};\n")).concat();
+    let temporary = temporary_paths(&folder);
     changes.extend([
         ("listen 80 ", format!("listen 127.0.0.1:{} ", place.public)),
         on_ipv6_loopback("listen [::]:80 ", format!("listen [::1]:{} ", place.public)),

@@ -85,7 +85,8 @@ impl Seaweed {
             .ok_or_else(|| io::Error::other(format!("SeaweedFS does not answer: {}", last_lines(&log, 5))))
     }
 
-    fn endpoint(&self) -> String {
+    /// The address of the S3 gateway.
+    pub fn endpoint(&self) -> String {
         format!("http://127.0.0.1:{}", self.base_port + 3)
     }
 

@@ -1,15 +1,16 @@
 //! Scans stored attachments again with the current virus signatures.
 //!
 //! Only one rescan runs at a time. It aborts if the scanner gives no result, because skipped attachments would appear
-//! to be clean. Infected attachments stay on disk but are not served.
+//! to be clean. It continues past an attachment that it cannot open, and fails at its end. Infected attachments stay on
+//! disk but are not served.
 
 use std::sync::Arc;
 
 use api_contract::dto::attachments::Rescanned;
 use api_contract::dto::text::time;
-use api_reads::ports::{AttachmentError, AttachmentInfo, Finding, Ports};
+use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentReader, Finding, Ports};
 use parking_lot::Mutex;
-use tally::ids::{AttachmentId, hex};
+use tally::ids::hex;
 
 use super::virus_scan::scan_of;
 
@@ -17,6 +18,8 @@ use super::virus_scan::scan_of;
 const PAGE: usize = 256;
 /// Maximum number of infected attachments listed in the report.
 const FOUND_MAX: usize = 1_000;
+/// The pass ends after this many consecutive unreadable attachments, because the whole storage is then failing.
+const UNREADABLE_IN_A_ROW_MAX: u32 = 16;
 
 /// The status of the running or most recent rescan.
 #[derive(Default)]
@@ -61,29 +64,37 @@ impl Rescan {
     }
 
     async fn pass(&self, ports: &Ports) -> Result<(), String> {
-        let mut after = None;
+        let (mut after, mut outcome, mut unreadable, mut in_a_row) = (None, Ok(()), 0_u64, 0);
         loop {
             let page = ports.attachments.list(after, PAGE).await.map_err(|error| error.to_string())?;
-            let Some(last) = page.last() else { return Ok(()) };
+            let Some(last) = page.last() else { return outcome };
             after = Some(*last);
             for id in page {
-                self.scan_one(ports, id).await?;
+                match ports.attachments.open(id).await {
+                    Ok(reader) => {
+                        in_a_row = 0;
+                        self.scan_one(ports, reader.as_ref()).await?;
+                    }
+                    // An unknown attachment was deleted as unused after it was listed. A damaged one is not served.
+                    Err(AttachmentError::Unknown | AttachmentError::Damaged) => {}
+                    Err(error) if in_a_row + 1 == UNREADABLE_IN_A_ROW_MAX => return Err(error.to_string()),
+                    Err(error) => {
+                        (unreadable, in_a_row) = (unreadable + 1, in_a_row + 1);
+                        let last = hex(&id.0);
+                        outcome = Err(format!(
+                            "scanned all but {unreadable}; the last unreadable one is {last}: {error}"
+                        ));
+                    }
+                }
             }
         }
     }
 
-    async fn scan_one(&self, ports: &Ports, id: AttachmentId) -> Result<(), String> {
-        let reader = match ports.attachments.open(id).await {
-            Ok(reader) => reader,
-            // Skip unknown and damaged attachments. An unknown one was deleted as unused after it was listed. A damaged
-            // one is not served anyway.
-            Err(AttachmentError::Unknown | AttachmentError::Damaged) => return Ok(()),
-            Err(error) => return Err(error.to_string()),
-        };
+    async fn scan_one(&self, ports: &Ports, reader: &dyn AttachmentReader) -> Result<(), String> {
         let info = reader.info();
-        let finding = ports.scanner.scan(reader.as_ref()).await.map_err(|error| error.to_string())?;
+        let finding = ports.scanner.scan(reader).await.map_err(|error| error.to_string())?;
         if let Some(found) = &finding.found {
-            let attachment = hex(&id.0);
+            let attachment = hex(&info.id.0);
             tracing::warn!(attachment, found, "a stored attachment is infected and will not be served");
         }
         self.note(&info, &finding);

@@ -114,8 +114,8 @@ fn verdict(ended: &[(String, Result<Rescanned, Failure>)]) -> Result<(), Failure
     let gaps = ended.iter().filter(|(_, rescanned)| !whole(rescanned)).count();
     if gaps > 0 {
         return Err(Failure::unavailable(text!(
-            "{gaps} simpul tidak memeriksa semuanya; lihat pemindainya, lalu ulangi",
-            "nodes that did not scan everything: {gaps}; check their scanner, then repeat the command"
+            "{gaps} simpul tidak memeriksa semuanya; periksa pemindai dan penyimpanannya, lalu ulangi",
+            "nodes that did not scan everything: {gaps}; check their scanner and storage, then repeat the command"
         )));
     }
     if infected > 0 {

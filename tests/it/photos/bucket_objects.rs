@@ -1,0 +1,142 @@
+//! The object store runs, but fails for single objects, as after the loss of a volume. An nginx in front of SeaweedFS
+//! injects these faults.
+
+use std::fs;
+
+use kit::seaweed::Seaweed;
+use serde_json::Value;
+use tests::program::{command, write_file};
+use tests::wait;
+
+use super::{World, name, named_photo, object_store, upload_photo};
+use crate::proxies::{Proxy, ProxySetup, nginx};
+
+/// One node that reaches its bucket through the proxy.
+struct FaultyStore {
+    world: World,
+    /// The proxy's folder. A file `STATUS-NAME` there makes it answer requests for the object `NAME` with that status.
+    folder: String,
+    _servers: (Proxy, Seaweed),
+}
+
+impl FaultyStore {
+    async fn start(settings: &[(&str, &str)]) -> Self {
+        let (store, place) = (object_store().await, ProxySetup::new());
+        let (folder, file, port, upstream) =
+            (place.path(""), place.path("nginx.conf"), place.public, store.endpoint());
+        let temporary = nginx::temporary_paths(&folder);
+        let faults = [404, 500]
+            .map(|status| format!("if (-f {folder}{status}-$name) {{ return {status}; }}"))
+            .concat();
+        let text = format!(
+            "daemon off; pid {folder}pid; error_log stderr; events {{}}
+            http {{ access_log off; {temporary} server {{
+                listen 127.0.0.1:{port};
+                location = / {{ return 200; }}
+                location ~ (?<name>[^/]*)$ {{ {faults} proxy_set_header Host $http_host; proxy_pass {upstream}; }}
+            }} }}"
+        );
+        write_file(file.as_ref(), &text);
+        let http = kit::tls::trusting(&[]).unwrap().build().unwrap();
+        let proxy = place.run(&http, nginx::PROGRAM, &["-c", &file]).await;
+        let world =
+            World::in_bucket(1, &store, &[settings, &[("RAKIT_BUCKET_ENDPOINT", &proxy.url(""))]].concat())
+                .await;
+        Self { world, folder, _servers: (proxy, store) }
+    }
+
+    fn fail(&self, status: u16, name: &str) {
+        write_file(format!("{}{status}-{name}", self.folder).as_ref(), "");
+    }
+
+    fn repair(&self, status: u16, name: &str) {
+        fs::remove_file(format!("{}{status}-{name}", self.folder)).unwrap();
+    }
+
+    /// Stores photos with their forms, and returns them in the order of the bucket's listing.
+    async fn photos(&self, count: u32) -> Vec<Value> {
+        let (officer, mut photos) = (self.world.cluster.admin(0).await, Vec::new());
+        for number in 0..count {
+            photos.push(named_photo(&officer, number).await);
+        }
+        photos.sort_by(|left, right| name(left).cmp(name(right)));
+        photos
+    }
+
+    /// Waits until the node's status gives `cause` as its failure.
+    async fn failure(&self, cause: &str) -> Value {
+        let has_cause = |status: &Value| status["failure"].as_str().is_some_and(|text| text.contains(cause));
+        wait::until(cause, async || self.world.storage(0).await.filter(has_cause)).await
+    }
+}
+
+#[tokio::test]
+async fn listed_but_unreadable_objects_are_reported_as_lost() {
+    let store = FaultyStore::start(&[("RAKIT_BUCKET_KEEP_UNNAMED_S", "10")]).await;
+    let (world, photos) = (&store.world, store.photos(3).await);
+    store.fail(500, name(&photos[0]));
+    store.fail(404, name(&photos[1]));
+    wait::until("the scrub's findings", async || {
+        world.storage(0).await.filter(|status| status["scrub"]["damaged"] == 2)
+    })
+    .await;
+    let lost = world.attachments(&["lost"]).await.expect_code(3).stdout;
+    assert!(photos.iter().map(|photo| lost.contains(name(photo))).eq([true, true, false]), "{lost}");
+    store.repair(500, name(&photos[0]));
+    store.repair(404, name(&photos[1]));
+    world.attachments(&["lost"]).await.expect_code(0);
+}
+
+#[tokio::test]
+async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
+    let store = FaultyStore::start(&[]).await;
+    let photos = store.photos(17).await;
+    let rescan = async || {
+        store.world.attachments(&["rescan", "--json"]).await.expect_code(4).json()["nodes"][0]["rescan"]
+            .take()
+    };
+    store.fail(500, name(&photos[0]));
+    let pass = rescan().await;
+    assert!(pass["scanned"] == 16 && pass["failure"].as_str().unwrap().contains(name(&photos[0])), "{pass}");
+    for photo in &photos[..16] {
+        store.fail(500, name(photo));
+    }
+    assert_eq!(rescan().await["scanned"], 0);
+}
+
+#[tokio::test]
+async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one() {
+    let store = FaultyStore::start(&[]).await;
+    let (world, photos) = (&store.world, store.photos(10).await);
+    let unnamed = upload_photo(&world.cluster.admin(0).await, 10).await;
+    let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
+    for (status, name) in [(404, name(&photos[1])), (500, name(&photos[0])), (500, name(&unnamed))] {
+        store.fail(status, name);
+        let mut moving = command();
+        moving.args(["attachments", "move", "--to", "nodes", "--cluster"]).arg(world.cluster.file_path());
+        let running = moving.kill_on_drop(true).spawn().unwrap();
+        let is_failure = |line: &str| line.contains("attachments cannot be moved now") && line.contains(name);
+        wait::until("a failed pass", async || log().lines().any(is_failure).then_some(())).await;
+        assert_eq!(store.failure(name).await["done"], false);
+        assert_eq!(world.stored(0).len(), 10);
+        drop(running);
+
+        store.repair(status, name);
+        world.attachments(&["move", "--to", "nodes"]).await.expect_code(0);
+        assert_eq!(world.stored(0).len(), 11);
+        world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
+    }
+}
+
+#[tokio::test]
+async fn photo_is_not_called_lost_by_a_store_without_the_owner_note() {
+    let store = FaultyStore::start(&[]).await;
+    let (photos, public) = (store.photos(1).await, &store.world.cluster.nodes()[0].public);
+    store.fail(404, "owner-v1.json");
+    store.failure("has no owner-v1.json").await;
+    store.world.assert_served(&photos).await;
+    store.fail(404, name(&photos[0]));
+    assert_eq!(store.world.download(public, &photos[0]).await, 503);
+    store.repair(404, "owner-v1.json");
+    assert_eq!(store.world.download(public, &photos[0]).await, 404);
+}
