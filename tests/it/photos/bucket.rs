@@ -176,6 +176,8 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     let in_backup = named_photo(&officer, 0).await;
     rakit(["backup", &path("backups"), "--ops", &old.nodes()[0].ops]).await.expect_code(0);
     let newer = named_photo(&officer, 1).await;
+    let has_scrubbed = async || world.storage(0).await.filter(|status| status["scrub"]["passes"] == 1);
+    wait::until("the old owner's pass", has_scrubbed).await;
     let port = kit::ports::free(1).unwrap().to_string();
     let (backups, target) = (path("backups"), path("new"));
     let words =
@@ -197,10 +199,7 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     assert!(attachments(&["move", "--to", "bucket"]).await.expect_code(5).stderr.contains("--take-over"));
     assert!(store.has(&key("photos", name(&newer))).await);
     let scrub = send(old.http().get(store.address_of("2029/scrub-v1.json"))).await.unwrap().json();
-    assert!(
-        scrub["passes"] == 0 || (scrub["passes"] == 1 && scrub["folder"].is_null()),
-        "only the old owner's pass: {scrub}"
-    );
+    assert!(scrub["passes"] == 1 && scrub["folder"].is_null(), "only the old owner's pass: {scrub}");
 
     old.kill(0).await;
     attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(0);

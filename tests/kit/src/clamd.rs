@@ -67,9 +67,10 @@ impl Clamd {
     pub async fn restart(&mut self) -> io::Result<()> {
         let folder = self.folder.path().display();
         let settings = self.folder.path().join("clamd.conf");
+        // A reload waits until all idle threads have ended, which takes 30 s by default.
         let text = format!(
             "LocalSocket {folder}/clamd.sock\nFixStaleSocket yes\nDatabaseDirectory {folder}/signatures\n\
-             Foreground yes\nStreamMaxLength 25M\nConcurrentDatabaseReload no\n"
+             Foreground yes\nStreamMaxLength 25M\nConcurrentDatabaseReload no\nIdleTimeout 1\n"
         );
         write_file(&settings, &text)?;
         let log = self.folder.path().join("clamd.log");
