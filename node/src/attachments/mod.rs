@@ -152,6 +152,24 @@ impl AttachmentStore {
         Ok(owner)
     }
 
+    /// Runs requests for one object. The inner error concerns only that object: the requests were repeated, and the store
+    /// answered before and after. So a short outage does not blame an intact object.
+    async fn try_object<T, F: Future<Output = Result<T, BucketError>>>(
+        &self,
+        bucket: &Bucket,
+        attempt: impl Fn() -> F,
+    ) -> Result<Result<T, BucketError>, BucketError> {
+        let mut outcome = attempt().await;
+        if matches!(outcome, Err(BucketError::Unavailable(_))) {
+            self.read_owner(bucket).await?;
+            outcome = attempt().await;
+        }
+        if outcome.is_err() {
+            self.read_owner(bucket).await?;
+        }
+        Ok(outcome)
+    }
+
     /// Runs `work` on this node's files, on the blocking pool.
     async fn on_disk<T: Send + 'static>(
         &self,

@@ -170,7 +170,7 @@ impl AttachmentStore {
         if self.on_disk(move |files| files.contains(id)).await? {
             return Ok(Ok(None));
         }
-        let fault = match find_in_bucket(bucket, id).await {
+        let fault = match self.try_object(bucket, || find_in_bucket(bucket, id)).await? {
             Ok(Some(attachment)) => {
                 let size = units::to_u64(attachment.bytes.len());
                 return self.store_locally(attachment).await.map(|()| Ok(Some(size)));
@@ -178,8 +178,7 @@ impl AttachmentStore {
             Ok(None) => unavailable(format!("the store lists {}, but does not return it", hex(&id.0))),
             Err(damage @ BucketError::Damaged(_)) => damage,
             Err(error) => {
-                // If the store still answers, only this object fails. It may be intact, and a form may yet reference it.
-                self.read_owner(bucket).await?;
+                // The object may be intact, and a form may yet reference it.
                 let fault = unavailable(format!("the store does not return {}: {error}", hex(&id.0)));
                 bucket.report(&fault);
                 return Ok(Err(fault));

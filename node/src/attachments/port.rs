@@ -31,6 +31,8 @@ const DESCRIBE_DEADLINE: Duration = Duration::from_secs(2);
 /// Timeout for looking up an attachment's kind and size in the bucket. It is short, because a form's page waits for the
 /// lookup, and the shipped proxies time out after two seconds.
 const HEAD_DEADLINE: Duration = Duration::from_secs(1);
+/// Timeout for reading the stored scan result before an upload. It delays the refusal of an upload if the store hangs.
+const VERDICT_DEADLINE: Duration = Duration::from_secs(3);
 /// How long metadata lookups skip the bucket after a failed read. During an outage, each failed background read
 /// restarts this period before it ends. So lookups skip the bucket for the whole outage.
 const SKIP_TIME: Duration = Duration::from_secs(20);
@@ -92,7 +94,7 @@ impl AttachmentStore {
         let id = bucket.id_of(bytes.clone()).await?;
         // A repeated upload must not undo a rescan's finding. If the lookup fails, the upload goes ahead with its own
         // verdict, because it may be the repair of that object.
-        let about = match timeout(HEAD_DEADLINE, bucket.head(Folder::Photos, id)).await {
+        let about = match timeout(VERDICT_DEADLINE, bucket.head(Folder::Photos, id)).await {
             Ok(Ok(Some((_, stored)))) if verdict(&stored) == Some(ScanResult::Infected) => stored,
             _ => about,
         };

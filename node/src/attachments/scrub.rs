@@ -166,14 +166,8 @@ impl Pass<'_> {
             (Folder::Trash, false, true) => self.bucket.delete(folder, id).await.map(|()| Finding::Other),
             (_, false, false) => Ok(Finding::Other),
         };
-        let mut checked = attempt().await;
-        if matches!(checked, Err(BucketError::Unavailable(_))) {
-            self.store.read_owner(self.bucket).await?;
-            checked = attempt().await;
-        }
+        let checked = self.store.try_object(self.bucket, attempt).await?;
         let Err(error) = checked else { return checked };
-        // Read the owner note to test whether the bucket still responds. If so, report the error and continue the pass.
-        self.store.read_owner(self.bucket).await?;
         self.bucket.report(&error);
         Ok(if is_named && folder == Folder::Photos { Finding::Damaged } else { Finding::Other })
     }

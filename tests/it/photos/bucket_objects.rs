@@ -7,15 +7,21 @@ use kit::seaweed::Seaweed;
 use serde_json::Value;
 use tests::program::{command, write_file};
 use tests::wait;
+use tokio::net::TcpListener;
 
 use super::{World, name, named_photo, object_store, upload_photo};
 use crate::proxies::{Proxy, ProxySetup, nginx};
+
+/// In place of a status: the proxy gives no answer.
+const HANG: u16 = 0;
 
 /// One node that reaches its bucket through the proxy.
 struct FaultyStore {
     world: World,
     /// The proxy's folder. A file `STATUS-NAME` there makes it answer requests for the object `NAME` with that status.
     folder: String,
+    /// Gets the requests that hang.
+    silent: TcpListener,
     _servers: (Proxy, Seaweed),
 }
 
@@ -28,12 +34,15 @@ impl FaultyStore {
         let faults = [404, 500]
             .map(|status| format!("if (-f {folder}{status}-$name) {{ return {status}; }}"))
             .concat();
+        let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let hang =
+            format!("if (-f {folder}{HANG}-$name) {{ proxy_pass http://{}; }}", silent.local_addr().unwrap());
         let text = format!(
             "daemon off; pid {folder}pid; error_log stderr; events {{}}
             http {{ access_log off; {temporary} server {{
                 listen 127.0.0.1:{port};
                 location = / {{ return 200; }}
-                location ~ (?<name>[^/]*)$ {{ {faults} proxy_set_header Host $http_host; proxy_pass {upstream}; }}
+                location ~ (?<name>[^/]*)$ {{ {faults} {hang} proxy_set_header Host $http_host; proxy_pass {upstream}; }}
             }} }}"
         );
         write_file(file.as_ref(), &text);
@@ -42,7 +51,7 @@ impl FaultyStore {
         let world =
             World::in_bucket(1, &store, &[settings, &[("RAKIT_BUCKET_ENDPOINT", &proxy.url(""))]].concat())
                 .await;
-        Self { world, folder, _servers: (proxy, store) }
+        Self { world, folder, silent, _servers: (proxy, store) }
     }
 
     fn fail(&self, status: u16, name: &str) {
@@ -95,9 +104,13 @@ async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
         store.world.attachments(&["rescan", "--json"]).await.expect_code(4).json()["nodes"][0]["rescan"]
             .take()
     };
-    store.fail(500, name(&photos[0]));
-    let pass = rescan().await;
-    assert!(pass["scanned"] == 16 && pass["failure"].as_str().unwrap().contains(name(&photos[0])), "{pass}");
+    for status in [404, 500] {
+        store.fail(status, name(&photos[0]));
+        let pass = rescan().await;
+        assert_eq!(pass["scanned"], 16, "{pass}");
+        assert!(pass["failure"].as_str().unwrap().contains(name(&photos[0])), "{pass}");
+        store.repair(status, name(&photos[0]));
+    }
     for photo in &photos[..16] {
         store.fail(500, name(photo));
     }
@@ -126,6 +139,25 @@ async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one()
         assert_eq!(world.stored(0).len(), 11);
         world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
     }
+}
+
+#[tokio::test]
+async fn move_to_nodes_blames_no_photo_for_one_timeout() {
+    let store = FaultyStore::start(&[]).await;
+    let world = &store.world;
+    // No form names the photo, so the scrub does not read it.
+    let photo = upload_photo(&world.cluster.admin(0).await, 0).await;
+    store.fail(HANG, name(&photo));
+    let hang_once = async {
+        let connection = store.silent.accept().await.unwrap();
+        store.repair(HANG, name(&photo));
+        connection
+    };
+    let (moved, _connection) = tokio::join!(world.attachments(&["move", "--to", "nodes"]), hang_once);
+    moved.expect_code(0);
+    assert_eq!(world.stored(0).len(), 1);
+    let log = fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
+    assert!(!log.contains("does not return"), "{log}");
 }
 
 #[tokio::test]

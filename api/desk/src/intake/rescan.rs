@@ -1,8 +1,8 @@
 //! Scans stored attachments again with the current virus signatures.
 //!
 //! Only one rescan runs at a time. It aborts if the scanner gives no result, because skipped attachments would appear
-//! to be clean. It continues past an attachment that it cannot open, and fails at its end. Infected attachments stay on
-//! disk but are not served.
+//! to be clean. It continues past a listed attachment that it cannot open, and fails at its end. Infected attachments
+//! stay on disk but are not served.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use api_contract::dto::attachments::Rescanned;
 use api_contract::dto::text::time;
 use api_reads::ports::{AttachmentError, AttachmentInfo, AttachmentReader, Finding, Ports};
 use parking_lot::Mutex;
-use tally::ids::hex;
+use tally::ids::{AttachmentId, hex};
 
 use super::virus_scan::scan_of;
 
@@ -75,8 +75,8 @@ impl Rescan {
                         in_a_row = 0;
                         self.scan_one(ports, reader.as_ref()).await?;
                     }
-                    // An unknown attachment was deleted as unused after it was listed. A damaged one is not served.
-                    Err(AttachmentError::Unknown | AttachmentError::Damaged) => {}
+                    // Such an attachment is not served, and may have been deleted after it was listed.
+                    Err(AttachmentError::Unknown | AttachmentError::Damaged) if is_unused(ports, id) => {}
                     Err(error) if in_a_row + 1 == UNREADABLE_IN_A_ROW_MAX => return Err(error.to_string()),
                     Err(error) => {
                         (unreadable, in_a_row) = (unreadable + 1, in_a_row + 1);
@@ -115,6 +115,11 @@ impl Rescan {
             }
         }
     }
+}
+
+/// Whether this node knows that no form references the attachment.
+fn is_unused(ports: &Ports, id: AttachmentId) -> bool {
+    matches!(ports.queries.local().and_then(|view| view.attachment(id)), Ok(None))
 }
 
 /// A guard that records the outcome of a rescan when it is dropped.
