@@ -104,3 +104,55 @@ fn http_client(settings: &settings::Bucket) -> Result<reqwest::Client, Failure> 
     };
     builder.build().map_err(|error| Failure::precondition(format!("bucket.ca: {error}")))
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    /// Answers one request with 404, and returns its head.
+    async fn refuse_one(listener: &TcpListener) -> String {
+        let (mut stream, mut head) = (listener.accept().await.unwrap().0, String::new());
+        while !head.ends_with("\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap().into());
+        }
+        stream.write_all(b"HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n").await.unwrap();
+        head
+    }
+
+    #[tokio::test]
+    async fn virtual_hosted_moves_the_bucket_from_the_path_to_the_host() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let http = reqwest::Client::builder()
+            .no_proxy()
+            .resolve("store.test", address)
+            .resolve("pemilu.store.test", address)
+            .tls_backend_preconfigured(tls::plain_client_config().unwrap());
+        let http = http.build().unwrap();
+        for (virtual_hosted, host, path) in
+            [(false, "store.test", "/pemilu"), (true, "pemilu.store.test", "")]
+        {
+            let bucket = Bucket::new(Connection {
+                url: BucketUrl::parse("s3://pemilu/2029").unwrap(),
+                endpoint: format!("http://store.test:{}/", address.port()),
+                region: "local".to_owned(),
+                virtual_hosted,
+                credentials: Credentials::Key {
+                    id: "id".to_owned(),
+                    secret: "secret".to_owned(),
+                    token: None,
+                },
+                http: http.clone(),
+                runtime: Handle::current(),
+            })
+            .unwrap();
+            let answer = async { Ok(refuse_one(&listener).await) };
+            let (_, head) = tokio::try_join!(bucket.read_note::<bucket::Owner>(), answer).unwrap();
+            assert!(head.starts_with(&format!("GET {path}/2029/owner-v1.json ")), "{head}");
+            assert!(head.contains(&format!("\r\nhost: {host}:{}\r\n", address.port())), "{head}");
+        }
+    }
+}
