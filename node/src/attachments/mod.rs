@@ -16,12 +16,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api_reads::ports::Scratch;
-use bucket::{Bucket, BucketError, Owner, ScrubProgress};
+use bucket::{Bucket, BucketError, Folder, Owner, Page, ScrubProgress};
 use cluster::Cluster;
 use node_setup::settings::Settings;
 use parking_lot::Mutex;
 use store::{AttachmentFiles, RocksDisk, RocksEngine, StoreError};
-use tally::ids::hex;
+use tally::ids::{AttachmentId, hex};
 use tally::query::StateQueries as _;
 use tally::storage::StorageChoice;
 use tokio::runtime::Handle;
@@ -137,13 +137,29 @@ impl AttachmentStore {
 
     /// Like [`Self::bucket`], but also fails unless the bucket contains `owner-v1.json`, the object that names its
     /// owner. Otherwise a wrong `bucket.endpoint` could point to another store that has a bucket of the same name.
+    /// Trusts the last successful read of that object, which may predate an outage.
     async fn verified_bucket(&self, choice: &StorageChoice) -> Result<&Bucket, BucketError> {
         let bucket = self.bucket(choice)?;
-        if !matches!(self.state.lock().owner, OwnerNote::Found(_)) && self.read_owner(bucket).await?.is_none()
-        {
-            return Err(BucketError::Unavailable(choice::OWNER_MISSING.to_owned()));
+        if !matches!(self.state.lock().owner, OwnerNote::Found(_)) {
+            self.require_owner(bucket).await?;
         }
         Ok(bucket)
+    }
+
+    /// Fails unless the store returns `owner-v1.json` now. A store can come back from an outage with an empty bucket.
+    async fn require_owner(&self, bucket: &Bucket) -> Result<(), BucketError> {
+        self.read_owner(bucket).await?.map(drop).ok_or_else(|| unavailable(choice::OWNER_MISSING))
+    }
+
+    /// Lists one page, and then checks the owner. Otherwise a wrong, empty bucket would end a pass as complete.
+    async fn verified_page(
+        &self,
+        bucket: &Bucket,
+        folder: Folder,
+        after: Option<AttachmentId>,
+    ) -> Result<Page, BucketError> {
+        let page = bucket.page(folder, after).await?;
+        self.require_owner(bucket).await.map(|()| page)
     }
 
     async fn read_owner(&self, bucket: &Bucket) -> Result<Option<Owner>, BucketError> {
@@ -161,11 +177,11 @@ impl AttachmentStore {
     ) -> Result<Result<T, BucketError>, BucketError> {
         let mut outcome = attempt().await;
         if matches!(outcome, Err(BucketError::Unavailable(_))) {
-            self.read_owner(bucket).await?;
+            self.require_owner(bucket).await?;
             outcome = attempt().await;
         }
         if outcome.is_err() {
-            self.read_owner(bucket).await?;
+            self.require_owner(bucket).await?;
         }
         Ok(outcome)
     }

@@ -73,7 +73,8 @@ impl AttachmentStore {
             if after.is_none() {
                 return Ok(());
             }
-            let bucket = self.verified_bucket(choice).await?;
+            let bucket = self.bucket(choice)?;
+            self.require_owner(bucket).await?;
             for ids in page.chunks(BACKGROUND_MAX) {
                 let sizes = try_join_all(ids.iter().map(|id| self.drain_one(bucket, *id))).await?;
                 if !self.record_moved(choice, &sizes).await {
@@ -121,9 +122,7 @@ impl AttachmentStore {
 
     /// Copies all attachments from the bucket to this node in one pass, even those that no form references yet.
     async fn copy_back(&self, choice: &StorageChoice) -> Result<(), BucketError> {
-        // The bucket must contain `owner-v1.json`. Without this check, a wrong endpoint could lead to an empty bucket,
-        // and the copy would appear complete.
-        let (bucket, mut fault) = (self.verified_bucket(choice).await?, None);
+        let (bucket, mut fault) = (self.bucket(choice)?, None);
         for folder in [Folder::Photos, Folder::Trash] {
             if !self.copy_folder(bucket, folder, choice, &mut fault).await? {
                 return Ok(());
@@ -145,7 +144,7 @@ impl AttachmentStore {
     ) -> Result<bool, BucketError> {
         let mut next = Some(None);
         while let Some(after) = next {
-            let page = bucket.page(folder, after).await?;
+            let page = self.verified_page(bucket, folder, after).await?;
             for objects in page.objects.chunks(BACKGROUND_MAX) {
                 let copies =
                     try_join_all(objects.iter().map(|object| self.copy_one(bucket, object.id))).await?;
@@ -175,7 +174,10 @@ impl AttachmentStore {
                 let size = units::to_u64(attachment.bytes.len());
                 return self.store_locally(attachment).await.map(|()| Ok(Some(size)));
             }
-            Ok(None) => unavailable(format!("the store lists {}, but does not return it", hex(&id.0))),
+            Ok(None) => {
+                self.require_owner(bucket).await?;
+                unavailable(format!("the store lists {}, but does not return it", hex(&id.0)))
+            }
             Err(damage @ BucketError::Damaged(_)) => damage,
             Err(error) => {
                 // The object may be intact, and a form may yet reference it.

@@ -173,10 +173,10 @@ impl AttachmentStore {
         choice: &StorageChoice,
         after: Option<AttachmentId>,
     ) -> Result<Vec<AttachmentId>, BucketError> {
-        let bucket = self.verified_bucket(choice).await?;
-        let mut page = bucket.page(Folder::Photos, after).await?;
+        let bucket = self.bucket(choice)?;
+        let mut page = self.verified_page(bucket, Folder::Photos, after).await?;
         while page.objects.is_empty() && page.next().is_some() {
-            page = bucket.page(Folder::Photos, page.next()).await?;
+            page = self.verified_page(bucket, Folder::Photos, page.next()).await?;
         }
         Ok(page.objects.iter().map(|object| object.id).collect())
     }

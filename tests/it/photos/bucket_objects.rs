@@ -8,6 +8,7 @@ use serde_json::Value;
 use tests::program::{command, write_file};
 use tests::wait;
 use tokio::net::TcpListener;
+use tokio::time::timeout;
 
 use super::{World, name, named_photo, object_store, upload_photo};
 use crate::proxies::{Proxy, ProxySetup, nginx};
@@ -100,6 +101,9 @@ async fn listed_but_unreadable_objects_are_reported_as_lost() {
 async fn rescan_continues_past_an_unreadable_object_but_not_past_many() {
     let store = FaultyStore::start(&[]).await;
     let photos = store.photos(17).await;
+    // The scrub may delete an upload that no form names at any time, so its absence is no fault.
+    store.fail(404, name(&upload_photo(&store.world.cluster.admin(0).await, 17).await));
+    store.world.attachments(&["rescan"]).await.expect_code(0);
     let rescan = async || {
         store.world.attachments(&["rescan", "--json"]).await.expect_code(4).json()["nodes"][0]["rescan"]
             .take()
@@ -149,15 +153,33 @@ async fn move_to_nodes_blames_no_photo_for_one_timeout() {
     let photo = upload_photo(&world.cluster.admin(0).await, 0).await;
     store.fail(HANG, name(&photo));
     let hang_once = async {
-        let connection = store.silent.accept().await.unwrap();
+        let connection = timeout(kit::wait::PATIENCE, store.silent.accept()).await;
         store.repair(HANG, name(&photo));
         connection
     };
-    let (moved, _connection) = tokio::join!(world.attachments(&["move", "--to", "nodes"]), hang_once);
+    let (moved, connection) = tokio::join!(world.attachments(&["move", "--to", "nodes"]), hang_once);
     moved.expect_code(0);
+    assert!(matches!(connection, Ok(Ok(_))), "no request hung");
     assert_eq!(world.stored(0).len(), 1);
     let log = fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
     assert!(!log.contains("does not return"), "{log}");
+}
+
+#[tokio::test]
+async fn rescan_and_move_do_not_end_on_an_earlier_read_of_the_owner_note() {
+    let store = FaultyStore::start(&[]).await;
+    let world = &store.world;
+    // The bucket is empty, like a wrong one. A failed read leaves the node's copy of the note in place.
+    store.fail(500, "owner-v1.json");
+    world.attachments(&["rescan"]).await.expect_code(4);
+    let repair_after_a_failed_pass = async {
+        let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
+        wait::until("a failed pass", async || log().contains("cannot be moved now").then_some(())).await;
+        assert_eq!(store.failure("owner-v1.json").await["done"], false);
+        store.repair(500, "owner-v1.json");
+    };
+    let (moved, ()) = tokio::join!(world.attachments(&["move", "--to", "nodes"]), repair_after_a_failed_pass);
+    moved.expect_code(0);
 }
 
 #[tokio::test]
