@@ -4,7 +4,8 @@
 use std::fs;
 
 use kit::seaweed::Seaweed;
-use serde_json::Value;
+use serde_json::{Value, json};
+use tests::client::send;
 use tests::program::{command, write_file};
 use tests::wait;
 use tokio::net::TcpListener;
@@ -73,6 +74,15 @@ impl FaultyStore {
         photos
     }
 
+    /// Waits until a pass of a move has failed because of `cause`, and checks that the move is not done.
+    async fn expect_failed_pass(&self, cause: &str) {
+        let log = || fs::read_to_string(&self.world.cluster.nodes()[0].log).unwrap();
+        let is_failure =
+            |line: &str| line.contains("attachments cannot be moved now") && line.contains(cause);
+        wait::until("a failed pass", async || log().lines().any(is_failure).then_some(())).await;
+        assert_eq!(self.failure(cause).await["done"], false);
+    }
+
     /// Waits until the node's status gives `cause` as its failure.
     async fn failure(&self, cause: &str) -> Value {
         let has_cause = |status: &Value| status["failure"].as_str().is_some_and(|text| text.contains(cause));
@@ -126,15 +136,12 @@ async fn move_to_nodes_copies_the_other_photos_and_waits_for_an_unreadable_one()
     let store = FaultyStore::start(&[]).await;
     let (world, photos) = (&store.world, store.photos(10).await);
     let unnamed = upload_photo(&world.cluster.admin(0).await, 10).await;
-    let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
     for (status, name) in [(404, name(&photos[1])), (500, name(&photos[0])), (500, name(&unnamed))] {
         store.fail(status, name);
         let mut moving = command();
         moving.args(["attachments", "move", "--to", "nodes", "--cluster"]).arg(world.cluster.file_path());
         let running = moving.kill_on_drop(true).spawn().unwrap();
-        let is_failure = |line: &str| line.contains("attachments cannot be moved now") && line.contains(name);
-        wait::until("a failed pass", async || log().lines().any(is_failure).then_some(())).await;
-        assert_eq!(store.failure(name).await["done"], false);
+        store.expect_failed_pass(name).await;
         assert_eq!(world.stored(0).len(), 10);
         drop(running);
 
@@ -173,13 +180,36 @@ async fn rescan_and_move_do_not_end_on_an_earlier_read_of_the_owner_note() {
     store.fail(500, "owner-v1.json");
     world.attachments(&["rescan"]).await.expect_code(4);
     let repair_after_a_failed_pass = async {
-        let log = || fs::read_to_string(&world.cluster.nodes()[0].log).unwrap();
-        wait::until("a failed pass", async || log().contains("cannot be moved now").then_some(())).await;
-        assert_eq!(store.failure("owner-v1.json").await["done"], false);
+        store.expect_failed_pass("owner-v1.json").await;
         store.repair(500, "owner-v1.json");
     };
     let (moved, ()) = tokio::join!(world.attachments(&["move", "--to", "nodes"]), repair_after_a_failed_pass);
     moved.expect_code(0);
+}
+
+#[tokio::test]
+async fn move_to_bucket_keeps_a_file_while_the_owner_note_or_its_object_is_unreadable() {
+    let store = FaultyStore::start(&[]).await;
+    let (world, cluster) = (&store.world, &store.world.cluster);
+    world.attachments(&["move", "--to", "nodes"]).await.expect_code(0);
+    let photos = store.photos(1).await;
+    let (file, copy) = (world.stored(0).remove(0), cluster.folder().join("copy"));
+    fs::copy(&file, &copy).unwrap();
+    // Unlike the command, this request does not end the move. So the node keeps scanning its files.
+    let begin = cluster.http().put(format!("{}/api/v1/attachments/storage", cluster.nodes()[0].ops));
+    send(begin.json(&json!({"storage": "moving-to-bucket"}))).await.unwrap().expect_status(200);
+    let is_moved = async || (!file.exists()).then_some(());
+    wait::until("the first pass", is_moved).await;
+    for object in ["owner-v1.json", name(&photos[0])] {
+        store.fail(500, object);
+        fs::hard_link(&copy, &file).unwrap();
+        store.expect_failed_pass(object).await;
+        assert!(file.exists());
+        store.repair(500, object);
+        wait::until("a pass after the repair", is_moved).await;
+    }
+    world.attachments(&["move", "--to", "bucket"]).await.expect_code(0);
+    world.assert_served(&photos).await;
 }
 
 #[tokio::test]

@@ -94,6 +94,14 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn decoder_lowers_only_its_own_priority() {
+        let niceness = || rustix::process::getpriority_process(None).unwrap();
+        let before = niceness();
+        assert!(Decoders::new(1).reserve(1).await.unwrap().run(niceness).await.unwrap() >= 10);
+        assert_eq!(niceness(), before);
+    }
+
+    #[tokio::test]
     async fn decoder_permits_are_limited_by_threads_and_memory() {
         let decoders = Decoders::new(2);
         let reserve = |bytes: u32| decoders.reserve(bytes.into()).now_or_never().map(Result::unwrap);
