@@ -213,4 +213,10 @@ async fn restored_cluster_removes_nothing_from_the_bucket_before_takeover() {
     store.delete("2029/owner-v1.json").await.unwrap();
     let refused = attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(5);
     assert!(refused.stderr.contains("has no owner-v1.json"), "{refused:?}");
+    // The manual's repair for the loss of that object alone.
+    assert!(store.put("2029/owner-v1.json", "application/json", b"{}".to_vec()).await);
+    attachments(&["move", "--to", "bucket"]).await.expect_code(5);
+    attachments(&["move", "--to", "bucket", "--take-over"]).await.expect_code(0);
+    attachments(&["lost"]).await.expect_code(0);
+    assert_eq!(world.download(&new.public, &in_backup).await, 200);
 }
