@@ -1,7 +1,6 @@
 //! Contract tests through the routers. The test node applies the real rules to an in-memory state (`Model`), so each
 //! status in `docs/using/api.md` arises for the same reason as in a cluster.
 #![allow(
-    clippy::indexing_slicing,
     clippy::expect_used,
     clippy::unwrap_used,
     clippy::missing_panics_doc,

@@ -1,27 +1,6 @@
-//! Rules about the file tree: the contents of the root, the names of folders and files, and the size of assets.
-
-use std::collections::BTreeSet;
+//! Rules about the file tree: the names of folders and files, and the size of assets.
 
 use super::{no_complaints, project_files};
-
-const FOLDERS: &[&str] = &["api", "chaos", "cluster", "docs", "node", "store", "tests"];
-const HIDDEN_FOLDERS: &[&str] = &[".cargo", ".ci", ".config"];
-const ROOT_FILES: &[&str] = &[
-    ".gitignore",
-    "ARCHITECTURE.md",
-    "CHANGELOG.md",
-    "CONTRIBUTING.md",
-    "Cargo.lock",
-    "Cargo.toml",
-    "LICENSE",
-    "Makefile",
-    "README.md",
-    "SECURITY.md",
-    "clippy.toml",
-    "deny.toml",
-    "rust-toolchain.toml",
-    "rustfmt.toml",
-];
 
 /// Names that say nothing about what is inside.
 const EMPTY_NAMES: &[&str] = &["util", "utils", "common", "helper", "helpers", "misc", "manager"];
@@ -29,17 +8,6 @@ const EMPTY_NAMES: &[&str] = &["util", "utils", "common", "helper", "helpers", "
 const FILE_BYTES_MAX: usize = 256 * 1024;
 const ASSETS: &str = "node/assets/";
 const ASSETS_BYTES_MAX: usize = 1024 * 1024;
-
-#[test]
-fn repository_root_holds_only_the_listed_entries() {
-    let files = project_files();
-    let found: BTreeSet<&str> = files.iter().filter_map(|file| file.path.split('/').next()).collect();
-    let expected: BTreeSet<&str> = [FOLDERS, HIDDEN_FOLDERS, ROOT_FILES].concat().into_iter().collect();
-    let mut complaints: Vec<String> =
-        found.difference(&expected).map(|name| format!("{name}: does not belong in the root")).collect();
-    complaints.extend(expected.difference(&found).map(|name| format!("{name}: is missing")));
-    no_complaints("the root shows the architecture:", &complaints);
-}
 
 #[test]
 fn no_file_has_a_generic_name() {

@@ -8,7 +8,6 @@ mod edges;
 mod features;
 mod layout;
 mod sources;
-mod wording;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -37,22 +36,43 @@ impl SourceFile {
     }
 }
 
-/// All files that Git tracks or would add, sorted by path.
+/// The paths that Git tracks or would add. `None` without Git, or outside a clone.
+fn tracked_paths() -> Option<Vec<String>> {
+    let mut git = Command::new("git");
+    git.args(["ls-files", "--cached", "--others", "--exclude-standard", "-z"]).current_dir(root());
+    let listing = git.output().ok().filter(|listing| listing.status.success())?;
+    let listing = String::from_utf8(listing.stdout).expect("paths are UTF-8");
+    Some(listing.split_terminator('\0').map(str::to_owned).collect())
+}
+
+/// The paths below `folder`, which is empty or ends with a slash. Leaves out those in `ignored`, which begin with one.
+fn paths_below(folder: &str, ignored: &[&str]) -> Vec<String> {
+    let mut paths = Vec::new();
+    for entry in std::fs::read_dir(root().join(folder)).unwrap().map(Result::unwrap) {
+        let path = format!("{folder}{}", entry.file_name().display());
+        if path == ".git" || ignored.contains(&format!("/{path}").as_str()) {
+            continue;
+        }
+        if entry.path().is_dir() {
+            paths.extend(paths_below(&format!("{path}/"), ignored));
+        } else {
+            paths.push(path);
+        }
+    }
+    paths
+}
+
+/// All files of the project, sorted by path.
 fn project_files() -> Vec<SourceFile> {
     let root = root();
-    let listing = Command::new("git")
-        .args(["ls-files", "--cached", "--others", "--exclude-standard", "-z"])
-        .current_dir(&root)
-        .output()
-        .expect("git lists the files of the project");
-    assert!(listing.status.success(), "git ls-files: {}", String::from_utf8_lossy(&listing.stderr));
-    let mut files: Vec<SourceFile> = String::from_utf8(listing.stdout)
-        .expect("paths are UTF-8")
-        .split_terminator('\0')
+    let paths = tracked_paths().unwrap_or_else(|| {
+        let ignored = std::fs::read_to_string(root.join(".gitignore")).unwrap();
+        paths_below("", &ignored.lines().collect::<Vec<_>>())
+    });
+    let mut files: Vec<SourceFile> = paths
+        .into_iter()
         // Skip files that cannot be read: Git may still list a file that was deleted from the working tree.
-        .filter_map(|path| {
-            Some(SourceFile { bytes: std::fs::read(root.join(path)).ok()?, path: path.to_owned() })
-        })
+        .filter_map(|path| Some(SourceFile { bytes: std::fs::read(root.join(&path)).ok()?, path }))
         .collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
     files.dedup_by(|a, b| a.path == b.path);

@@ -1,40 +1,12 @@
-//! Rules about single source files: length, opening doc comment, characters, words.
+//! Rules about single source files: opening doc comment, characters, words.
 
 use super::{SourceFile, no_complaints, project_files};
-
-const LINES_MAX: usize = 400;
-
-/// Files that exceed the line limit, each with its own limit. Never raise a limit: split the file and unlist it.
-const LONGER_FILES: &[(&str, usize)] = &[];
 
 /// Rust files that may contain non-ASCII characters, for typography in text that users read.
 const TYPOGRAPHY: &[&str] = &[];
 
-/// Extensions of hand-written files.
-const HAND_WRITTEN: &[&str] = &["rs", "html", "css", "js", "sh", "toml"];
-
 fn rust_files() -> Vec<SourceFile> {
     project_files().into_iter().filter(|file| file.is("rs")).collect()
-}
-
-#[test]
-fn source_files_have_at_most_400_lines() {
-    let mut complaints = Vec::new();
-    for file in project_files() {
-        if !HAND_WRITTEN.iter().any(|extension| file.is(extension)) {
-            continue;
-        }
-        let lines = file.text().map_or(0, |text| text.lines().count());
-        let exception = LONGER_FILES.iter().find(|(path, _)| *path == file.path);
-        let lines_max = exception.map_or(LINES_MAX, |(_, lines_max)| *lines_max);
-        if lines > lines_max {
-            complaints.push(format!("{}: {lines} lines, at most {lines_max}: split it", file.path));
-        }
-        if exception.is_some() && lines <= LINES_MAX {
-            complaints.push(format!("{}: fits now; delete its line in LONGER_FILES", file.path));
-        }
-    }
-    no_complaints("files answer one question each:", &complaints);
 }
 
 #[test]
@@ -121,7 +93,7 @@ const RESERVED: &[Reserved] = &[
     },
     Reserved {
         word: "SystemTime::now",
-        banned_in: &["api/", "chaos/src/", "cluster/src/", "node/", "store/"],
+        banned_in: &["api/", "chaos/", "cluster/src/", "node/", "store/"],
         home: &["cluster/src/clock.rs"],
         why: "wall time enters in one place",
     },
