@@ -4,6 +4,8 @@
 
 use std::sync::Arc;
 
+pub use tally::attachment::ATTACHMENT_UNNAMED_MS;
+use tally::defaults;
 use tally::ids::NodeId;
 
 use crate::clock::{SharedClock, SystemClock};
@@ -25,8 +27,12 @@ pub struct LogRetention {
 
 impl Default for LogRetention {
     fn default() -> Self {
-        let bytes = 256 * 1024 * 1024;
-        Self { entries_max: 500_000, bytes_max: bytes, entries_kept: 100_000, bytes_kept: bytes }
+        Self {
+            entries_max: 500_000,
+            bytes_max: defaults::LOG_BYTES_KEPT,
+            entries_kept: defaults::LOG_ENTRIES_KEPT,
+            bytes_kept: defaults::LOG_BYTES_KEPT,
+        }
     }
 }
 
@@ -53,10 +59,9 @@ pub struct AttachmentRates {
 }
 
 impl Default for AttachmentRates {
-    /// At these rates, scrubbing or fetching 127 GB of attachments takes a little over four hours.
     fn default() -> Self {
-        const RATE: u64 = 8 * 1024 * 1024;
-        Self { pull_bytes_per_s: RATE, scrub_bytes_per_s: RATE, scrub_pause_ms: 3_600_000 }
+        let rate = defaults::ATTACHMENT_BYTES_PER_S;
+        Self { pull_bytes_per_s: rate, scrub_bytes_per_s: rate, scrub_pause_ms: 3_600_000 }
     }
 }
 
@@ -163,9 +168,6 @@ pub const ATTACHMENT_ANSWERS_MAX: usize = 8;
 pub const ATTACHMENT_NAMES_MAX: usize = 4_096;
 /// Maximum number of missing attachments that are queued. The next sweep finds the rest.
 pub const ATTACHMENTS_MISSING_MAX: usize = 50_000;
-/// Age in milliseconds (48 hours) at which an unreferenced attachment is removed. The current time is taken from the
-/// leader's timestamps in the log.
-pub const ATTACHMENT_UNNAMED_MS: u64 = 48 * 60 * 60 * 1000;
 /// Storing an attachment that the node already has renews its timestamp, but only if the timestamp is older than this
 /// many milliseconds.
 pub const ATTACHMENT_RENEW_MS: u64 = 12 * 60 * 60 * 1000;

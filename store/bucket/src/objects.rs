@@ -9,8 +9,7 @@ use bytes::Bytes;
 use object_store::{Attribute, Attributes};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
-use store::attachments::{ENGINE_BYTES_MAX, parse_name};
-use store::{AttachmentMetadata, MediaType, Scan, ScanResult};
+use tally::attachment::{AttachmentMetadata, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, parse_name};
 use tally::ids::{AttachmentId, LogTime, hex};
 
 use crate::client::Bucket;

@@ -15,13 +15,14 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tally::ids::{AttachmentId, LogTime, hex, parse_hex};
+use tally::ids::{AttachmentId, LogTime, hex};
 
 pub use crate::records::{
     AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
 };
 pub use read::{AttachmentFileReader, PART_BYTES_MAX};
 pub use record::TRAILER_BYTES;
+pub use tally::attachment::parse_name;
 pub use write::AttachmentWriter;
 
 use crate::engine::Disk;
@@ -59,11 +60,6 @@ fn directory(shard: usize) -> String {
 
 pub(crate) fn path_of(id: AttachmentId) -> String {
     format!("{}/{}", directory(shard_of(id)), hex(&id.0))
-}
-
-/// Parses an attachment's id from its file name, or from the last part of its key in a bucket.
-pub fn parse_name(name: &str) -> Option<AttachmentId> {
-    parse_hex(name).map(AttachmentId)
 }
 
 struct Shared<F> {
@@ -296,7 +292,8 @@ impl<F: Disk> AttachmentFiles<F> {
         let directory = directory(shard);
         let _shard = self.shard(shard);
         let names = self.shared.files.list(&directory).map_err(failed("reading", &directory))?;
-        let (mut count, mut bytes) = (0_u64, 0_u64);
+        let mut count = 0_u64;
+        let mut bytes = 0_u64;
         for name in names.iter().filter(|name| parse_name(name).is_some()) {
             count += 1;
             bytes = bytes.saturating_add(self.size(&format!("{directory}/{name}"))?);

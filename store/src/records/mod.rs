@@ -7,11 +7,10 @@ mod attachment;
 mod manifest;
 mod sums;
 
-pub use attachment::{
-    AttachmentMetadata, AttachmentRecord, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult, Totals,
-};
+pub use attachment::{AttachmentRecord, Totals};
 pub use manifest::{BackupManifest, BackupObject, Manifest, ManifestFile, ObjectKind, SnapshotMeta};
 pub use sums::{BUCKETS, StateSums};
+pub use tally::attachment::{AttachmentMetadata, ENGINE_BYTES_MAX, MediaType, Scan, ScanResult};
 
 /// The amount by which the log index jumps ahead at the start of a new epoch.
 pub const INDEX_LEAP: u64 = 1_000_000_000;

@@ -50,7 +50,7 @@ impl Default for Bucket {
             credentials_file: None,
             instance_credentials: false,
             cdn_url: String::new(),
-            keep_unnamed_s: cluster::settings::ATTACHMENT_UNNAMED_MS / 1_000,
+            keep_unnamed_s: tally::attachment::ATTACHMENT_UNNAMED_MS / 1_000,
         }
     }
 }

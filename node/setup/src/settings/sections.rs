@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
+use tally::defaults;
 
 use super::bucket::{Bucket, origin};
 use crate::failure::Failure;
@@ -224,8 +225,7 @@ pub struct Log {
 
 impl Default for Log {
     fn default() -> Self {
-        let retention = cluster::LogRetention::default();
-        Self { entries_kept: retention.entries_kept, bytes_kept: retention.bytes_kept }
+        Self { entries_kept: defaults::LOG_ENTRIES_KEPT, bytes_kept: defaults::LOG_BYTES_KEPT }
     }
 }
 
@@ -269,10 +269,9 @@ impl Attachments {
 
 impl Default for Attachments {
     fn default() -> Self {
-        let pace = cluster::AttachmentRates::default();
         Self {
-            pull_bytes_per_second: pace.pull_bytes_per_s,
-            scrub_bytes_per_second: pace.scrub_bytes_per_s,
+            pull_bytes_per_second: defaults::ATTACHMENT_BYTES_PER_S,
+            scrub_bytes_per_second: defaults::ATTACHMENT_BYTES_PER_S,
             upload_url: String::new(),
         }
     }
