@@ -64,7 +64,7 @@ impl Proxies {
         let named = if begin.starts_with(v1::PROTOCOL_PREFIX.as_bytes()) {
             read_v1_header(connection, &begin).await?
         } else {
-            read_v2_header(connection, &begin).await?
+            read_v2_header(connection, begin).await?
         };
         // Fall back to the peer's address if the header has no client address, as in a proxy's health check.
         Ok(named.unwrap_or(remote))
@@ -105,17 +105,16 @@ async fn read_v1_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<
     let mut peeked = [0; LINE_BYTES_MAX];
     while !header.ends_with(b"\n") {
         let space_left = LINE_BYTES_MAX - header.len();
-        let length = connection.peek(peeked.get_mut(..space_left).unwrap_or_default()).await?;
-        let part = peeked.get(..length).unwrap_or_default();
-        let end = part.iter().position(|byte| *byte == b'\n');
-        let part = end.map_or(part, |end| part.get(..=end).unwrap_or_default());
+        let (space, _) = peeked.split_at_mut(space_left);
+        let available = connection.peek(space).await?;
+        let line_end = space.iter().take(available).position(|byte| *byte == b'\n');
+        let (part, _) = space.split_at_mut(line_end.map_or(available, |end| end + 1));
         if part.is_empty() {
             return Err(invalid_data("unterminated PROXY header"));
         }
-        let before = header.len();
-        header.extend_from_slice(part);
         // Consume the peeked bytes; this cannot block.
-        connection.read_exact(header.get_mut(before..).unwrap_or_default()).await?;
+        connection.read_exact(part).await?;
+        header.extend_from_slice(part);
     }
     let header = v1::Header::try_from(header.as_slice()).map_err(invalid_data)?;
     Ok(match header.addresses {
@@ -126,20 +125,25 @@ async fn read_v1_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<
 }
 
 /// Reads the rest of a version 2 header: the fixed part, then the variable part whose length it gives.
-async fn read_v2_header(connection: &mut TcpStream, begin: &[u8]) -> io::Result<Option<SocketAddr>> {
-    let mut header = begin.to_vec();
-    header.resize(FIXED_BYTES, 0);
-    connection.read_exact(header.get_mut(BEGIN_BYTES..).unwrap_or_default()).await?;
-    if !header.starts_with(v2::PROTOCOL_PREFIX) {
+async fn read_v2_header(
+    connection: &mut TcpStream,
+    begin: [u8; BEGIN_BYTES],
+) -> io::Result<Option<SocketAddr>> {
+    let mut fixed = [0; FIXED_BYTES];
+    let (start, unread) = fixed.split_at_mut(BEGIN_BYTES);
+    start.copy_from_slice(&begin);
+    connection.read_exact(unread).await?;
+    if !fixed.starts_with(v2::PROTOCOL_PREFIX) {
         return Err(invalid_data("missing PROXY header from a trusted proxy"));
     }
-    let rest = header.get(FIXED_BYTES - 2..).unwrap_or_default();
-    let rest = rest.iter().fold(0_usize, |length, byte| (length << 8) | usize::from(*byte));
-    if rest > REST_BYTES_MAX {
+    let [.., high, low] = fixed;
+    let rest_bytes = usize::from(u16::from_be_bytes([high, low]));
+    if rest_bytes > REST_BYTES_MAX {
         return Err(invalid_data("PROXY header is too long"));
     }
-    header.resize(FIXED_BYTES + rest, 0);
-    connection.read_exact(header.get_mut(FIXED_BYTES..).unwrap_or_default()).await?;
+    let mut rest = vec![0; rest_bytes];
+    connection.read_exact(&mut rest).await?;
+    let header = [fixed.as_slice(), rest.as_slice()].concat();
     let header = v2::Header::try_from(header.as_slice()).map_err(invalid_data)?;
     Ok(match (header.command, header.addresses) {
         (v2::Command::Local, _) | (_, v2::Addresses::Unspecified | v2::Addresses::Unix(_)) => None,
