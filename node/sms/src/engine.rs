@@ -35,7 +35,8 @@ const SUBMISSIONS_IN_FLIGHT_MAX: usize = 64;
 const ANSWERS_IN_FLIGHT_MAX: usize = 8;
 /// Maximum number of outbox files staged per commit. Each holds an open file descriptor.
 const STAGED_MAX: usize = 128;
-/// A sender's queue capacity is this factor times the sender's rate limit (in messages per ten minutes).
+/// A sender may queue as many messages as its rate limit lets through in this many windows of ten minutes. Further
+/// messages from that sender are dropped, so that one phone cannot fill the gateway.
 const WAITING_WINDOWS: usize = 10;
 /// How long the idle engine waits for an event before it runs its loop again.
 const TICK: Duration = Duration::from_millis(100);

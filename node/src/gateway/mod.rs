@@ -1,7 +1,8 @@
 //! Implements the traits (ports) of the `api` crate on top of the cluster and the store.
 //!
-//! Invariant: this module makes no decisions of its own. Each call maps to one call of the cluster or the store. Each
-//! error maps to the `api` error that indicates what the caller should do next.
+//! Invariant: each error maps to the `api` error that indicates what the caller should do next. The rules of the count
+//! stay in `tally`, with one exception: a form that an older leader could not decode is refused here by feature level,
+//! before it is proposed (`Gateway::above_level`).
 
 mod backups;
 mod metrics;
