@@ -2,10 +2,8 @@
 
 use api_contract::error::{Code, Problem};
 use api_reads::ports::{AttachmentScan, Content, Finding, Ports};
+use tally::attachment::ENGINE_BYTES_MAX;
 use tally::ids::LogTime;
-
-/// Maximum stored length of the scanner's name and signature version, in bytes.
-const ENGINE_BYTES_MAX: usize = 100;
 
 /// Scans an upload. It is refused if it is infected, or if the scanner gives no result.
 pub(super) async fn scan(ports: &Ports, content: &dyn Content) -> Result<AttachmentScan, Problem> {
