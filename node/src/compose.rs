@@ -18,7 +18,6 @@ use node_setup::failure::Failure;
 use node_setup::founding::Founding;
 use node_setup::settings::{ProxiedListener, Settings};
 use node_setup::tls::accept::{Side, TlsAccept};
-use node_setup::tls::dial::PeerDialer;
 use node_setup::tls::live::LiveTls;
 use store::{Pair, RocksEngine};
 use tokio::runtime::{Builder, Runtime};
@@ -29,6 +28,7 @@ use crate::attachments::AttachmentStore;
 use crate::duties;
 use crate::gateway::Gateway;
 use crate::listeners::{NodeSockets, serve_peers};
+use crate::peers::PeerDialer;
 use crate::scratch::ScratchFolder;
 use crate::telemetry::LogControl;
 

@@ -5,14 +5,16 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::{Cluster, Reminders};
+use cluster::{Cluster, Member, MemberRole, Reminders};
 use node_setup::founding::Founding;
 use node_setup::preflight;
+use node_setup::tls::identity::cluster_from_hex;
 use node_setup::tls::live::{LiveTls, POLL_INTERVAL};
 use node_setup::tls::validity::{self, WARNING_DAYS};
 use store::RocksEngine;
 use tally::account::{Role, Scope};
 use tally::command::{AccountDefinition, Command, Item, NewCredential, Principal};
+use tally::ids::NodeId;
 use tally::outcome::Outcome;
 use tally::query::StateQueries as _;
 use tally::region::RegionCode;
@@ -117,6 +119,20 @@ pub(crate) async fn found_cluster(cluster: Cluster<RocksEngine>, plan: Founding,
     }
 }
 
+/// The members of the founding plan, all as voters.
+fn voters(plan: &Founding) -> Vec<Member> {
+    let members = plan.members.iter().map(|member| Member {
+        id: NodeId(member.id),
+        role: MemberRole::Voter,
+        incarnation: cluster_from_hex(&member.incarnation).unwrap_or_default(),
+        peer_address: member.peer_address.clone(),
+        officer_url: member.officer_url.clone(),
+        public_url: member.public_url.clone(),
+        ops_url: member.ops_url.clone(),
+    });
+    members.collect()
+}
+
 async fn found_once(cluster: &Cluster<RocksEngine>, plan: &Founding) -> Result<(), String> {
     let ledger = cluster.view().ledger().map_err(|error| error.to_string())?;
     if ledger.cluster == [0; 16] {
@@ -124,7 +140,7 @@ async fn found_once(cluster: &Cluster<RocksEngine>, plan: &Founding) -> Result<(
         // intermediate level.
         let raises =
             (2..=plan.level).map(|level| Item { request: None, command: Command::RaiseLevel { level } });
-        let founded = cluster.initialize(plan.cluster_members(), plan.name.clone(), raises.collect()).await;
+        let founded = cluster.initialize(voters(plan), plan.name.clone(), raises.collect()).await;
         founded.map_err(|error| error.to_string())?;
     }
     let read = cluster.read(cluster::ReadMode::Linearizable, None).await;

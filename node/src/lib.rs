@@ -4,6 +4,7 @@
 
 pub mod attachments;
 pub mod compose;
+mod data;
 pub mod descriptors;
 mod duties;
 #[cfg(any(test, fuzzing))]
@@ -11,6 +12,7 @@ pub mod fuzzing;
 pub mod gateway;
 pub mod inherited;
 pub mod listeners;
+mod peers;
 pub mod process;
 pub mod scanner;
 pub mod scratch;

@@ -14,7 +14,6 @@ use cluster::{Cluster, Reminders};
 use node_setup::failure::{Failure, Obstacle};
 use node_setup::settings::Listeners;
 use node_setup::text;
-use node_setup::tls::dial::accept_peer;
 use node_setup::tls::faults;
 use node_setup::tls::live::LiveTls;
 use socket2::{Domain, Protocol, Socket, Type};
@@ -23,6 +22,7 @@ use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 
 use crate::inherited::InheritedSockets;
+use crate::peers::accept_peer;
 use crate::waiting::{Halt, Waiter};
 
 const BACKLOG: i32 = 1_024;

@@ -9,7 +9,7 @@ use node_setup::failure::{Failure, Obstacle};
 use node_setup::settings::{self, Settings};
 use node_setup::shutdown::Signals;
 use node_setup::tls::live::LiveTls;
-use node_setup::{data, file_system, joining, preflight, shutdown, text, tls};
+use node_setup::{file_system, joining, preflight, shutdown, text, tls};
 use node_tools::cli::serve::Arguments;
 
 use crate::compose::{self, RunningNode, Runtimes};
@@ -17,7 +17,7 @@ use crate::inherited::InheritedSockets;
 use crate::listeners::NodeSockets;
 use crate::telemetry::{self, LogControl};
 use crate::waiting::{Halt, Waiter};
-use crate::{descriptors, duties, supervisor};
+use crate::{data, descriptors, duties, supervisor};
 
 pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     // Call this before any thread starts, because it changes the environment.

@@ -11,6 +11,7 @@ pub mod output;
 pub mod password;
 pub mod table_file;
 pub mod target;
+#[cfg(feature = "bucket")]
 pub mod transfer;
 pub mod translations;
 pub mod transport;

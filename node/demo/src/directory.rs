@@ -24,7 +24,7 @@ use node_setup::text;
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
-use node_setup::blueprint::Blueprint;
+use node_setup::blueprint::{Blueprint, CreateData};
 
 /// Default port for the first node's public listener.
 pub(super) const BASE_PORT_DEFAULT: u16 = 8080;
@@ -100,7 +100,7 @@ impl Directory {
     }
 
     /// Creates the certificate authority and the nodes, unless they exist.
-    pub(super) fn make(&mut self) -> Result<(), Failure> {
+    pub(super) fn make(&mut self, create_data: CreateData) -> Result<(), Failure> {
         if self.mark.made {
             return Ok(());
         }
@@ -123,7 +123,7 @@ impl Directory {
             model: None,
             names_from_zero: self.names_from_zero,
         };
-        blueprint.make(ADMINISTRATOR, &self.mark.password, tally::LEVEL_NEWEST)?;
+        blueprint.make(ADMINISTRATOR, &self.mark.password, tally::LEVEL_NEWEST, create_data)?;
         self.mark.made = true;
         write_json(&self.path.join("demo.json"), &self.mark)
     }

@@ -34,6 +34,7 @@ mod screen;
 mod session;
 mod tour;
 
+use node_setup::blueprint::CreateData;
 use node_setup::failure::Failure;
 
 pub use arguments::Arguments;
@@ -41,7 +42,8 @@ pub use incidents::Specimen;
 pub use remote::contest;
 
 /// Runs the demo until it receives a stop signal.
-pub fn run(arguments: &Arguments, specimen: Specimen) -> Result<(), Failure> {
+pub fn run(arguments: &Arguments, specimen: Specimen, create_data: CreateData) -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
-    runtime.map_err(|error| Failure::failed(error.to_string()))?.block_on(session::run(arguments, specimen))
+    let runtime = runtime.map_err(|error| Failure::failed(error.to_string()))?;
+    runtime.block_on(session::run(arguments, specimen, create_data))
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use node_client::connection::ClusterFile;
+use node_setup::blueprint::CreateData;
 use node_setup::failure::Failure;
 use node_setup::founding::Founding;
 use node_setup::settings::Scanner;
@@ -35,7 +36,11 @@ const READY_POLL_INTERVAL: Duration = Duration::from_millis(50);
 const WATCH_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs the demo until a signal asks it to stop.
-pub(super) async fn run(arguments: &Arguments, specimen: Specimen) -> Result<(), Failure> {
+pub(super) async fn run(
+    arguments: &Arguments,
+    specimen: Specimen,
+    create_data: CreateData,
+) -> Result<(), Failure> {
     let path = match &arguments.dir {
         Some(path) => path.clone(),
         None => node_setup::context::demo_directory()?,
@@ -55,7 +60,7 @@ pub(super) async fn run(arguments: &Arguments, specimen: Specimen) -> Result<(),
     }
     check_ports(&directory)?;
     withdraw_file(&directory)?;
-    directory.make()?;
+    directory.make(create_data)?;
     let pictures = AllowList::default();
     if !arguments.no_play && missing_scanner().is_some() {
         directory.scanner =

@@ -35,8 +35,12 @@ const PART_BYTES: usize = 512 * 1024;
 /// limit.
 const CORRECTIONS_AT_ONCE: usize = 16;
 
+/// Returns the bytes that a node stores for a contest. The limit on a contest's size applies to them.
+pub type EncodeContest = fn(Contest) -> Vec<u8>;
+
 /// Contests that have been checked and not yet sent.
 pub struct Spool {
+    encode: EncodeContest,
     file: File,
     /// The contest identifier of each line of `file`, in line order.
     ids: Vec<ContestId>,
@@ -52,14 +56,10 @@ fn io_failure(error: impl std::fmt::Display) -> Failure {
     ))
 }
 
-fn encode(contest: Contest) -> Vec<u8> {
-    store::codec::encode_row(&tally::row::Row::Contest(contest.into()))
-}
-
 impl Spool {
-    pub fn new() -> Result<Self, Failure> {
+    pub fn new(encode: EncodeContest) -> Result<Self, Failure> {
         let file = tempfile::tempfile().map_err(io_failure)?;
-        Ok(Self { file, ids: Vec::new(), digests: BTreeMap::new(), regions: BTreeMap::new() })
+        Ok(Self { encode, file, ids: Vec::new(), digests: BTreeMap::new(), regions: BTreeMap::new() })
     }
 
     /// Validates a contest and appends it to the temporary file.
@@ -67,7 +67,7 @@ impl Spool {
         let contest = validate(value, self.ids.len())?;
         let (id, line) = (contest.id, format!("{value}\n"));
         self.regions.extend(contest.regions.iter().map(|region| (*region, id)));
-        let stored = encode(contest);
+        let stored = (self.encode)(contest);
         if stored.len() > tally::command::PROPOSAL_BYTES_MAX {
             return Err(Failure::failed(text!(
                 "{id}: lebih dari 256 KiB; pendekkan nama",
@@ -138,7 +138,8 @@ impl Spool {
     ) -> Result<(Defined, Vec<Change>), Failure> {
         self.check_regions(amender.client).await?;
         let (mut defined, mut changes) = (Defined::default(), Vec::new());
-        let (mut new, mut corrected) = (Self::new()?, Self::new()?);
+        let mut new = Self::new(self.encode)?;
+        let mut corrected = Self::new(self.encode)?;
         for value in self.values()? {
             let value = value?;
             match compare(amender, value.clone(), &mut changes).await? {

@@ -10,13 +10,13 @@ use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess,
 use serde_json::Value;
 use table::EntryLimit;
 
-use super::contests::Spool;
+use super::contests::{EncodeContest, Spool};
 
 /// Reads `{"contests": [...]}` or the bare list.
-pub fn read(path: &Path) -> Result<Spool, Failure> {
+pub fn read(path: &Path, encode: EncodeContest) -> Result<Spool, Failure> {
     let file = table::Input::open(path).map_err(|fault| failure(path.display(), &fault))?.text();
     let limit = EntryLimit::default();
-    let mut reader = ListReader { spool: Spool::new()?, limit: &limit, failure: None };
+    let mut reader = ListReader { spool: Spool::new(encode)?, limit: &limit, failure: None };
     let mut json = serde_json::Deserializer::from_reader(limit.watch(file));
     let Err(error) = json.deserialize_any(&mut reader).and_then(|()| json.end()) else {
         return Ok(reader.spool);

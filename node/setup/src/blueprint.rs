@@ -18,7 +18,7 @@ use crate::failure::Failure;
 use crate::founding::{Administrator, Founding, FoundingMember};
 use crate::settings::{Listener, Listeners, Node, Peer, ProxiedListener, Settings, Tls};
 use crate::tls::identity::NodeName;
-use crate::{data, file_system, text};
+use crate::{file_system, text};
 use tally::ids::NodeId;
 
 use crate::context::{Context, ContextAccount, ContextNode};
@@ -28,6 +28,9 @@ const PORTS_PER_NODE: u16 = 10;
 /// Offset between the local ports of consecutive SSH tunnels. Each tunnel leads to one machine's ops listener.
 const PORTS_PER_TUNNEL: u16 = 100;
 const NODES_MAX: usize = 9;
+
+/// Initialises a new node's data directory. Returns the node's incarnation identifier.
+pub type CreateData = fn(&Path, NodeName) -> Result<[u8; 16], Failure>;
 
 #[derive(Clone, Debug)]
 pub struct Blueprint {
@@ -67,12 +70,18 @@ pub struct NodeEndpoints {
 impl Blueprint {
     /// Creates a new cluster's authority, nodes and founding plan. Refuses a directory that has an authority. After a
     /// failure the files stay for inspection, and the operator must remove them.
-    pub fn make(&self, username: &str, password: &str, level: u32) -> Result<Vec<NodeEndpoints>, Failure> {
+    pub fn make(
+        &self,
+        username: &str,
+        password: &str,
+        level: u32,
+        create_data: CreateData,
+    ) -> Result<Vec<NodeEndpoints>, Failure> {
         let administrator = administrator(username, password)?;
         let planned = self.plan(1)?;
         let mut members = Vec::new();
         for node in &planned {
-            let incarnation = data::create(&node.data, node.name)?;
+            let incarnation = create_data(&node.data, node.name)?;
             members.push(FoundingMember::of(node.name.node.0, &incarnation, &node.settings.listeners));
         }
         // The node with the lowest id founds the cluster, so only it gets the founding plan. The plan is written last.

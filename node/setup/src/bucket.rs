@@ -5,7 +5,8 @@
 use std::io::Read as _;
 use std::time::Duration;
 
-use bucket::{Bucket, BucketError, BucketUrl, Connection, Credentials};
+use bucket::{Bucket, BucketError, Connection, Credentials};
+use tally::bucket_url::BucketUrl;
 use tokio::runtime::Handle;
 
 use crate::failure::Failure;

@@ -91,20 +91,6 @@ impl Founding {
         durable::remove(&data.join(FILE))?;
         durable::remove(&data.join(LEVEL_FILE))
     }
-
-    /// Converts the members to `cluster::Member`, all as voters.
-    pub fn cluster_members(&self) -> Vec<cluster::Member> {
-        let members = self.members.iter().map(|member| cluster::Member {
-            id: tally::ids::NodeId(member.id),
-            role: cluster::MemberRole::Voter,
-            incarnation: cluster_from_hex(&member.incarnation).unwrap_or_default(),
-            peer_address: member.peer_address.clone(),
-            officer_url: member.officer_url.clone(),
-            public_url: member.public_url.clone(),
-            ops_url: member.ops_url.clone(),
-        });
-        members.collect()
-    }
 }
 
 impl FoundingMember {

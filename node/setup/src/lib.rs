@@ -1,14 +1,14 @@
-//! The files of a node: settings, certificates, the data directory and the records of founding or joining a cluster.
+//! The files of a node: settings, certificates, and the records of founding or joining a cluster.
 //!
 //! The server and the tools share this crate. It also holds their error type and the choice between Indonesian and
 //! English messages (see [`messages`]).
 #![forbid(unsafe_code)]
 
 pub mod blueprint;
+#[cfg(feature = "bucket")]
 pub mod bucket;
 pub mod ca;
 pub mod context;
-pub mod data;
 pub mod durable;
 pub mod failure;
 pub mod file_system;

@@ -4,5 +4,6 @@
 #![forbid(unsafe_code)]
 
 pub mod cli;
+pub mod data;
 pub mod rollout;
 pub mod upgrade;

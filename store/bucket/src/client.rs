@@ -16,6 +16,7 @@ use object_store::{
     RetryConfig,
 };
 use parking_lot::{Mutex, MutexGuard};
+use tally::bucket_url::BucketUrl;
 use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -23,7 +24,6 @@ use tracing::instrument::WithSubscriber as _;
 
 use crate::credentials::Credentials;
 use crate::error::{BucketError, cause};
-use crate::url::BucketUrl;
 
 /// Deadline of a request, including its retries. Long enough for the largest attachment at 2 MB/s.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
@@ -95,9 +95,9 @@ impl Bucket {
                 "the access key has a space or an unusual character".to_owned(),
             ));
         }
-        let host = if virtual_hosted { format!("://{}.", url.name) } else { "://".to_owned() };
+        let host = if virtual_hosted { format!("://{}.", url.name()) } else { "://".to_owned() };
         let builder = AmazonS3Builder::new()
-            .with_bucket_name(&url.name)
+            .with_bucket_name(url.name())
             .with_endpoint(endpoint.trim_end_matches('/').replacen("://", &host, 1))
             .with_virtual_hosted_style_request(virtual_hosted)
             .with_region(region)
@@ -184,7 +184,7 @@ impl Bucket {
 
     /// The full key of an object, including the prefix.
     pub(crate) fn key(&self, below_prefix: &str) -> String {
-        format!("{}{below_prefix}", self.0.url.prefix)
+        format!("{}{below_prefix}", self.0.url.prefix())
     }
 
     pub(crate) async fn spawn<T: Send + 'static>(

@@ -11,7 +11,6 @@ mod error;
 mod files;
 mod notes;
 mod objects;
-mod url;
 
 pub use client::{Bucket, Connection};
 pub use credentials::Credentials;
@@ -19,4 +18,3 @@ pub use error::BucketError;
 pub use files::{Entries, Headers, ListedFile, PART_BYTES};
 pub use notes::{Note, Owner, ScrubCounts, ScrubProgress};
 pub use objects::{Attachment, Folder, ListedObject, Page};
-pub use url::BucketUrl;

@@ -19,6 +19,7 @@ pub mod aggregate;
 pub mod amendment;
 pub mod attachment;
 pub mod audit;
+pub mod bucket_url;
 pub mod calendar;
 pub mod command;
 pub mod complaint;

@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use bucket::BucketUrl;
 use serde::{Deserialize, Serialize};
+use tally::bucket_url::BucketUrl;
 
 use crate::failure::Failure;
 use crate::text;

@@ -114,6 +114,7 @@ pub fn parse(content: &str, name: &str, overrides: &[Override]) -> Result<Settin
 }
 
 /// Builds the `[bucket]` section from environment variables alone, for commands that have no settings file.
+#[cfg(feature = "bucket")]
 pub(crate) fn bucket_from(variable_of: impl Fn(&str) -> Option<String>) -> Result<super::Bucket, Failure> {
     const NAME: &str = "RAKIT_BUCKET_*";
     let mut table = Table::new();

@@ -13,6 +13,7 @@ mod write;
 
 pub use bucket::Bucket;
 pub use keys::{KEYS, misspelt_variables};
+#[cfg(feature = "bucket")]
 pub(crate) use load::bucket_from;
 pub use load::{Override, load, parse};
 pub use sections::{

@@ -3,11 +3,10 @@
 use std::io;
 use std::path::Path;
 
-use cluster::{Dial, PeerIdentity, Purpose};
 use tally::ids::NodeId;
 use tokio::net::TcpListener;
 
-use super::dial::{PeerDialer, accept_peer};
+use super::dial::{accept_peer, connect_peer};
 use super::identity::NodeName;
 use super::live::LiveTls;
 use super::*;
@@ -40,8 +39,8 @@ fn handshake(
     client: &settings::Tls,
     server: &settings::Tls,
     expected: u64,
-) -> (io::Result<()>, io::Result<PeerIdentity>) {
-    let client = LiveTls::load(client).expect("client files");
+) -> (io::Result<()>, io::Result<NodeName>) {
+    let client = NodeTls::load(client).expect("client files").peer_client;
     let server = NodeTls::load(server).expect("server files").peer_server;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
     runtime.block_on(async {
@@ -49,9 +48,9 @@ fn handshake(
         let address = listener.local_addr().expect("bound").to_string();
         let accepting = async {
             let (stream, _) = listener.accept().await?;
-            accept_peer(server, stream).await.map(|(_, identity)| identity)
+            accept_peer(server, stream).await.map(|(_, name)| name)
         };
-        let dialing = PeerDialer::new(client).dial(NodeId(expected), &address, Purpose::Control);
+        let dialing = connect_peer(client, NodeId(expected), &address);
         let (dialed, accepted) = tokio::join!(dialing, accepting);
         (dialed.map(drop), accepted)
     })
@@ -65,7 +64,7 @@ fn handshake_identifies_peer_of_same_cluster() {
     let two = node(&authority, directory.path(), 2, true);
     let (dialed, accepted) = handshake(&two, &one, 1);
     dialed.expect("the right node answers");
-    let expected = PeerIdentity { cluster: authority.cluster, node: NodeId(2), edge: true };
+    let expected = NodeName { cluster: authority.cluster, node: NodeId(2), edge: true };
     assert_eq!(accepted.expect("known"), expected);
 }
 

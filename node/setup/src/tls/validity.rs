@@ -1,6 +1,5 @@
 //! The validity periods of certificates, checked against this machine's clock.
 
-use cluster::{Clock as _, SystemClock};
 use rustls_pki_types::CertificateDer;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
@@ -44,7 +43,7 @@ impl Validity {
 
 /// This machine's clock, in seconds since 1970.
 pub fn now_s() -> i64 {
-    (SystemClock.now().0 / 1_000).cast_signed()
+    jiff::Timestamp::now().as_second()
 }
 
 /// Whole days until `at_s`; negative if it has passed.

@@ -14,8 +14,10 @@ use node_setup::context::{ContextAccount, make_default};
 use node_setup::failure::Failure;
 use node_setup::founding::{Founding, FoundingMember};
 use node_setup::tls::{self, NodeTls};
-use node_setup::{data, file_system, settings, text};
+use node_setup::{file_system, settings, text};
 use serde_json::json;
+
+use crate::data;
 
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("where").required(true))]
@@ -82,7 +84,7 @@ pub fn run(arguments: &Arguments, output: &Output) -> Result<(), Failure> {
         model: None,
         names_from_zero: arguments.names_from_zero,
     };
-    let made = blueprint.make(&arguments.admin, &password, arguments.level)?;
+    let made = blueprint.make(&arguments.admin, &password, arguments.level, data::create)?;
     // Record the password file only if it is a regular file, because a pipe cannot be read again.
     let password_file =
         arguments.admin_password_file.as_ref().filter(|file| file.is_file() && !file.starts_with("/dev"));

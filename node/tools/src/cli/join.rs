@@ -22,12 +22,14 @@ use node_setup::invitation::InvitationFile;
 use node_setup::joining::{FORMAT, Progress, Receipt};
 use node_setup::settings::{self, Settings};
 use node_setup::tls::identity::{NodeName, cluster_from_hex};
-use node_setup::{data, file_system, text};
+use node_setup::{file_system, text};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use store::StoreError;
 use tally::ids::{NodeId, hex};
 use tally::units;
+
+use crate::data;
 
 /// Timeout of one request to the cluster.
 const ASK_MAX: Duration = Duration::from_secs(15);

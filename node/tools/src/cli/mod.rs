@@ -45,6 +45,8 @@ use node_client::output::Output;
 use node_publish::SiteFiles;
 use node_setup::failure::{Exit, Failure};
 
+use crate::data;
+
 /// Election tallies, replicated: a node, its tools and a demo
 /// | Rekapitulasi suara pemilu yang direplikasi: simpul, alat, dan demo
 #[derive(Debug, Parser)]
@@ -217,7 +219,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>, program: Program) -> E
     }
     let output = Output::new(cli.json);
     let result = match cli.verb {
-        Verb::Demo(arguments) => node_demo::run(&arguments, program.specimen),
+        Verb::Demo(arguments) => node_demo::run(&arguments, program.specimen, data::create),
         Verb::Serve(arguments) => (program.serve)(&arguments),
         Verb::Init(arguments) => init::run(&arguments, &output),
         Verb::Join(arguments) => join::run(&arguments, &output),

@@ -11,7 +11,7 @@ use node_client::output::Output;
 use node_setup::blueprint::{Blueprint, PlannedNode};
 use node_setup::context::ContextAccount;
 use node_setup::failure::Failure;
-use node_setup::{data, settings, text};
+use node_setup::{settings, text};
 use serde_json::json;
 use store::restore::{EpochPlan, NODE_LEAP};
 use store::{Identity, RocksDisk};
@@ -20,6 +20,7 @@ use tally::ids::{NodeId, hex};
 
 use super::backup::{BackupCheck, Place, attachments, check};
 use super::init::finding_hint;
+use crate::data;
 
 #[derive(Debug, Args)]
 pub struct Arguments {

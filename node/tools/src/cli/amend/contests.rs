@@ -19,6 +19,7 @@ use tally::region::RegionCode;
 
 use super::super::import::Report;
 use super::{AmendmentArguments, disqualify};
+use crate::data::encode_contest;
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Verb {
@@ -69,8 +70,8 @@ pub(in crate::cli) fn run(verb: &Verb, output: &Output) -> Result<(), Failure> {
         Verb::Reinstate(arguments) => return block_on(disqualify::run(arguments, false, output)),
         Verb::Restore(one) => (one, AmendmentEntry::RestoreContest { contest: one.contest.clone() }),
         Verb::Replace { one, file, .. } => {
-            let successor =
-                contests_file::read(file)?.only()?.filter(|contest| contest.id.as_str() != one.contest);
+            let spool = contests_file::read(file, encode_contest)?;
+            let successor = spool.only()?.filter(|contest| contest.id.as_str() != one.contest);
             let successor = successor.ok_or_else(|| {
                 let (file, id) = (file.display(), &one.contest);
                 Failure::usage(text!(

@@ -5,12 +5,13 @@ use std::path::Path;
 use node_client::operator::block_on;
 use node_setup::failure::Failure;
 use node_setup::messages::print_error;
-use node_setup::{data, text};
+use node_setup::text;
 use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
 use super::place::Place;
 use super::scratch::Scratch;
+use crate::data;
 
 /// A backup that was verified, and the directory it is in.
 pub struct BackupCheck {

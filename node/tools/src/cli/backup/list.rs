@@ -6,7 +6,7 @@ use node_client::operator::block_on;
 use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::messages::print_error;
-use node_setup::{data, text};
+use node_setup::text;
 use serde_json::{Value, json};
 use store::RocksDisk;
 use store::backup::BackupDirectory;
@@ -14,6 +14,7 @@ use store::backup::BackupDirectory;
 use super::check::{damaged, intact, manifest};
 use super::lock::Lock;
 use super::place::{self, Place};
+use crate::data;
 
 pub(super) fn list(place: &Place, output: &Output) -> Result<(), Failure> {
     block_on(place.fetch_manifests())?;

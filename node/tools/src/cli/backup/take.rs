@@ -9,7 +9,7 @@ use node_client::operator::{Operator, block_on};
 use node_client::output::Output;
 use node_setup::failure::{Exit, Failure};
 use node_setup::messages::print_error;
-use node_setup::{data, text};
+use node_setup::text;
 use serde_json::json;
 use store::RocksDisk;
 use store::backup::BackupDirectory;
@@ -17,6 +17,7 @@ use tally::ids::{NodeId, hex};
 
 use super::place::Place;
 use super::source::{Backup, Freshness, Source};
+use crate::data;
 use crate::rollout::NodePoller;
 
 pub(super) fn run(

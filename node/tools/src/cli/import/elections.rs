@@ -26,6 +26,7 @@ use tally::seats::{SEATS_LEVEL, WHOLE_BASIS_POINTS};
 use super::report::Report;
 use super::source::Source;
 use super::tallies::parse_reason;
+use crate::data::encode_contest;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ContestsArguments {
@@ -91,7 +92,7 @@ fn parse_basis_points(text: &str) -> Result<u32, String> {
 }
 
 pub(super) async fn contests(arguments: &ContestsArguments, output: &Output) -> Result<(), Failure> {
-    send(&contests_file::read(&arguments.source.file)?, arguments, output).await
+    send(&contests_file::read(&arguments.source.file, encode_contest)?, arguments, output).await
 }
 
 pub(super) async fn candidates(arguments: &CandidatesArguments, output: &Output) -> Result<(), Failure> {
@@ -102,7 +103,7 @@ pub(super) async fn candidates(arguments: &CandidatesArguments, output: &Output)
         None => Vec::new(),
     };
     let lists = candidates::read(&TableFile::open(&arguments.contests.source.file)?, &entries, &parties)?;
-    let mut spool = Spool::new()?;
+    let mut spool = Spool::new(encode_contest)?;
     for (code, entry) in &entries {
         let list = lists.get(code).ok_or_else(|| {
             file.failure(&Fault::of_line(entry.line, cause!(

@@ -13,9 +13,9 @@ use cluster::{Clock as _, SystemClock};
 use node_client::output::Output;
 use node_setup::failure::Failure;
 use node_setup::settings::{self, Settings};
+use node_setup::text;
 use node_setup::tls::NodeTls;
 use node_setup::tls::identity::NodeName;
-use node_setup::{data, text};
 use serde_json::json;
 use store::RocksDisk;
 use store::restore::{EpochPlan, NODE_LEAP, Survivor, SurvivorReport};
@@ -26,6 +26,7 @@ use super::assessment::{RecoveryAssessment, assess, known, shown};
 use super::attachments::carry_over;
 use super::plan::{cost, majority_lives, none_is_sound};
 use crate::cli::restore::{count_lost_attachments, lost_attachments_line, member, sessions_line};
+use crate::data;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Arguments {

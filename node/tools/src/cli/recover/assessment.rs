@@ -4,9 +4,11 @@ use std::path::{Path, PathBuf};
 
 use cluster::recovery::{KnownMembers, RecoveryPlan};
 use node_setup::failure::Failure;
-use node_setup::{data, text};
+use node_setup::text;
 use store::RocksDisk;
 use store::restore::{Survivor, SurvivorReport};
+
+use crate::data;
 
 pub(super) struct RecoveryAssessment {
     pub(super) survivors: Vec<Survivor<RocksDisk>>,

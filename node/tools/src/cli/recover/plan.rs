@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use node_client::output::Output;
 use node_setup::failure::Failure;
-use node_setup::{data, text};
+use node_setup::text;
 use serde_json::{Value, json};
 use store::RocksDisk;
 use store::restore::SurvivorReport;
@@ -12,6 +12,7 @@ use tally::ids::hex;
 
 use super::assessment::{RecoveryAssessment, assess, known, shown};
 use crate::cli::restore::lost_attachments_line;
+use crate::data;
 
 /// Exits 5 if no survivor is usable, or if a majority is alive and no recovery is needed.
 pub(super) fn run(directories: &[PathBuf], output: &Output) -> Result<(), Failure> {

@@ -1,15 +1,17 @@
 //! Addresses of the form `s3://BUCKET/PREFIX`.
 
-use std::fmt;
+use alloc::borrow::ToOwned as _;
+use alloc::format;
+use alloc::string::String;
+use core::fmt;
 
-use tally::storage::BUCKET_URL_BYTES_MAX;
+use crate::storage::BUCKET_URL_BYTES_MAX;
 
 /// A bucket, and the prefix of all keys that Rakit uses in it.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct BucketUrl {
-    pub(crate) name: String,
-    /// The key prefix. It is either empty or ends with a slash.
-    pub(crate) prefix: String,
+    name: String,
+    prefix: String,
 }
 
 impl BucketUrl {
@@ -31,6 +33,15 @@ impl BucketUrl {
             && text.len() <= BUCKET_URL_BYTES_MAX;
         is_valid.then(|| Self { name, prefix: parts.flat_map(|part| [part, "/"]).collect() })
     }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The key prefix. It is either empty or ends with a slash.
+    pub fn prefix(&self) -> &str {
+        &self.prefix
+    }
 }
 
 impl fmt::Display for BucketUrl {
@@ -41,6 +52,8 @@ impl fmt::Display for BucketUrl {
 
 #[cfg(test)]
 mod tests {
+    use alloc::string::ToString as _;
+
     use super::*;
 
     #[test]
