@@ -4,13 +4,9 @@
 
 use std::fmt::Write as _;
 
+use chaos_live::scenario::{Scenario, ScenarioBug};
 use clap::ValueEnum;
 use serde::Serialize;
-
-use crate::checkers;
-use crate::live::scenario::{Scenario, ScenarioBug};
-use crate::live::{self, Fault};
-use crate::sim;
 
 #[derive(Clone, Debug, Eq, PartialEq, Serialize)]
 pub struct Entry {
@@ -67,14 +63,14 @@ impl Catalogue {
         Self {
             scenarios: Scenario::value_variants().iter().map(scenario).collect(),
             live_faults: Scenario::faults().into_iter().map(str::to_owned).collect(),
-            crash_faults: values::<Fault>(),
-            sim_faults: sim::nemesis::kinds().into_iter().map(str::to_owned).collect(),
-            checkers: checkers::ALL.into_iter().map(checker).collect(),
-            sim_bugs: values::<sim::InjectedBug>(),
-            crash_bugs: values::<live::InjectedBug>(),
+            crash_faults: values::<chaos_live::Fault>(),
+            sim_faults: chaos_sim::nemesis::kinds().into_iter().map(str::to_owned).collect(),
+            checkers: chaos_checkers::ALL.into_iter().map(checker).collect(),
+            sim_bugs: values::<chaos_sim::InjectedBug>(),
+            crash_bugs: values::<chaos_live::InjectedBug>(),
             live_bugs: values::<ScenarioBug>(),
-            log_bugs: values::<live::log::LogBug>(),
-            sms_bugs: values::<live::sms::SmsBug>(),
+            log_bugs: values::<chaos_live::log::LogBug>(),
+            sms_bugs: values::<chaos_live::sms::SmsBug>(),
         }
     }
 
@@ -117,21 +113,5 @@ mod tests {
         assert_eq!(catalogue.sim_faults.len(), 25);
         assert!(catalogue.live_faults.iter().any(|name| name == "roll-out interrupted"), "{catalogue:?}");
         assert!(catalogue.to_text().contains("linearizability"));
-    }
-
-    #[test]
-    fn every_checker_module_is_listed() {
-        // Read this variable at run time, not at build time, because several checkouts may share one target directory.
-        let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
-        let files = std::fs::read_dir(format!("{package}/src/checkers")).unwrap();
-        let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-        let mut names: Vec<String> = names
-            .filter(|name| name != "mod.rs")
-            .map(|name| name.replace(".rs", "").replace("node_logs", "words"))
-            .collect();
-        names.sort_unstable();
-        let mut listed: Vec<&str> = checkers::ALL.iter().map(|(name, _)| *name).collect();
-        listed.sort_unstable();
-        assert_eq!(names, listed);
     }
 }

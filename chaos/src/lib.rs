@@ -1,21 +1,7 @@
-//! Injects faults into Rakit and checks that it keeps its promises.
+//! The parts of `rakit-chaos` that need both kinds of runs: the [`catalogue`] and the [`soak`].
 //!
-//! [`doctor`] finds out which faults this machine allows by trying each on scratch resources. [`live`] injects faults
-//! into clusters of real processes under load, [`sim`] into a single-threaded cluster in virtual time. [`checkers`]
-//! check the promises, and [`report`] presents a run.
+//! [`chaos_live`] injects faults into clusters of real processes under load, [`chaos_sim`] into a single-threaded
+//! cluster in virtual time. [`chaos_checkers`] checks the promises for both.
 
 pub mod catalogue;
-pub mod checkers;
-pub mod count_history;
-pub mod doctor;
-pub mod live;
-pub mod report;
-mod rng;
-pub mod sim;
 pub mod soak;
-mod steps;
-
-/// A value's name on the command line.
-fn name_of(value: &impl clap::ValueEnum) -> String {
-    value.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
-}

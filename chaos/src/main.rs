@@ -1,4 +1,4 @@
-//! `rakit-chaos`: parses the command line and prints results. Everything else is in the library.
+//! `rakit-chaos`: parses the command line and prints results. Everything else is in libraries.
 //!
 //! Exit codes:
 //! - 0: no guarantee was violated.
@@ -13,7 +13,7 @@ mod verbs;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use chaos::live::{backup, crash, drill, flood, gaps, log, members, scenario, sms, snapshot};
+use chaos_live::{backup, crash, drill, flood, gaps, log, members, scenario, sms, snapshot};
 use clap::{Parser, Subcommand};
 
 use output::{print, print_stderr};
@@ -51,7 +51,7 @@ enum Verb {
     /// Send forms through a faulty SMS network and kill the gateways; each form must count once.
     Sms(sms::Plan),
     /// Simulate a whole cluster in one thread and virtual time, with faults drawn from a seed.
-    Sim(chaos::sim::command::Arguments),
+    Sim(chaos_sim::command::Arguments),
     /// Run a fault scenario on real processes under mixed load, and check all guarantees.
     Live(scenario::Plan),
     /// List scenarios, faults, checkers and injected bugs.
@@ -81,7 +81,7 @@ fn main() -> ExitCode {
         Verb::Log(plan) => code_of(&play(&plan, &plan.common, log::run)),
         Verb::Sms(plan) => code_of(&play(&plan, &plan.common, sms::run)),
         Verb::Members(plan) => code_of(&play(&plan, &plan.common, members::run)),
-        Verb::Sim(arguments) => ExitCode::from(chaos::sim::command::execute(&arguments, &mut print)),
+        Verb::Sim(arguments) => ExitCode::from(chaos_sim::command::execute(&arguments, &mut print)),
         Verb::Live(plan) => verbs::live(&plan),
         Verb::List { json } => list(json),
         Verb::Soak(plan) => verbs::soak(&plan),
@@ -99,7 +99,7 @@ fn list(json: bool) -> ExitCode {
 }
 
 fn doctor(json: bool) -> ExitCode {
-    let printed = chaos::doctor::examine().and_then(|report| {
+    let printed = chaos_live::doctor::examine().and_then(|report| {
         let text = if json { report.to_json() } else { report.to_table() };
         std::io::stdout().lock().write_all(text.as_bytes())
     });

@@ -8,12 +8,11 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
+use chaos_live::report::percent_available;
+use chaos_live::scenario::{Scenario, three_or_five};
+use chaos_live::{CommonArguments, percentile};
 use clap::ValueEnum as _;
 use serde_json::Value;
-
-use crate::live::scenario::{Scenario, three_or_five};
-use crate::live::{CommonArguments, percentile};
-use crate::report::percent_available;
 
 /// The arguments of `soak`.
 #[derive(clap::Args, Clone, Debug)]

@@ -5,8 +5,8 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use chaos::live::{CommonArguments, RunError, crash, gaps, scenario};
 use chaos::soak;
+use chaos_live::{CommonArguments, RunError, crash, gaps, scenario};
 
 use crate::output::{BROKEN, HARNESS, SKIPPED, TOO_LITTLE, print, print_stderr};
 

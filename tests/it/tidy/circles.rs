@@ -27,7 +27,9 @@ const LAYERED: &[(&str, usize)] = &[
     ("node/demo/src/", 20),
     ("node/tools/src/", 2),
     ("node/src/", 2),
-    ("chaos/src/", 10),
+    ("chaos/checkers/src/", 2),
+    ("chaos/live/src/", 20),
+    ("chaos/sim/src/", 20),
 ];
 
 /// Test code may import from any layer.

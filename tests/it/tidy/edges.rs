@@ -1,5 +1,6 @@
 //! The allowed dependencies of each crate: the diagram of ARCHITECTURE.md as two tables.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 use serde_json::Value;
@@ -13,7 +14,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     ("tlog", &[]),
     ("transparency", &["tally", "tlog"]),
     ("store", &["tally"]),
-    ("bucket", &["store", "tally"]),
+    ("bucket", &["tally"]),
     ("cluster", &["store", "tally", "texts"]),
     ("table", &[]),
     ("sms", &["tally"]),
@@ -40,8 +41,8 @@ const MAY_NAME: &[(&str, &[&str])] = &[
             "transparency",
         ],
     ),
-    // The `node-` crates and `chaos` depend on no crate with pages or routes, so a change there does not rebuild them.
-    ("node-setup", &["api-contract", "api-http", "bucket", "cluster", "store", "tally", "texts"]),
+    // The `node-` and `chaos` crates depend on no crate with pages or routes, so a change there does not rebuild them.
+    ("node-setup", &["api-contract", "api-http", "bucket", "tally", "texts"]),
     ("node-client", &["api-contract", "bucket", "node-setup", "table", "tally"]),
     ("node-verify", &["api-contract", "node-client", "node-setup", "tally", "tlog", "transparency"]),
     (
@@ -59,7 +60,7 @@ const MAY_NAME: &[(&str, &[&str])] = &[
         ],
     ),
     ("node-sms", &["api-contract", "api-http", "node-client", "node-setup", "sms", "tally"]),
-    ("node-import", &["api-contract", "node-client", "node-setup", "sms", "store", "table", "tally"]),
+    ("node-import", &["api-contract", "node-client", "node-setup", "sms", "table", "tally"]),
     ("node-demo", &["api-contract", "node-client", "node-import", "node-setup", "tally"]),
     (
         "node-tools",
@@ -108,8 +109,15 @@ const MAY_NAME: &[(&str, &[&str])] = &[
     // `kit` and `tests` treat the product as a black box: they use only its command line, files and HTTP.
     ("kit", &[]),
     ("tests", &["kit"]),
-    ("chaos", &["api-contract", "cluster", "kit", "store", "tally", "tlog", "transparency"]),
+    ("chaos-checkers", &["tally", "tlog", "transparency"]),
+    ("chaos-live", &["api-contract", "chaos-checkers", "kit", "tally", "tlog", "transparency"]),
+    ("chaos-sim", &["chaos-checkers", "cluster", "store", "tally", "tlog", "transparency"]),
+    ("chaos", &["chaos-checkers", "chaos-live", "chaos-sim"]),
 ];
+
+/// The crates that work on a cluster from outside. They and their tests compile without RocksDB and openraft.
+const CLIENTS: &[&str] =
+    &["chaos-live", "node-demo", "node-import", "node-publish", "node-sms", "node-verify"];
 
 /// Pairs of an external library and the crates that may depend on it. The crates of one pair are all in the same
 /// folder, unless a comment explains why not.
@@ -124,7 +132,7 @@ const FENCES: &[(&str, &[&str])] = &[
     ("axum", &["api", "api-desk", "api-site"]),
     // Used only for traits: to turn an error into a response, and to extract the client's address.
     ("axum-core", &["api-contract", "api-http"]),
-    ("askama", &["api-desk", "api-site", "chaos"]),
+    ("askama", &["api-desk", "api-site", "chaos-live"]),
     // Test clients install their own crypto provider, because they share no TLS set-up with the product.
     ("rustls", &["node-client", "node-setup", "rakit", "tests", "kit"]),
     ("tokio-rustls", &["node-setup", "tests"]),
@@ -158,6 +166,22 @@ fn dependencies(package: &Value, development: bool) -> Vec<String> {
         .collect()
 }
 
+/// The names of all that a crate and its tests depend on, directly or through other workspace crates.
+fn reachable(packages: &[Value], name: &str) -> BTreeSet<String> {
+    let named = |name: &str| packages.iter().find(|package| package["name"] == name);
+    let mut pending = dependencies(named(name).expect("a crate of the workspace"), true);
+    let mut reached = BTreeSet::new();
+    while let Some(dependency) = pending.pop() {
+        let package = named(&dependency);
+        if reached.insert(dependency)
+            && let Some(package) = package
+        {
+            pending.extend(dependencies(package, false));
+        }
+    }
+    reached
+}
+
 #[test]
 fn crates_depend_only_on_allowed_crates() {
     let packages = packages();
@@ -184,6 +208,23 @@ fn crates_depend_only_on_allowed_crates() {
         }
     }
     no_complaints("arrows go one way:", &complaints);
+}
+
+#[test]
+fn clients_of_a_cluster_reach_neither_store_nor_cluster() {
+    let packages = packages();
+    assert!(reachable(&packages, "chaos").contains("store"), "the search must follow indirect dependencies");
+    let mut complaints = Vec::new();
+    for client in CLIENTS {
+        let reached = reachable(&packages, client);
+        for forbidden in ["cluster", "store"] {
+            if reached.contains(forbidden) {
+                complaints
+                    .push(format!("{client} -> {forbidden}: see `cargo tree -p {client} -i {forbidden}`"));
+            }
+        }
+    }
+    no_complaints("move the item down into `tally`, or pass it in from `node/tools`:", &complaints);
 }
 
 #[test]

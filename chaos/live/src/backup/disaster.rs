@@ -1,0 +1,70 @@
+//! Destroys a majority of the nodes under write load and recovers from the remaining node.
+//!
+//! Invariant: the node that keeps its data (the survivor) is killed first, so that it misses acknowledged writes. The
+//! run can then check that `rakit recover` reports these lost writes correctly.
+
+use serde_json::Value;
+
+use super::epoch::check;
+use super::report::Report;
+use crate::fleet::{Fleet, NAME};
+use crate::operator;
+use crate::record::Record;
+use crate::window::progress;
+use crate::{RunError, harness, violation};
+
+/// Kills a follower, waits for more writes, then destroys all other members. Returns the follower's position.
+pub(crate) async fn inject(fleet: &mut Fleet, record: &Record, writes: u64) -> Result<usize, RunError> {
+    let leader = fleet.require_leader().await?;
+    let members = fleet.members();
+    let survivor = members.iter().copied().find(|place| *place != leader);
+    let survivor = survivor.ok_or_else(|| harness("one node"))?;
+    fleet.kill(survivor);
+    progress(record, writes).await?;
+    members.into_iter().filter(|place| *place != survivor).try_for_each(|place| fleet.destroy(place))?;
+    Ok(survivor)
+}
+
+/// Runs `rakit recover plan` and `apply` on the surviving node. The plan announces which writes will be lost. Checks
+/// that those writes, and no others, are gone.
+pub(super) async fn recover(
+    fleet: &mut Fleet,
+    survivor: usize,
+    record: &Record,
+    report: &mut Report,
+    say: &mut dyn FnMut(&str),
+) -> Result<(), RunError> {
+    let (kept, _) = plan_and_apply(fleet, survivor).await?;
+    report.kept_through = kept;
+    report.kept = check(fleet, record, kept).await?;
+    report.lost = report.acknowledged - report.kept;
+    if report.lost == 0 {
+        return Err(RunError::TooLittle("nothing was lost".to_owned()));
+    }
+    say(&format!("announced: receipts above index {kept} are lost; lost: exactly these {}", report.lost));
+    Ok(())
+}
+
+/// Recovers and starts the surviving node. Returns the last log index that the node keeps, and the recovery plan.
+pub(crate) async fn plan_and_apply(fleet: &mut Fleet, survivor: usize) -> Result<(u64, Value), RunError> {
+    let (data, old) = (fleet.data_of(survivor)?, fleet.directory(survivor)?.join("data-old"));
+    std::fs::rename(&data, &old).map_err(harness)?;
+    let old = old.display().to_string();
+    let mut plan = kit::command::rakit(fleet.rakit(), ["--json", "recover", "plan", &old]);
+    let plan = operator::json(&mut plan, "a plan of recovery").await?;
+    let number = |key: &str| plan.get(key).and_then(Value::as_u64);
+    let kept = number("kept_through").ok_or_else(|| harness(format!("no kept_through in {plan}")))?;
+    if number("may_be_lost_after") != Some(kept) {
+        return Err(violation(format!("a majority is gone, and nothing may be lost: {plan}")));
+    }
+    let gone = plan.get("unreachable").and_then(Value::as_array).cloned().unwrap_or_default();
+    let config = fleet.directory(survivor)?.join("rakit.toml").display().to_string();
+    let args = ["--json", "recover", "apply", "--from", &old, "--config", &config, "--name", NAME];
+    let mut apply = kit::command::rakit(fleet.rakit(), args);
+    for id in gone.iter().filter_map(Value::as_u64) {
+        apply.args(["--unreachable", &id.to_string()]);
+    }
+    operator::json(&mut apply, "a recovery").await?;
+    fleet.start(&[survivor]).await?;
+    Ok((kept, plan))
+}

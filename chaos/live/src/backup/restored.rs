@@ -1,0 +1,89 @@
+//! Backs up a running cluster, verifies the backup and restores it as a new cluster.
+//!
+//! Invariant: the backup is checked in three ways. It must pass `rakit backup verify`. Each node that still has a state
+//! hash for the backup's index must report the same hash as the backup. A second backup, taken from the restored
+//! cluster, must have the same content hash.
+
+use std::path::PathBuf;
+
+use serde_json::Value;
+
+use super::epoch::check;
+use super::report::Report;
+use crate::fleet::Fleet;
+use crate::operator;
+use crate::record::Record;
+use crate::{RunError, harness, violation};
+
+/// A backup that was taken and verified.
+pub(super) struct BackupCopy {
+    dir: PathBuf,
+    pub(super) index: u64,
+    content_hash: String,
+}
+
+fn text(answer: &Value, key: &str) -> Result<String, RunError> {
+    let value = answer.get(key).and_then(Value::as_str);
+    value.map(str::to_owned).ok_or_else(|| harness(format!("no {key} in {answer}")))
+}
+
+async fn backed_up(fleet: &Fleet, name: &str) -> Result<(PathBuf, Value), RunError> {
+    let dir = fleet.folder().join(name);
+    let path = dir.display().to_string();
+    operator::json(&mut fleet.command(&["--json", "backup", &path]), "a backup").await?;
+    let mut verify = kit::command::rakit(fleet.rakit(), ["--json", "backup", "verify", &path]);
+    let verified = operator::json(&mut verify, "the verification of a backup").await?;
+    Ok((dir, verified))
+}
+
+/// Takes a backup while officers write, and verifies it.
+pub(super) async fn take(fleet: &Fleet, report: &mut Report) -> Result<BackupCopy, RunError> {
+    let (dir, verified) = backed_up(fleet, "backups").await?;
+    let index = verified.get("index").and_then(Value::as_u64);
+    let index = index.ok_or_else(|| harness(format!("no index in {verified}")))?;
+    let hash = text(&verified, "state_hash")?;
+    // A node keeps state hashes for only some indexes, so skip any node that returns no hash for this one.
+    for node in fleet.operators() {
+        if let Ok(answer) = node.state_hash(Some(index)).await {
+            report.hashes += 1;
+            if answer.value.hash != hash {
+                let value = answer.value.hash;
+                return Err(violation(format!(
+                    "at index {index} the backup has state {hash}, a node says {value}"
+                )));
+            }
+        }
+    }
+    report.backup_index = index;
+    Ok(BackupCopy { dir, index, content_hash: text(&verified, "content_hash")? })
+}
+
+/// Restores the backup as a new cluster, which must have exactly the acknowledged writes up to the backup's index.
+pub(super) async fn restore(
+    fleet: &Fleet,
+    backup: &BackupCopy,
+    record: &Record,
+    report: &mut Report,
+    say: &mut dyn FnMut(&str),
+) -> Result<(), RunError> {
+    let target = fleet.folder().join("restored");
+    let (from, to) = (backup.dir.display().to_string(), target.display().to_string());
+    let port = fleet.second_cluster_port().to_string();
+    let args = ["--json", "restore", &from, "--cluster-dir", &to, "--base-port", &port];
+    let printed = operator::json(&mut kit::command::rakit(fleet.rakit(), args), "a restoration").await?;
+    if text(&printed, "content_hash")? != backup.content_hash {
+        return Err(violation(format!("the restored data differs from the backup: {printed}")));
+    }
+    let restored = fleet.start_restored(&target, &printed.to_string()).await?;
+    // Back up before signing in. A sign-in would change the account's state, so the content hashes would differ.
+    let (_, again) = backed_up(&restored, "backups").await?;
+    if text(&again, "content_hash")? != backup.content_hash {
+        return Err(violation(format!("the restored cluster differs from the backup: {again}")));
+    }
+    report.restored = check(&restored, record, backup.index).await?;
+    say(&format!(
+        "the restored cluster has the {} writes up to index {} and no others",
+        report.restored, backup.index
+    ));
+    Ok(())
+}

@@ -1,0 +1,33 @@
+//! The parameters of a `snapshot` run.
+
+use crate::CommonArguments;
+
+/// Number of extra stations that are preloaded with revisions. The run's writing clients do not use them.
+pub(super) const FILLED: u64 = 4_000;
+
+/// The arguments of `snapshot`.
+#[derive(clap::Args, Clone, Debug)]
+pub struct Plan {
+    /// Size of the snapshot in GiB
+    #[arg(long, value_name = "N", default_value_t = 2, conflicts_with = "megabytes")]
+    pub gigabytes: u64,
+    /// Size of the snapshot in MiB, for smaller runs
+    #[arg(long, value_name = "N")]
+    pub megabytes: Option<u64>,
+    /// Number of interruptions. They cycle through: kill the receiver, close its connections, kill the leader
+    #[arg(long, value_name = "N", default_value_t = 2)]
+    pub cuts: u32,
+    #[command(flatten)]
+    pub common: CommonArguments,
+    /// Report slow writes and leader changes, but do not fail
+    #[arg(long, alias = "unjudged")]
+    pub no_latency_limits: bool,
+}
+
+impl Plan {
+    /// Minimum snapshot size.
+    pub(super) fn bytes(&self) -> u64 {
+        let megabytes = self.megabytes.unwrap_or_else(|| self.gigabytes.saturating_mul(1024));
+        megabytes.saturating_mul(1024 * 1024)
+    }
+}

@@ -1,0 +1,104 @@
+//! Bugs injected into the product, to test that the checkers detect them.
+//!
+//! Invariant: only the simulator can enable them. The product has no switch for any.
+
+use clap::ValueEnum;
+use cluster::Timers;
+use store::engine::memory_faults::InjectedFault as StoreBug;
+
+/// A bug that a checker must detect.
+#[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, ValueEnum)]
+pub enum InjectedBug {
+    /// A restarted leader keeps leading without an election.
+    LeaderRestore,
+    /// A disk flush reports success but does nothing.
+    UnsyncedAcknowledgement,
+    /// A linearizable read is answered from the local state, which may be stale.
+    StaleRead,
+    /// Some retried requests are not recognised as duplicates.
+    SkippedDeduplication,
+    /// Rows survive a crash but the applied position does not, so entries are applied twice.
+    DoubleApply,
+    /// Raft votes are not written to disk. Neither is the record of how far the log has been flushed.
+    ForgottenVote,
+    /// Snapshots lack the idempotency records.
+    SnapshotLacksRequests,
+    /// Snapshots lack some sums.
+    SnapshotLacksSums,
+    /// Some sums are not written.
+    WrongAggregate,
+    /// One node sometimes fails to find a stored row, as if applying log entries were not deterministic.
+    UnevenApply,
+    /// An officer retries with a new idempotency key.
+    RetryWithNewKey,
+    /// A node always reports its data as fresh once it has heard from a leader, however long ago that was.
+    ForgottenAge,
+    /// Elections start only after ten seconds without a leader.
+    SlowElection,
+    /// A node sometimes skips storing the feature level and the log's latest timestamp.
+    ForgottenLevel,
+}
+
+impl InjectedBug {
+    /// The storage faults that cause this bug on `node`, as (name prefix, fault) pairs. A fault applies to every
+    /// database whose name starts with the prefix.
+    pub(super) fn in_store(self, node: u64) -> Vec<(&'static str, StoreBug)> {
+        const VOTE: [u8; 2] = [0, 3];
+        const LEDGER: u8 = 0x10;
+        const TALLY: u8 = 0x17;
+        const AGGREGATE: u8 = 0x19;
+        const REQUEST: u8 = 0x1b;
+        match self {
+            Self::UnsyncedAcknowledgement => vec![("log", StoreBug::LyingFlush(20))],
+            Self::SkippedDeduplication => vec![("state", StoreBug::Hides(vec![REQUEST], 1))],
+            Self::DoubleApply => vec![("state", StoreBug::Tears(vec![0]))],
+            Self::ForgottenVote => vec![("log", StoreBug::Drops(VOTE.to_vec(), 1))],
+            Self::SnapshotLacksRequests => vec![("state", StoreBug::Omits(vec![REQUEST]))],
+            Self::SnapshotLacksSums => vec![("state", StoreBug::Omits(vec![AGGREGATE]))],
+            Self::WrongAggregate => vec![("state", StoreBug::Drops(vec![AGGREGATE], 211))],
+            Self::ForgottenLevel => vec![("state", StoreBug::Drops(vec![LEDGER], 5))],
+            Self::UnevenApply if node == 2 => vec![("state", StoreBug::Hides(vec![TALLY], 97))],
+            Self::UnevenApply
+            | Self::LeaderRestore
+            | Self::StaleRead
+            | Self::RetryWithNewKey
+            | Self::ForgottenAge
+            | Self::SlowElection => Vec::new(),
+        }
+    }
+
+    /// The checker that must detect this bug. Other checkers may detect it too.
+    pub(super) const fn checker(self) -> &'static str {
+        match self {
+            Self::UnsyncedAcknowledgement => "acknowledged",
+            Self::LeaderRestore | Self::StaleRead => "linearizability",
+            Self::RetryWithNewKey => "exactly-once",
+            // These bugs make the nodes' states diverge: for example, only some nodes recognise a retry.
+            Self::SkippedDeduplication | Self::DoubleApply | Self::UnevenApply => "equality",
+            Self::WrongAggregate => "sums",
+            Self::ForgottenVote => "agreement",
+            Self::ForgottenAge => "age",
+            // The snapshot bugs omit rows. A node refuses such a snapshot, so it never catches up.
+            Self::SlowElection | Self::SnapshotLacksRequests | Self::SnapshotLacksSums => "liveness",
+            Self::ForgottenLevel => "level",
+        }
+    }
+
+    pub(super) fn timers(self) -> Timers {
+        if self == Self::SlowElection {
+            return Timers { election_min_ms: 10_000, election_max_ms: 10_500, ..Timers::LAN };
+        }
+        Timers::LAN
+    }
+
+    /// Whether this bug also needs flushes of the `SYNCED` file to be skipped. That file records how far the log has
+    /// been flushed, so the node could use a correct one to detect the bug.
+    pub(super) const fn lies_about_marks(self) -> bool {
+        matches!(self, Self::UnsyncedAcknowledgement | Self::ForgottenVote)
+    }
+
+    /// The bug's name on the command line.
+    pub fn name(self) -> String {
+        self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
+    }
+}
