@@ -30,6 +30,7 @@ pub mod members;
 mod nemesis;
 mod officers;
 mod operator;
+mod proxy_thread;
 mod record;
 mod recount;
 pub mod report;

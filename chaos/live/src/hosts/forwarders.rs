@@ -5,71 +5,41 @@
 use std::fs::File;
 use std::net::Ipv4Addr;
 use std::os::fd::AsFd as _;
-use std::thread::JoinHandle;
-use std::time::Duration;
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
 
-/// Pause after a connection that could not be accepted.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
+use crate::proxy_thread::{ProxyThread, accept, listen};
 
 /// The running port forwarders. They stop on drop.
 pub(super) struct PortForwarders {
-    stop: Option<watch::Sender<()>>,
-    threads: Vec<JoinHandle<()>>,
+    _threads: Vec<ProxyThread>,
 }
 
 impl PortForwarders {
     /// For each (namespace, port) pair, forwards that port from the hub namespace to the same port in the given
     /// namespace. The calling thread must be in the hub namespace.
     pub(super) fn open(ports: Vec<(String, u16)>) -> Result<Self, String> {
-        let (stop, stopped) = watch::channel(());
-        let mut forwarders = Self { stop: Some(stop), threads: Vec::new() };
+        let mut threads = Vec::new();
         for (space, port) in ports {
             let describe = |error: std::io::Error| format!("forwarding port {port}: {error}");
-            let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, port)).map_err(describe)?;
-            listener.set_nonblocking(true).map_err(describe)?;
-            let runtime =
-                tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(describe)?;
-            let stopped = stopped.clone();
-            let serve = move || {
-                // If the thread cannot enter the namespace, the port refuses connections. The caller notices that at
-                // once.
-                if enter(&space).is_ok() {
-                    runtime.block_on(serve(listener, port, stopped));
-                }
-            };
-            forwarders.threads.push(
-                std::thread::Builder::new().name(format!("forward-{port}")).spawn(serve).map_err(describe)?,
-            );
+            let serving = serve(listen(port).map_err(describe)?, space, port);
+            threads.push(ProxyThread::start(&format!("forward-{port}"), serving).map_err(describe)?);
         }
-        Ok(forwarders)
+        Ok(Self { _threads: threads })
     }
 }
 
-impl Drop for PortForwarders {
-    fn drop(&mut self) {
-        self.stop = None;
-        for thread in self.threads.drain(..) {
-            drop(thread.join());
-        }
+/// Moves its thread into the namespace `space`, and forwards each connection to `port` there.
+async fn serve(listener: std::net::TcpListener, space: String, port: u16) {
+    // If the thread cannot enter the namespace, the port refuses connections. The caller notices that at once.
+    if enter(&space).is_err() {
+        return;
     }
-}
-
-async fn serve(listener: std::net::TcpListener, port: u16, mut stopped: watch::Receiver<()>) {
     let Ok(listener) = TcpListener::from_std(listener) else { return };
     loop {
-        let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
-            // `PortForwarders` was dropped.
-            _ = stopped.changed() => return,
-        };
-        match accepted {
-            Ok((inside, _)) => drop(tokio::spawn(carry(inside, port))),
-            Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
-        }
+        let (inside, _) = accept(&listener).await;
+        drop(tokio::spawn(carry(inside, port)));
     }
 }
 

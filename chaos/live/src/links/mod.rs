@@ -9,8 +9,6 @@ mod carry;
 mod controls;
 
 use std::sync::Arc;
-use std::thread::JoinHandle;
-use std::time::Duration;
 
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -18,16 +16,14 @@ use tokio::task::JoinSet;
 
 pub(super) use self::controls::{LinkCondition, Pair};
 use self::controls::{LinkControls, Processes};
+use super::proxy_thread::{ProxyThread, accept, listen};
 use super::{RunError, harness};
-
-/// Pause after a connection that could not be accepted.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
 
 /// Controls the proxies, which stop on drop.
 pub(super) struct Links {
-    orders: Option<watch::Sender<LinkControls>>,
+    controls: watch::Sender<LinkControls>,
     processes: Processes,
-    thread: Option<JoinHandle<()>>,
+    _thread: ProxyThread,
 }
 
 #[derive(Clone, Debug)]
@@ -41,21 +37,17 @@ pub(super) struct LinkProxy {
 }
 
 impl Links {
-    /// Starts the proxies on a separate thread, so that they do not slow the clients down.
     pub(super) fn open(proxies: Vec<LinkProxy>) -> Result<Self, RunError> {
         let mut listeners = Vec::new();
         for proxy in proxies {
-            let listener = std::net::TcpListener::bind(("127.0.0.1", proxy.port)).map_err(harness)?;
-            listener.set_nonblocking(true).map_err(harness)?;
+            let listener = listen(proxy.port).map_err(harness)?;
             listeners.push((proxy, listener));
         }
-        let (orders, controls) = watch::channel(LinkControls::default());
+        let (controls, watched) = watch::channel(LinkControls::default());
         let processes = Processes::default();
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
-        let known = Arc::clone(&processes);
-        let serve = move || runtime.block_on(serve(listeners, known, controls));
-        let thread = std::thread::Builder::new().name("lines".to_owned()).spawn(serve).map_err(harness)?;
-        Ok(Self { orders: Some(orders), processes, thread: Some(thread) })
+        let serving = serve(listeners, Arc::clone(&processes), watched);
+        let thread = ProxyThread::start("links", serving).map_err(harness)?;
+        Ok(Self { controls, processes, _thread: thread })
     }
 
     pub(super) fn set_process(&self, node: usize, process: u32) {
@@ -64,48 +56,31 @@ impl Links {
 
     /// Applies the `LinkCondition` to each (sender, receiver) direction in `pairs`.
     pub(super) fn set(&self, pairs: impl IntoIterator<Item = Pair>, way: LinkCondition) {
-        self.order(|orders| orders.ways.extend(pairs.into_iter().map(|pair| (pair, way))));
+        self.controls.send_modify(|controls| controls.ways.extend(pairs.into_iter().map(|pair| (pair, way))));
     }
 
     /// Heals all links and delivers buffered data.
     pub(super) fn heal(&self) {
-        self.order(|orders| orders.ways.clear());
+        self.controls.send_modify(|controls| controls.ways.clear());
     }
 
     /// Closes every connection of a link.
     pub(super) fn reset(&self, pair: Pair) {
-        self.order(|orders| {
-            *orders.resets.entry(pair).or_default() += 1;
-        });
-    }
-
-    fn order(&self, change: impl FnOnce(&mut LinkControls)) {
-        if let Some(orders) = &self.orders {
-            orders.send_modify(change);
-        }
-    }
-}
-
-impl Drop for Links {
-    fn drop(&mut self) {
-        // Dropping the `watch` sender ends the proxy thread.
-        self.orders = None;
-        drop(self.thread.take().map(JoinHandle::join));
+        self.controls.send_modify(|controls| *controls.resets.entry(pair).or_default() += 1);
     }
 }
 
 async fn serve(
     listeners: Vec<(LinkProxy, std::net::TcpListener)>,
     processes: Processes,
-    mut controls: watch::Receiver<LinkControls>,
+    controls: watch::Receiver<LinkControls>,
 ) {
     let mut proxies = JoinSet::new();
     for (proxy, listener) in listeners {
         let Ok(listener) = TcpListener::from_std(listener) else { continue };
         proxies.spawn(attend(proxy, listener, Arc::clone(&processes), controls.clone()));
     }
-    // Run until `Links` drops the `watch` sender.
-    while controls.changed().await.is_ok() {}
+    while proxies.join_next().await.is_some() {}
 }
 
 async fn attend(
@@ -116,11 +91,7 @@ async fn attend(
 ) {
     let mut lines = JoinSet::new();
     loop {
-        // Keep accepting after an error: a closed proxy would look like a partition.
-        let Ok((outside, address)) = listener.accept().await else {
-            tokio::time::sleep(ACCEPT_PAUSE).await;
-            continue;
-        };
+        let (outside, address) = accept(&listener).await;
         let Some(caller) = caller::of(address, &processes) else { continue };
         let (proxy, controls) = (proxy.clone(), controls.clone());
         lines.spawn(line(outside, (caller, proxy.node), proxy.target, controls));
@@ -170,10 +141,13 @@ mod tests {
                 });
             }
         });
-        let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let port = free.local_addr().unwrap().port();
-        drop(free);
-        let links = Links::open(vec![LinkProxy { node: 1, port, target }]).unwrap();
+        // Between the probe and the proxy, another test can take the port, or its child process can hold it.
+        let open = |_attempt| {
+            let port = listen(0).unwrap().local_addr().unwrap().port();
+            let links = Links::open(vec![LinkProxy { node: 1, port, target: target.clone() }]).ok()?;
+            Some((links, port))
+        };
+        let (links, port) = (0..10).find_map(open).unwrap();
         links.set_process(7, std::process::id());
         (links, port)
     }

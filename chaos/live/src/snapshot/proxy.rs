@@ -6,13 +6,13 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::thread::JoinHandle;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+use crate::proxy_thread::{ProxyThread, accept, listen};
 use crate::{RunError, harness};
 
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -27,22 +27,19 @@ struct ProxyControls {
 /// Controls the proxy thread, which stops on drop.
 pub(super) struct Proxy {
     passed: Arc<AtomicU64>,
-    orders: Option<watch::Sender<ProxyControls>>,
-    thread: Option<JoinHandle<()>>,
+    controls: watch::Sender<ProxyControls>,
+    _thread: ProxyThread,
 }
 
 impl Proxy {
-    /// Forwards `port` to `target` on a separate thread, so that it does not slow the clients down.
+    /// Forwards `port` to `target`.
     pub(super) fn new(port: u16, target: String) -> Result<Self, RunError> {
-        let listener = std::net::TcpListener::bind(("127.0.0.1", port)).map_err(harness)?;
-        listener.set_nonblocking(true).map_err(harness)?;
+        let listener = listen(port).map_err(harness)?;
         let passed: Arc<AtomicU64> = Arc::default();
-        let (orders, controls) = watch::channel(ProxyControls { closings: 0, mark: u64::MAX });
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
-        let counted = Arc::clone(&passed);
-        let serve = move || runtime.block_on(serve(listener, target, counted, controls));
-        let thread = std::thread::Builder::new().name("proxy".to_owned()).spawn(serve).map_err(harness)?;
-        Ok(Self { passed, orders: Some(orders), thread: Some(thread) })
+        let (controls, watched) = watch::channel(ProxyControls { closings: 0, mark: u64::MAX });
+        let serving = serve(listener, target, Arc::clone(&passed), watched);
+        let thread = ProxyThread::start("proxy", serving).map_err(harness)?;
+        Ok(Self { passed, controls, _thread: thread })
     }
 
     /// Bytes forwarded to the node.
@@ -52,23 +49,11 @@ impl Proxy {
 
     /// Makes the proxy pause once it has forwarded `mark` bytes in total.
     pub(super) fn set_mark(&self, mark: u64) {
-        if let Some(orders) = &self.orders {
-            orders.send_modify(|orders| orders.mark = mark);
-        }
+        self.controls.send_modify(|controls| controls.mark = mark);
     }
 
     pub(super) fn close_all(&self) {
-        if let Some(orders) = &self.orders {
-            orders.send_modify(|orders| orders.closings += 1);
-        }
-    }
-}
-
-impl Drop for Proxy {
-    fn drop(&mut self) {
-        // Dropping the sender ends the thread.
-        self.orders = None;
-        drop(self.thread.take().map(JoinHandle::join));
+        self.controls.send_modify(|controls| controls.closings += 1);
     }
 }
 
@@ -76,19 +61,12 @@ async fn serve(
     listener: std::net::TcpListener,
     target: String,
     passed: Arc<AtomicU64>,
-    mut controls: watch::Receiver<ProxyControls>,
+    controls: watch::Receiver<ProxyControls>,
 ) {
     let Ok(listener) = TcpListener::from_std(listener) else { return };
     let mut connections = JoinSet::new();
     loop {
-        let accepted = tokio::select! {
-            accepted = listener.accept() => accepted,
-            changed = controls.changed() => match changed {
-                Ok(()) => continue,
-                Err(_) => return,
-            },
-        };
-        let Ok((outside, _)) = accepted else { continue };
+        let (outside, _) = accept(&listener).await;
         let (target, passed, controls) = (target.clone(), Arc::clone(&passed), controls.clone());
         connections.spawn(async move { forward(outside, &target, &passed, controls).await });
         // Reap finished connections.
