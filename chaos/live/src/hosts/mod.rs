@@ -161,6 +161,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root, iproute2 and nftables"]
     fn partition_drops_packets_until_healed() {
         // Use a separate thread, so that a failure cannot leave other tests in the wrong namespace.
         let tried = std::thread::spawn(|| {
