@@ -19,6 +19,7 @@ const ROOT: &str = "/sys/fs/cgroup";
 /// A private cgroup, removed on drop. Its processes must have exited by then.
 struct Group {
     path: PathBuf,
+    /// Whether the machine has cgroup v2, with one hierarchy for all controllers.
     unified: bool,
 }
 
@@ -39,14 +40,15 @@ impl Group {
         Ok(Self { path, unified })
     }
 
-    /// Writes a control file: `unified` on cgroup v2, `old` on cgroup v1. Each pair is a file name and its text.
-    fn set(&self, old: (&str, &str), unified: (&str, &str)) -> Result<(), String> {
-        let (name, text) = if self.unified { unified } else { old };
+    /// Writes one setting of the group. The two cgroup versions differ in the name and the syntax of its file, so the
+    /// caller gives `(file name, text)` for both. Only the pair for this machine's version is used.
+    fn set(&self, v1: (&str, &str), v2: (&str, &str)) -> Result<(), String> {
+        let (name, text) = if self.unified { v2 } else { v1 };
         write_control(&self.path.join(name), text)
     }
 
-    fn read(&self, old: &str, unified: &str) -> Result<String, String> {
-        let path = self.path.join(if self.unified { unified } else { old });
+    fn read(&self, v1: &str, v2: &str) -> Result<String, String> {
+        let path = self.path.join(if self.unified { v2 } else { v1 });
         std::fs::read_to_string(&path).map_err(|error| format!("{}: {error}", path.display()))
     }
 
