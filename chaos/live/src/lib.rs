@@ -30,6 +30,7 @@ pub mod members;
 mod nemesis;
 mod officers;
 mod operator;
+mod panics;
 mod proxy_thread;
 mod record;
 mod recount;
@@ -71,10 +72,16 @@ fn name_of(value: &impl clap::ValueEnum) -> String {
     value.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
 }
 
-/// Runs a scenario on one thread, because a node's process is killed when the thread that started it exits.
+/// Runs a scenario on one thread, because a node's process is killed when the thread that started it exits. A panic
+/// in another task is a harness failure, unless the run found a violation.
 fn on_one_thread(played: impl Future<Output = Result<(), RunError>>) -> Result<(), RunError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(harness).and_then(|runtime| runtime.block_on(played))
+    panics::record();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(harness)?;
+    let result = runtime.block_on(played);
+    match (result, panics::first()) {
+        (Ok(()) | Err(RunError::TooLittle(_)), Some(panic)) => Err(harness(format!("a task {panic}"))),
+        (result, _) => result,
+    }
 }
 
 /// Wraps an error in `RunError::Violation`, which means that the cluster broke a guarantee.
