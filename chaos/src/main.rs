@@ -81,7 +81,9 @@ fn main() -> ExitCode {
         Verb::Log(plan) => code_of(&play(&plan, &plan.common, log::run)),
         Verb::Sms(plan) => code_of(&play(&plan, &plan.common, sms::run)),
         Verb::Members(plan) => code_of(&play(&plan, &plan.common, members::run)),
-        Verb::Sim(arguments) => ExitCode::from(chaos_sim::command::execute(&arguments, &mut print)),
+        Verb::Sim(arguments) => {
+            ExitCode::from(chaos_sim::command::execute(&arguments, &mut print, &mut print_stderr))
+        }
         Verb::Live(plan) => verbs::live(&plan),
         Verb::List { json } => list(json),
         Verb::Soak(plan) => verbs::soak(&plan),

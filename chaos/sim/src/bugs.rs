@@ -6,6 +6,8 @@ use clap::ValueEnum;
 use cluster::Timers;
 use store::engine::memory_faults::InjectedFault as StoreBug;
 
+use super::violations::is_openraft_panic;
+
 /// A bug that a checker must detect.
 #[derive(Clone, Copy, Debug, Eq, Ord, PartialEq, PartialOrd, ValueEnum)]
 pub enum InjectedBug {
@@ -84,6 +86,14 @@ impl InjectedBug {
         }
     }
 
+    /// Whether the violation `what`, reported by `checker`, counts as detecting this bug.
+    ///
+    /// With debug assertions, openraft stops at `LeaderRestore` before a client can see its effect. That panic counts.
+    pub(super) fn is_detected_by(self, checker: &str, what: &str) -> bool {
+        let trips_assertion = cfg!(debug_assertions) && self == Self::LeaderRestore;
+        checker == self.checker() || (trips_assertion && is_openraft_panic(checker, what))
+    }
+
     pub(super) fn timers(self) -> Timers {
         if self == Self::SlowElection {
             return Timers { election_min_ms: 10_000, election_max_ms: 10_500, ..Timers::LAN };
@@ -100,5 +110,21 @@ impl InjectedBug {
     /// The bug's name on the command line.
     pub fn name(self) -> String {
         self.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::InjectedBug::{LeaderRestore, StaleRead};
+
+    #[test]
+    fn only_leader_restore_is_detected_by_an_openraft_assertion() {
+        let in_openraft =
+            "at 9 ms: a panic: log reversion (/src/openraft-0.10.2/src/progress/entry/update.rs:130)";
+        let in_cluster = "at 9 ms: a panic: openraft has stopped (cluster/src/propose/mod.rs:1)";
+        assert!(LeaderRestore.is_detected_by("linearizability", "no order"));
+        assert_eq!(LeaderRestore.is_detected_by("words", in_openraft), cfg!(debug_assertions));
+        assert!(!LeaderRestore.is_detected_by("words", in_cluster));
+        assert!(!StaleRead.is_detected_by("words", in_openraft));
     }
 }

@@ -10,7 +10,7 @@ use clap::{Args, ValueEnum as _};
 use super::bugs::InjectedBug;
 use super::moment::reached_ms;
 use super::nemesis::Plan;
-use super::report::{self, BROKEN, KEPT};
+use super::report::{self, BROKEN, KEPT, USAGE};
 use super::run::{Summary, run};
 use super::sweep::{Child, Sweep, shrink};
 use super::violations::Violations;
@@ -21,6 +21,10 @@ const STUCK: Duration = Duration::from_secs(20);
 const QUEUED_MIN: Duration = Duration::from_millis(100);
 /// Number of seeds to try before an injected bug counts as undetected.
 const BUG_SEEDS_MAX: u64 = 40;
+/// Only a build with the cfg `tokio_unstable` can seed tokio's own random choices.
+const NOT_REPEATABLE: &str = "rakit-chaos: a seed will not repeat exactly, because this program was built without \
+    `--cfg tokio_unstable`. RUSTFLAGS replaces the flags of .cargo/config.toml: unset it or add that flag to it, and \
+    build again.";
 
 /// The arguments of `sim`.
 #[expect(clippy::struct_excessive_bools, reason = "switches of a command line")]
@@ -58,8 +62,15 @@ pub struct Arguments {
     json: bool,
 }
 
-/// Runs the command and returns the exit code.
-pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
+/// Runs the command and returns the exit code. Results go to `print`, and warnings to `warn`.
+pub fn execute(arguments: &Arguments, print: &mut dyn FnMut(&str), warn: &mut dyn FnMut(&str)) -> u8 {
+    if !cfg!(tokio_unstable) {
+        // A sweep warns only once, because it captures the standard error of its children.
+        warn(NOT_REPEATABLE);
+        if arguments.twice {
+            return USAGE;
+        }
+    }
     let child = Child { seconds: arguments.seconds, bug: arguments.bug };
     if arguments.injected_bugs {
         return injected_bugs(arguments, print);
@@ -98,7 +109,6 @@ fn one(arguments: &Arguments, mut plan: Plan, print: &mut dyn FnMut(&str)) -> u8
     let steps = plan.steps.iter().enumerate().filter(|(number, _)| !arguments.without.contains(number));
     plan.steps = steps.map(|(_, step)| *step).collect();
     let violations = Violations::default();
-    violations.record_panics();
     start_watchdog(violations.clone(), arguments.json);
     let summary = run(&plan, arguments.bug, &violations);
     print(&report::render(&summary, arguments.json));
@@ -143,7 +153,7 @@ fn injected_bugs(arguments: &Arguments, print: &mut dyn FnMut(&str)) -> u8 {
         }
         let child = Child { seconds: arguments.seconds, bug: Some(bug) };
         let first = arguments.seed;
-        let noticed = child.first_detected(bug.checker(), first, BUG_SEEDS_MAX, arguments.jobs);
+        let noticed = child.first_detected(first, BUG_SEEDS_MAX, arguments.jobs);
         if let Some((seed, checkers)) = noticed {
             let runs = seed - first + 1;
             print(&format!("{} | {} | {checkers} | {seed} | {runs}", bug.name(), bug.checker()));

@@ -14,6 +14,8 @@ pub(super) const KEPT: u8 = 0;
 pub(super) const BROKEN: u8 = 1;
 /// The run had too few operations to prove anything, or a checker could not decide.
 pub(super) const TOO_LITTLE: u8 = 2;
+/// The arguments cannot be used. clap exits with the same code.
+pub(super) const USAGE: u8 = 2;
 pub(super) const HARNESS: u8 = 3;
 
 pub(super) fn code(summary: &Summary) -> u8 {

@@ -1,15 +1,19 @@
 //! Runs one plan on a simulated cluster and checks the result.
 //!
 //! Invariant: one thread, only virtual time, only seeded randomness. The same seed and plan give the same trace in any
-//! process and on any machine.
+//! process and on any machine, if the build has the cfg `tokio_unstable`.
 
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chaos_checkers::acknowledged::{self, WriteId, WriteRecord};
+use chaos_checkers::linearizability::{Linearizability, check};
+use chaos_checkers::{exactly_once, liveness};
 use tally::command::{Command, Item, Principal};
 use tally::query::StateQueries as _;
-use tokio::runtime::{Builder, RngSeed};
+use tokio::runtime::Builder;
 
 use super::bugs::InjectedBug;
 use super::country;
@@ -25,9 +29,6 @@ use super::releases::raise_level;
 use super::violations::Violations;
 use super::workload::{self, retry};
 use super::world::World;
-use chaos_checkers::acknowledged::{self, WriteId, WriteRecord};
-use chaos_checkers::linearizability::{Linearizability, check};
-use chaos_checkers::{exactly_once, liveness};
 
 /// Maximum number of search steps that the linearizability checker may take per station.
 const STEPS_MAX: u64 = 5_000_000;
@@ -59,23 +60,33 @@ pub struct Summary {
     pub numbers: BTreeMap<&'static str, u64>,
 }
 
-/// Runs a plan with an optional injected bug. Violations are added to `violations` as soon as they are seen.
+/// Runs a plan with an optional injected bug. Violations are added to `violations` as soon as they are seen. A panic in
+/// any task is a violation.
 pub(super) fn run(plan: &Plan, bug: Option<InjectedBug>, violations: &Violations) -> Summary {
-    let seed = RngSeed::from_bytes(&plan.seed.to_be_bytes());
-    let runtime = Builder::new_current_thread().enable_time().start_paused(true).rng_seed(seed).build();
-    match runtime {
-        Ok(runtime) => runtime.block_on(play(plan.clone(), bug, violations.clone())),
-        Err(error) => Summary { harness: Some(error.to_string()), ..Summary::default() },
-    }
+    violations.record_panics();
+    let mut builder = Builder::new_current_thread();
+    builder.enable_time().start_paused(true);
+    #[cfg(tokio_unstable)]
+    builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&plan.seed.to_be_bytes()));
+    let runtime = match builder.build() {
+        Ok(runtime) => runtime,
+        Err(error) => return Summary { harness: Some(error.to_string()), ..Summary::default() },
+    };
+    // tokio catches the panics of spawned tasks, but not that of the main one.
+    let played =
+        catch_unwind(AssertUnwindSafe(|| runtime.block_on(play(plan.clone(), bug, violations.clone()))));
+    // The remaining tasks can panic when they are dropped, so the violations are listed afterwards.
+    drop(runtime);
+    Summary { violations: violations.list(), ..played.unwrap_or_default() }
 }
 
+/// Returns the summary without its violations.
 async fn play(plan: Plan, bug: Option<InjectedBug>, violations: Violations) -> Summary {
     moment::begin();
     let world = World::new(plan.seed, bug, violations);
     world.network.links.set_quality(plan.latency_ms, plan.loss_percent);
     if let Err(error) = found(&world, &plan).await {
-        let violations = world.violations.list();
-        return Summary { harness: Some(error), violations, ..Summary::default() };
+        return Summary { harness: Some(error), ..Summary::default() };
     }
     drop(tokio::spawn(observe::observe(Arc::clone(&world))));
     drop(tokio::spawn(Arc::clone(&world).restart_exited()));
@@ -289,16 +300,6 @@ fn summary(
         ("installs", watch.installs),
     ]);
     let (trace, events) = world.trace.sum();
-    let (violations, virtual_ms) = (world.violations.list(), now_ms());
-    Summary {
-        violations,
-        too_little,
-        harness: None,
-        trace,
-        events,
-        virtual_ms,
-        healed_ms,
-        fault_counts,
-        numbers,
-    }
+    let virtual_ms = now_ms();
+    Summary { too_little, trace, events, virtual_ms, healed_ms, fault_counts, numbers, ..Summary::default() }
 }

@@ -39,8 +39,8 @@ impl Outcome {
             return;
         }
         print(&format!("seed {}: exit code {}", self.seed, self.code));
-        for violation in self.violations() {
-            print(&format!("  VIOLATION: {violation}"));
+        for (checker, what) in self.violations() {
+            print(&format!("  VIOLATION: {checker}: {what}"));
         }
         for key in ["too_little", "harness"] {
             let why = self.of(key);
@@ -55,20 +55,12 @@ impl Outcome {
         self.summary.get(key).unwrap_or(&Value::Null)
     }
 
-    fn violations(&self) -> Vec<String> {
-        let list = self.of("complaints").as_array();
-        let text =
-            |value: &Value, key: &str| value.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
-        let summary = list.into_iter().flatten();
-        summary
-            .map(|violation| format!("{}: {}", text(violation, "judge"), text(violation, "what")))
-            .collect()
-    }
-
-    /// The checkers that found a violation.
-    fn checkers(&self) -> Vec<&str> {
-        let list = self.of("complaints").as_array();
-        list.into_iter().flatten().filter_map(|violation| violation.get("judge")?.as_str()).collect()
+    /// The violations, each as checker name and message.
+    fn violations(&self) -> impl Iterator<Item = (&str, &str)> {
+        let list = self.of("complaints").as_array().into_iter().flatten();
+        list.filter_map(|violation| {
+            Some((violation.get("judge")?.as_str()?, violation.get("what")?.as_str()?))
+        })
     }
 
     fn counts(&self, key: &str) -> BTreeMap<String, u64> {
@@ -127,22 +119,18 @@ impl Child {
         Outcome { code: HARNESS, summary: json!({"harness": harness}), ..first }
     }
 
-    /// Finds the first seed for which `checker` reports a violation. Returns that seed and the names of all checkers
-    /// that report a violation in its run.
-    pub(super) fn first_detected(
-        self,
-        checker: &str,
-        first: u64,
-        seeds: u64,
-        jobs: usize,
-    ) -> Option<(u64, String)> {
+    /// Finds the first seed whose run detects the injected bug. Returns that seed and the names of all checkers that
+    /// report a violation in its run.
+    pub(super) fn first_detected(self, first: u64, seeds: u64, jobs: usize) -> Option<(u64, String)> {
+        let bug = self.bug?;
         let batch = jobs.max(1);
         for begin in (first..first.saturating_add(seeds)).step_by(batch) {
             let sweep = Sweep { first: begin, seeds: batch as u64, jobs, child: self, twice: false };
             let mut noticed: BTreeMap<u64, String> = BTreeMap::new();
             sweep.run(&mut |outcome| {
-                let checkers = outcome.checkers();
-                if outcome.code == BROKEN && checkers.contains(&checker) {
+                let detected = outcome.violations().any(|(checker, what)| bug.is_detected_by(checker, what));
+                if outcome.code == BROKEN && detected {
+                    let checkers: Vec<&str> = outcome.violations().map(|(checker, _)| checker).collect();
                     noticed.insert(outcome.seed, checkers.join(", "));
                 }
             });

@@ -9,6 +9,9 @@ use parking_lot::Mutex;
 
 use super::moment::reached_ms;
 
+/// The checker under whose name a panic is reported.
+const PANIC_CHECKER: &str = "words";
+
 /// The violations in order, each as checker name and message. Clones share the list.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Violations(Arc<Mutex<Vec<(&'static str, String)>>>);
@@ -33,8 +36,14 @@ impl Violations {
         panic::set_hook(Box::new(move |panic| {
             let what = panic.payload_as_str().unwrap_or("it does not say why");
             let at = panic.location().map(|at| format!(" ({}:{})", at.file(), at.line())).unwrap_or_default();
-            violations.add("words", &format!("a panic: {what}{at}"));
+            violations.add(PANIC_CHECKER, &format!("a panic: {what}{at}"));
             before(panic);
         }));
     }
+}
+
+/// Whether a violation is a panic in the source code of openraft, or of validit, which checks openraft's invariants.
+pub(super) fn is_openraft_panic(checker: &str, what: &str) -> bool {
+    let Some((_, place)) = what.rsplit_once(" (") else { return false };
+    checker == PANIC_CHECKER && (place.contains("/openraft") || place.contains("/validit"))
 }
