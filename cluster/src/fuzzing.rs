@@ -107,7 +107,8 @@ pub fn streams(data: &[u8]) {
 
 /// Splits a fragmented stream into frames, and returns the error that ended it, if any.
 fn split_frames(stream: &[u8], piece: usize) -> (Vec<Bytes>, Option<WireError>) {
-    let (mut buffer, mut frames) = (BytesMut::new(), Vec::new());
+    let mut buffer = BytesMut::new();
+    let mut frames = Vec::new();
     for piece in stream.chunks(piece) {
         buffer.extend_from_slice(piece);
         loop {
@@ -159,9 +160,8 @@ mod tests {
 
     #[test]
     fn fuzzer_covers_every_frame_kind() {
-        let mut known: Vec<u8> = ROUND_TRIPS.iter().map(|(kind, _)| kind.number()).collect();
-        known.sort_unstable();
-        let numbers: Vec<u8> = (1..=25).chain(30..=37).chain([40]).collect();
-        assert_eq!(known, numbers);
+        for kind in Kind::ALL {
+            assert!(ROUND_TRIPS.iter().any(|(known, _)| known == kind), "{kind:?} has no round trip");
+        }
     }
 }

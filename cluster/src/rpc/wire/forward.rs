@@ -93,23 +93,3 @@ pub(crate) fn decode_group(kind: Kind, frame: Bytes) -> Result<Vec<Bytes>, WireE
     reader.end()?;
     Ok(frames)
 }
-
-#[cfg(test)]
-mod tests {
-    use tally::ids::hex;
-
-    use super::*;
-
-    #[test]
-    fn batches_of_forwarded_frames_match_golden_bytes() {
-        let frames = [Bytes::from_static(b"ab"), Bytes::new()];
-        for (kind, golden) in [
-            (Kind::ForwardRequests, "01180000000eb579d1cc0000000200000002616200000000"),
-            (Kind::ForwardResponses, "01190000000eb579d1cc0000000200000002616200000000"),
-        ] {
-            let group = encode_group(kind, &frames);
-            assert_eq!(hex(&group), golden);
-            assert_eq!(decode_group(kind, group), Ok(frames.to_vec()));
-        }
-    }
-}

@@ -16,10 +16,24 @@ pub(crate) const HEADER_BYTES: usize = 10;
 /// Initial buffer capacity when a [`Codec`] encodes a frame body. Votes and status requests fit without reallocation.
 const BODY_BYTES: usize = 64;
 
-/// The type of a frame. The numbers never change.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-#[repr(u8)]
-pub(crate) enum Kind {
+/// Declares [`Kind`], and for tests the list of all its variants.
+macro_rules! kinds {
+    ($($(#[$doc:meta])* $name:ident = $number:literal,)*) => {
+        /// The type of a frame. The numbers never change.
+        #[derive(Clone, Copy, Debug, Eq, PartialEq)]
+        #[repr(u8)]
+        pub(crate) enum Kind {
+            $($(#[$doc])* $name = $number,)*
+        }
+
+        #[cfg(test)]
+        impl Kind {
+            pub(crate) const ALL: &[Self] = &[$(Self::$name),*];
+        }
+    };
+}
+
+kinds! {
     /// A request for a vote or a pre-vote.
     VoteRequest = 1,
     VoteResponse = 2,
@@ -171,20 +185,18 @@ impl Writer {
     fn header(&mut self, kind: Kind) {
         self.buffer.put_u8(FORMAT);
         self.buffer.put_u8(kind.number());
+        // A placeholder for the length and the checksum.
         self.buffer.put_u64(0);
     }
 
     fn finish(mut self) -> Bytes {
-        let (length, checksum) = {
-            let body = self.buffer.get(HEADER_BYTES..).unwrap_or_default();
-            // The body is always far smaller than 4 GiB, so its length fits. Otherwise the length would become
-            // `u32::MAX`, and the reader would refuse the frame.
-            (u32::try_from(body.len()).unwrap_or(u32::MAX), crc32c::crc32c(body))
-        };
-        if let Some(mut place) = self.buffer.get_mut(2..HEADER_BYTES) {
-            place.put_u32(length);
-            place.put_u32(checksum);
-        }
+        let (header, body) = self.buffer.split_at_mut(HEADER_BYTES);
+        // The body is always far smaller than 4 GiB, so its length fits. Otherwise the length would become
+        // `u32::MAX`, and the reader would refuse the frame.
+        let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
+        let mut placeholder = &mut header[2..];
+        placeholder.put_u32(length);
+        placeholder.put_u32(crc32c::crc32c(body));
         self.buffer.freeze()
     }
 }

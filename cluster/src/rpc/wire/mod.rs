@@ -22,4 +22,6 @@ pub(crate) use frame::{Codec, HEADER_BYTES, Kind, take_frame};
 pub(crate) use record::Field;
 
 #[cfg(test)]
+mod golden;
+#[cfg(test)]
 mod tests;
