@@ -50,7 +50,8 @@ impl<E: Engine> DiskMonitor<E> {
                 self.free_bytes.store(space.free_bytes, Ordering::Relaxed);
                 self.pressure.store(pressure.number(), Ordering::Relaxed);
                 if pressure != before {
-                    let (before, room) = (before.name(), pressure.name());
+                    let before = before.name();
+                    let room = pressure.name();
                     tracing::warn!(before, room, free_bytes = space.free_bytes, "disk space level changed");
                 }
             }
@@ -62,7 +63,8 @@ impl<E: Engine> DiskMonitor<E> {
 
     /// Measures free space and updates the file that reserves disk space. A nearly full disk gets that space back.
     pub(crate) async fn refresh(&self) {
-        let (machine, pressure) = (self.node.machine().clone(), self.measure().await);
+        let machine = self.node.machine().clone();
+        let pressure = self.measure().await;
         let kept = TypeConfig::spawn_blocking(move || machine.keep_reserve(pressure <= DiskLevel::NoUploads));
         match kept.await {
             Ok(Ok(())) => {}

@@ -50,7 +50,8 @@ impl Followers {
         term: u64,
         configurations: &[BTreeSet<u64>],
     ) -> Option<Instant> {
-        let (acknowledged, now) = (self.acknowledged.lock(), runtime::now());
+        let acknowledged = self.acknowledged.lock();
+        let now = runtime::now();
         let at = |voter: &u64| match acknowledged.get(voter) {
             _ if *voter == myself => Some(now),
             Some((then, at)) if *then == term => Some(*at),
@@ -71,7 +72,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn quorum_needs_majority_of_each_configuration_in_one_term() {
-        let (followers, began) = (Followers::default(), runtime::now());
+        let followers = Followers::default();
+        let began = runtime::now();
         let at = |ms| began + Duration::from_millis(ms);
         let three = [BTreeSet::from([1, 2, 3])];
         let joint = [BTreeSet::from([1, 2, 3]), BTreeSet::from([3, 4, 5])];
@@ -95,7 +97,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn follower_with_old_acknowledgement_is_not_recent() {
-        let (followers, began) = (Followers::default(), runtime::now());
+        let followers = Followers::default();
+        let began = runtime::now();
         let millis = Duration::from_millis;
         followers.record(2, 5, began);
         followers.record(3, 5, began + millis(60));

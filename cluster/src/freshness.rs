@@ -187,7 +187,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn follower_staleness_includes_leader_staleness() {
-        let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
+        let (_one, leader) = node();
+        let (_other, follower) = node();
+        let echo = Echo::default();
         pass(500).await;
         assert_eq!((leader.age_ms(), follower.age_ms()), (-1, -1));
         // The follower ignores a `Pulse` until two conditions hold. The leader must have received a response from this
@@ -212,7 +214,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn staleness_includes_network_delay() {
-        let ((_one, leader), (_other, follower), echo) = (node(), node(), Echo::default());
+        let (_one, leader) = node();
+        let (_other, follower) = node();
+        let echo = Echo::default();
         pass(500).await;
         leader.acknowledged(runtime::now());
         let answer = follower.stamp();
@@ -228,7 +232,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn follower_staleness_resets_only_after_catching_up() {
-        let ((writer, leader), (learner, follower), echo) = (node(), node(), Echo::default());
+        let (writer, leader) = node();
+        let (learner, follower) = node();
+        let echo = Echo::default();
         let beat = || {
             leader.acknowledged(runtime::now());
             echo.record(follower.stamp());
@@ -254,7 +260,8 @@ mod tests {
     /// state.
     #[tokio::test(start_paused = true)]
     async fn staleness_is_unknown_if_leader_lost_quorum_before_node_started() {
-        let ((_one, leader), echo) = (node(), Echo::default());
+        let (_one, leader) = node();
+        let echo = Echo::default();
         pass(500).await;
         leader.acknowledged(runtime::now());
         pass(1_500).await;
@@ -270,7 +277,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn echoed_timestamp_from_before_restart_is_ignored() {
-        let ((_one, leader), echo) = (node(), Echo::default());
+        let (_one, leader) = node();
+        let echo = Echo::default();
         leader.acknowledged(runtime::now());
         let (_other, earlier) = node();
         echo.record(earlier.stamp());

@@ -32,7 +32,8 @@ pub(crate) async fn fit<E: Engine>(settings: &Settings, machine: &Machine<E>, pe
     let round_trip = slowest_round_trip(&others(settings, machine), peers, enough).await;
     let slowest = flush + round_trip.unwrap_or_default();
     let timers = settings.timers.fitting(slowest);
-    let (flush_us, round_trip_us) = (flush.as_micros(), round_trip.map(|time| time.as_micros()));
+    let flush_us = flush.as_micros();
+    let round_trip_us = round_trip.map(|time| time.as_micros());
     if timers == settings.timers && timers.tolerates(slowest) {
         tracing::info!(flush_us, round_trip_us, "disk and peers are fast enough for the timers");
     } else {

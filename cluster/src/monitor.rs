@@ -110,9 +110,11 @@ impl<E: Engine> Monitor<E> {
 
     /// Transfers leadership away if this node's disk is nearly full, or if flushes of the state stall.
     pub(crate) async fn watch_disk(self, disk: Arc<DiskMonitor<E>>) {
-        let (mut applied, mut stalled_checks) = (0, 0_u32);
+        let mut applied = 0;
+        let mut stalled_checks = 0_u32;
         while !self.node.should_stop() {
-            let before = std::mem::replace(&mut applied, self.node.applied_index());
+            let before = applied;
+            applied = self.node.applied_index();
             let is_stalled =
                 applied == before && self.node.machine().is_buffer_full() && self.node.apply_lag() > 0;
             stalled_checks = if is_stalled { stalled_checks + 1 } else { 0 };

@@ -84,8 +84,10 @@ pub fn plan(survivors: &[SurvivorReport]) -> Result<RecoveryPlan, String> {
     // Ties go to the first survivor: the operator lists the preferred one first.
     let best = usable.rev().max_by_key(|(_, survivor)| survivor.last).map(|(position, _)| position);
     let kept = best.and_then(|position| survivors.get(position));
-    let known =
-        kept.map(|survivor| KnownMembers::read(&survivor.membership)).transpose()?.unwrap_or_default();
+    let known = match kept {
+        Some(survivor) => KnownMembers::read(&survivor.membership)?,
+        None => KnownMembers::default(),
+    };
     let alive: BTreeSet<u64> = survivors
         .iter()
         .filter(|survivor| survivor.faults.is_empty())

@@ -35,11 +35,11 @@ async fn sweep_sessions<E: Engine>(
     proposals: &Proposals<E>,
     after: Option<SessionId>,
 ) -> Option<SessionId> {
-    let (sessions, now) = {
-        let view = node.view();
-        let now = view.ledger().ok()?.log_time;
-        (view.sessions(after, SCAN_SESSIONS_MAX).ok()?, now)
-    };
+    let view = node.view();
+    let now = view.ledger().ok()?.log_time;
+    let sessions = view.sessions(after, SCAN_SESSIONS_MAX).ok()?;
+    // A view pins old row versions, so do not keep it during the proposal.
+    drop(view);
     let over: Vec<SessionId> =
         sessions.iter().filter(|session| !session.alive_at(now)).map(|session| session.id).collect();
     if !over.is_empty() {
@@ -52,5 +52,6 @@ async fn sweep_sessions<E: Engine>(
             }
         }
     }
-    sessions.last().filter(|_| sessions.len() == SCAN_SESSIONS_MAX).map(|session| session.id)
+    let is_last_page = sessions.len() != SCAN_SESSIONS_MAX;
+    if is_last_page { None } else { sessions.last().map(|session| session.id) }
 }

@@ -79,7 +79,8 @@ impl<E: Engine> Watchdog<E> {
         }
         std::thread::Builder::new().name("rakit-watchdog".into()).spawn(move || {
             let mut before = Step::Fine;
-            let (mut pauses, mut round) = (PauseTime::default(), ROUND);
+            let mut pauses = PauseTime::default();
+            let mut round = ROUND;
             while !self.node.is_stopping() {
                 let began = runtime::now();
                 std::thread::park_timeout(round);

@@ -26,9 +26,8 @@ pub(super) async fn send<E: Engine>(
     last: LogId,
     progressed: impl Fn(u64) + Send,
 ) -> Result<Option<SnapshotResponse<TypeConfig>>, RPCError<TypeConfig>> {
-    let Some(start) = (if applied >= last.index { Some(last) } else { id_at(log, applied) }) else {
-        return Ok(None);
-    };
+    let start = if applied >= last.index { Some(last) } else { id_at(log, applied) };
+    let Some(start) = start else { return Ok(None) };
     let mut previous = raft_log_id(start);
     // Send at least one append request, even if the peer has all entries. The response shows whether the peer accepts
     // this leader.
@@ -65,9 +64,14 @@ pub(super) async fn send<E: Engine>(
 /// The id of the entry at `index`, if that entry is in the log or was the last one purged. `None` for index 0, because
 /// a peer at that index has no state.
 fn id_at<E: Engine>(log: &Log<E>, index: u64) -> Option<LogId> {
-    match log.state().purged {
-        _ if index == 0 => None,
-        Some(purged) if purged.index >= index => (purged.index == index).then_some(purged),
-        _ => log.read(index, index + 1, 1).ok()?.first().map(|entry| entry.id).filter(|id| id.index == index),
+    if index == 0 {
+        return None;
     }
+    if let Some(purged) = log.state().purged
+        && purged.index >= index
+    {
+        return (purged.index == index).then_some(purged);
+    }
+    let id = log.read(index, index + 1, 1).ok()?.first()?.id;
+    (id.index == index).then_some(id)
 }

@@ -135,12 +135,15 @@ impl<E: Engine> Client<E> {
         let failed = |error| rpc_error(&error, RPCTypes::InstallSnapshot, &self.bulk);
         let unreachable = |why: String| failed(PeerError::Unreachable(why));
         self.bulk.fenced().map_err(failed)?;
-        let (link, meta) = (&self.bulk.link, &handle.manifest().meta);
-        let (peer, last) = (link.peer().id, meta.applied.unwrap_or_default());
+        let link = &self.bulk.link;
+        let meta = &handle.manifest().meta;
+        let peer = link.peer().id;
+        let last = meta.applied.unwrap_or_default();
         let transfer = self.transfers.begin(peer, last.index).await;
         let transfer = transfer.ok_or_else(|| unreachable("this node is stopping".into()))?;
         let hello = hello::request(link).await.map_err(failed)?;
-        let (level, newest) = (meta.level, hello.levels.newest);
+        let level = meta.level;
+        let newest = hello.levels.newest;
         if newest < level {
             return Err(unreachable(format!(
                 "the snapshot is of level {level}, the peer's release reads up to {newest}; start a newer release there"
@@ -175,7 +178,8 @@ async fn heartbeat(
     frame: Bytes,
     sent: AppendInfo,
 ) -> Result<AppendResult<TypeConfig>, PeerError> {
-    let (sent_at, deadline) = (runtime::now(), session.deadline * HEARTBEAT_DEADLINES);
+    let sent_at = runtime::now();
+    let deadline = session.deadline * HEARTBEAT_DEADLINES;
     let answer = session.link.call(Route::Heartbeat, frame, deadline).await?;
     let (answer, stamp) = wire::append::decode_response(answer).map_err(PeerError::broken)?;
     session.echo.record(stamp);
@@ -199,7 +203,8 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
         self.control.fenced().map_err(|error| rpc_error(&error, action, &self.control))?;
         let frame = wire::append::encode_request(&Append { request, pulse: self.control.pulse() });
         let beat = self.heartbeats.send();
-        let (session, followers) = (self.control.clone(), Arc::clone(&self.followers));
+        let session = self.control.clone();
+        let followers = Arc::clone(&self.followers);
         let (sender, receiver) = oneshot::channel();
         // This call must return by the time the next heartbeat is due, because openraft sends only one at a time.
         // Otherwise one lost response could make the follower start an election. The request runs in its own task, so
@@ -208,8 +213,10 @@ impl<E: Engine> RaftNetworkV2<TypeConfig> for Client<E> {
             // Ignore a send error: it means only that the response came after the receiver stopped waiting.
             sender.send(heartbeat(&session, &followers, frame, sent).await).ok();
         });
-        let answer = runtime::timeout(option.hard_ttl(), receiver).await;
-        let answer = answer.ok().and_then(Result::ok).unwrap_or(Err(PeerError::Timeout));
+        let answer = match runtime::timeout(option.hard_ttl(), receiver).await {
+            Ok(Ok(answer)) => answer,
+            Ok(Err(_)) | Err(_) => Err(PeerError::Timeout),
+        };
         let answer = answer.map_err(|error| rpc_error(&error, action, &self.control))?;
         beat.answered();
         Ok(answer)

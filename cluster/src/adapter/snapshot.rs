@@ -11,7 +11,7 @@ use tally::units;
 
 use crate::rpc::wire::{self, WireError};
 use crate::settings::SNAPSHOT_CHUNK_BYTES;
-use crate::types::{RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
+use crate::types::{RaftMembership, RaftSnapshotMeta, RaftStoredMembership, TypeConfig, raft_log_id};
 
 pub(crate) enum SnapshotData<E: Engine> {
     /// A snapshot that this node built to send to a peer.
@@ -35,7 +35,10 @@ pub(crate) fn stored_membership(
     id: Option<LogId>,
     membership: Option<&bytes::Bytes>,
 ) -> Result<RaftStoredMembership, WireError> {
-    let membership = membership.map(wire::membership::decode).transpose()?.unwrap_or_default();
+    let membership = match membership {
+        Some(bytes) => wire::membership::decode(bytes)?,
+        None => RaftMembership::default(),
+    };
     Ok(RaftStoredMembership::new(id.map(raft_log_id), membership))
 }
 

@@ -60,7 +60,8 @@ impl Queue {
                 Ok(Err(_)) | Err(_) => Err(QueueOverload),
             },
         };
-        let (now, waited) = (runtime::now(), runtime::since(began));
+        let now = runtime::now();
+        let waited = runtime::since(began);
         let overlong = self.delay.lock().note(now, waited);
         if overlong || slot.is_err() {
             self.refused.fetch_add(1, Ordering::Relaxed);
@@ -103,7 +104,8 @@ mod tests {
 
     #[tokio::test]
     async fn codel_sheds_standing_queue_but_not_burst() {
-        let (mut delay, begin) = (Delay::default(), runtime::now());
+        let mut delay = Delay::default();
+        let begin = runtime::now();
         for ms in (0..500).step_by(10) {
             assert!(!delay.note(later(begin, ms), LONG), "{ms}");
         }

@@ -70,8 +70,13 @@ pub(super) struct Backlog {
 impl Backlog {
     /// A backlog that knows nothing until its first sweep ends.
     pub(super) fn new() -> Self {
-        let (queue, due) = (BTreeMap::new(), Some(Sweep::default()));
-        Self { queue, checked: 0, due, running: None, unavailable: UnavailableAttachments::default() }
+        Self {
+            queue: BTreeMap::new(),
+            checked: 0,
+            due: Some(Sweep::default()),
+            running: None,
+            unavailable: UnavailableAttachments::default(),
+        }
     }
 
     /// Number of referenced attachments that are not stored here.
@@ -175,7 +180,10 @@ impl Backlog {
 
     /// Starts the due sweep, unless another one runs. Returns whether it started.
     pub(super) fn start_sweep(&mut self) -> bool {
-        let Some(due) = self.due.take_if(|_| self.running.is_none()) else { return false };
+        if self.running.is_some() {
+            return false;
+        }
+        let Some(due) = self.due.take() else { return false };
         // It finds and counts the waiting attachments again.
         self.running = Some(Sweep { waiting: 0, ..due });
         true
@@ -194,7 +202,8 @@ impl Backlog {
     pub(super) fn count_page(&mut self, last: Option<AttachmentId>, absent: &[AttachmentId]) {
         let waiting = self.unqueued(absent);
         let Some(sweep) = &mut self.running else { return };
-        (sweep.counted, sweep.is_counted) = (last, last.is_none());
+        sweep.counted = last;
+        sweep.is_counted = last.is_none();
         sweep.waiting += waiting;
     }
 
@@ -202,9 +211,9 @@ impl Backlog {
     pub(super) fn queue_page(&mut self, last: AttachmentId, page: AbsentPage) {
         let waiting = self.unqueued(&page.on_peers) + self.unqueued(&page.unavailable);
         let Some(sweep) = &mut self.running else { return };
-        let [count, queued] = [&page.unavailable, &page.on_peers].map(|ids| units::to_u64(ids.len()));
+        let count = units::to_u64(page.unavailable.len());
         sweep.after = Some(last);
-        sweep.queued += queued;
+        sweep.queued += units::to_u64(page.on_peers.len());
         // The page may reach past the counted ids.
         sweep.waiting = sweep.waiting.saturating_sub(waiting);
         let found = &mut sweep.unavailable;
@@ -275,7 +284,8 @@ mod tests {
         let mut backlog = Backlog::new();
         backlog.referenced(10, None);
         backlog.start_sweep();
-        let (mut pages, mut left) = (sweep(&mut backlog, &named), units::to_u64(named.len()));
+        let mut pages = sweep(&mut backlog, &named);
+        let mut left = units::to_u64(named.len());
         while left > 0 {
             assert_eq!((backlog.missing(), backlog.lacking(10)), (left, Some(left)));
             let batch = backlog.next(None, 1_000);

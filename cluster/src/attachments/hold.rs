@@ -84,8 +84,10 @@ impl<E: Engine> Attachments<E> {
         let at = self.storing_time();
         let (sender, mut answers) = mpsc::channel(voters.len().max(1));
         for voter in &voters {
-            let (attachments, sender) = (Arc::clone(self), sender.clone());
-            let (voter, ids) = (*voter, ids.to_vec());
+            let attachments = Arc::clone(self);
+            let sender = sender.clone();
+            let voter = *voter;
+            let ids = ids.to_vec();
             runtime::spawn(async move {
                 let held = attachments.ask_to_hold(voter, at, ids).await;
                 // The caller may have returned already. The attachments are stored anyway.

@@ -58,7 +58,8 @@ impl<E: Engine> Attachments<E> {
         member: NodeId,
         index: u64,
     ) -> Result<Option<u64>, AttachmentFailure> {
-        let (mut live, alive) = (self.storing_members(), self.node.alive());
+        let mut live = self.storing_members();
+        let alive = self.node.alive();
         live.retain(|member| alive.contains(&member.0));
         if member == self.node.id() {
             return self.lacking(index, &live).await;
@@ -133,8 +134,9 @@ impl<E: Engine> Attachments<E> {
         after: Option<AttachmentId>,
     ) -> Result<LostAttachmentPage, AttachmentFailure> {
         let names = self.node.machine().view().attachments(after, ATTACHMENT_NAMES_MAX)?;
-        let next = names.last().copied().filter(|_| names.len() == ATTACHMENT_NAMES_MAX);
-        let (absent, mut silent) = (self.absent(names).await?, BTreeSet::new());
+        let next = if names.len() == ATTACHMENT_NAMES_MAX { names.last().copied() } else { None };
+        let absent = self.absent(names).await?;
+        let mut silent = BTreeSet::new();
         let located = absent.iter().zip(self.locate(&absent, &mut silent).await);
         let lost = located.filter(|(_, holders)| holders.is_empty()).map(|(id, _)| *id).collect();
         Ok(LostAttachmentPage { lost, silent, next })
@@ -146,8 +148,13 @@ impl<E: Engine> Attachments<E> {
         names: Vec<AttachmentId>,
     ) -> Result<Vec<AttachmentId>, AttachmentFailure> {
         self.on_disk(move |files| {
-            let absent = |id| files.contains(id).map(|present| (!present).then_some(id)).transpose();
-            names.into_iter().filter_map(absent).collect()
+            let mut absent = Vec::new();
+            for id in names {
+                if !files.contains(id)? {
+                    absent.push(id);
+                }
+            }
+            Ok(absent)
         })
         .await
     }
@@ -165,8 +172,11 @@ impl<E: Engine> Attachments<E> {
         silent: &mut BTreeSet<NodeId>,
     ) -> Vec<BTreeSet<u64>> {
         let mut located = vec![BTreeSet::new(); names.len()];
+        if names.is_empty() {
+            return located;
+        }
         let mut members = self.storing_members();
-        members.retain(|id| !silent.contains(id) && !names.is_empty());
+        members.retain(|id| !silent.contains(id));
         let answers = join_all(members.iter().map(|member| self.present_on(*member, names))).await;
         for (member, present) in members.into_iter().zip(answers) {
             let Some(present) = present else {

@@ -146,7 +146,8 @@ impl<E: Engine> Attachments<E> {
 
     pub(crate) fn status(&self) -> AttachmentStatus {
         let files = self.node.machine().attachment_files();
-        let (totals, backlog) = (files.totals(), self.backlog.lock());
+        let totals = files.totals();
+        let backlog = self.backlog.lock();
         AttachmentStatus {
             count: totals.count,
             bytes: totals.bytes,

@@ -43,33 +43,44 @@ impl<E: Engine> Attachments<E> {
             // An edge fetches attachments only on demand.
             return;
         }
-        let (mut after, mut sweeps) = (None, Sweeps::default());
-        let (mut idle, mut wait, mut pause) = (0_u32, 0_u32, ROUND);
+        let mut after = None;
+        let mut sweeps = Sweeps::default();
+        let mut idle_rounds = 0_u32;
+        let mut rounds_to_skip = 0_u32;
+        let mut pause = ROUND;
         let mut storage = self.node.storage();
-        while self.sleep(std::mem::replace(&mut pause, ROUND)).await {
-            if std::mem::replace(&mut storage, self.node.storage()) != storage {
+        while self.sleep(pause).await {
+            pause = ROUND;
+            let storage_before = storage;
+            storage = self.node.storage();
+            if storage != storage_before {
                 // Storage has switched from the nodes to a bucket or back.
                 *self.backlog.lock() = Backlog::new();
             }
             if storage.writes_to_bucket() {
                 continue;
             }
-            let named = self.note_referenced().await;
-            if let Err(error) = named.and(self.sweep(&mut sweeps).await) {
+            let noted = self.note_referenced().await;
+            let swept = self.sweep(&mut sweeps).await;
+            if let Err(error) = noted.and(swept) {
                 tracing::warn!(%error, "referenced attachments could not be checked");
             }
-            if wait > 0 {
-                wait -= 1;
+            if rounds_to_skip > 0 {
+                rounds_to_skip -= 1;
                 continue;
             }
             let (succeeded, failed) = self.pull_batch(&mut after).await;
-            if succeeded + self.note_failed(&failed).await > 0 {
+            let unavailable = self.note_failed(&failed).await;
+            if succeeded + unavailable > 0 {
                 // More may be waiting, and the batch has kept to the rate.
-                (idle, pause) = (0, Duration::ZERO);
+                idle_rounds = 0;
+                pause = Duration::ZERO;
+            } else if failed.is_empty() {
+                idle_rounds = 0;
             } else {
-                idle = if failed.is_empty() { 0 } else { (idle + 1).min(IDLE_ROUNDS_MAX) };
+                idle_rounds = (idle_rounds + 1).min(IDLE_ROUNDS_MAX);
             }
-            wait = idle;
+            rounds_to_skip = idle_rounds;
         }
     }
 
@@ -82,9 +93,17 @@ impl<E: Engine> Attachments<E> {
             NewAttachments::These(names) => self.absent(names).await.map(Some),
             NewAttachments::Any => Ok(None),
         };
-        let checked = absent.as_ref().map(drop).map_err(Clone::clone);
-        self.backlog.lock().referenced(index, absent.unwrap_or(None));
-        checked
+        match absent {
+            Ok(absent) => {
+                self.backlog.lock().referenced(index, absent);
+                Ok(())
+            }
+            Err(error) => {
+                // The check failed, so any of the attachments may be absent.
+                self.backlog.lock().referenced(index, None);
+                Err(error)
+            }
+        }
     }
 
     /// Starts a sweep if one is due, and advances it by a limited number of pages.
@@ -96,7 +115,8 @@ impl<E: Engine> Attachments<E> {
             *sweeps = Sweeps::default();
         }
         for _ in 0..SWEEP_PAGES_MAX {
-            let (began, step) = (runtime::now(), self.backlog.lock().sweep_step());
+            let began = runtime::now();
+            let step = self.backlog.lock().sweep_step();
             let Some(step @ (SweepStep::Queue(after) | SweepStep::Count(after))) = step else {
                 sweeps.silent.clear();
                 break;
@@ -133,7 +153,8 @@ impl<E: Engine> Attachments<E> {
         names: Vec<AttachmentId>,
         silent: &mut BTreeSet<NodeId>,
     ) -> Result<AbsentPage, AttachmentFailure> {
-        let (absent, mut page) = (self.absent(names).await?, AbsentPage::default());
+        let absent = self.absent(names).await?;
+        let mut page = AbsentPage::default();
         for (id, holders) in absent.iter().zip(self.locate(&absent, silent).await) {
             if holders.is_empty() {
                 page.unavailable.push(*id);
@@ -156,14 +177,20 @@ impl<E: Engine> Attachments<E> {
 
     /// Fetches queued attachments for about one round. Returns the number of successes, and the failures.
     async fn pull_batch(self: &Arc<Self>, after: &mut Option<AttachmentId>) -> (usize, Vec<AttachmentId>) {
-        let (began, batch) = (runtime::now(), self.backlog.lock().next(*after, TRIED_MAX));
-        let (mut succeeded, mut failed, mut bytes) = (0, Vec::new(), 0);
+        let began = runtime::now();
+        let batch = self.backlog.lock().next(*after, TRIED_MAX);
+        let mut succeeded = 0;
+        let mut failed = Vec::new();
+        let mut bytes = 0;
         for group in batch.chunks(ATTACHMENT_PULLS_MAX) {
             *after = group.last().copied();
             let fetched = group.iter().map(|id| self.fetch_in_background(*id));
             for (id, fetched) in group.iter().zip(futures_util::future::join_all(fetched).await) {
                 match fetched {
-                    Ok(size) => (succeeded, bytes) = (succeeded + 1, bytes + size),
+                    Ok(size) => {
+                        succeeded += 1;
+                        bytes += size;
+                    }
                     Err(_) => failed.push(*id),
                 }
             }

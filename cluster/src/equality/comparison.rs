@@ -28,7 +28,9 @@ pub(crate) fn majority(
 ) -> Result<Option<u128>, Split> {
     let mut counts: BTreeMap<u128, usize> = BTreeMap::new();
     for (node, table) in tables {
-        if let Some(hash) = table.get(&index).filter(|_| voters.contains(node)) {
+        if voters.contains(node)
+            && let Some(hash) = table.get(&index)
+        {
             *counts.entry(*hash).or_default() += 1;
         }
     }

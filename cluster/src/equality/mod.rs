@@ -195,8 +195,10 @@ impl<E: Engine> Equality<E> {
             let Some(member) = self.node.member(NodeId(*node)) else { continue };
             let link = self.node.peers().link(&member, Purpose::Control);
             let answer = link.call(Route::Sums, points::SUMS_REQUEST.encode(&index), ASK_DEADLINE).await;
-            let theirs = answer.ok().and_then(|frame| points::SUMS_RESPONSE.decode(frame).ok()).flatten();
-            if let (Some(mine), Some(theirs)) = (mine, theirs) {
+            if let Some(mine) = mine
+                && let Ok(frame) = answer
+                && let Ok(Some(theirs)) = points::SUMS_RESPONSE.decode(frame)
+            {
                 parts = Some(differing_parts(&mine.sums, &theirs));
                 break;
             }

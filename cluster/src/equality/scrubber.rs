@@ -23,7 +23,8 @@ pub(crate) fn spawn<E: Engine>(equality: &Arc<Equality<E>>) -> io::Result<()> {
     if equality.node.settings().apply_inline {
         return Ok(());
     }
-    let (node, equality) = (Arc::clone(&equality.node), Arc::clone(equality));
+    let node = Arc::clone(&equality.node);
+    let equality = Arc::clone(equality);
     let thread = std::thread::Builder::new().name("rakit-scrub".into()).spawn(move || {
         if !in_background() {
             tracing::warn!("the scrubber's priority could not be lowered");

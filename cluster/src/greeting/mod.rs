@@ -191,9 +191,11 @@ impl<E: Engine> Greetings<E> {
     /// Greets one peer now. Returns `None` if it does not answer.
     pub(crate) async fn greet(&self, member: &Member) -> Option<PeerReport> {
         self.node.peers().update_address(member);
-        let (began, began_ms) = (runtime::now(), self.node.now().0);
+        let began = runtime::now();
+        let began_ms = self.node.now().0;
         let answer = hello::request(&self.node.peers().link(member, Purpose::Control)).await;
-        let (presence, name) = (&self.presence, self.node.peers().runs().name(member.id));
+        let presence = &self.presence;
+        let name = self.node.peers().runs().name(member.id);
         match answer {
             Ok(hello) => {
                 presence.answered(member, name.as_deref());
@@ -234,11 +236,11 @@ impl<E: Engine> Greetings<E> {
 
     fn compare_lag(&self, peer: NodeId) {
         let metrics = self.node.metrics();
-        match matched(&metrics, peer.0).filter(|_| !self.transfers.is_sending(peer)) {
-            Some(matched) => {
+        match matched(&metrics, peer.0) {
+            Some(matched) if !self.transfers.is_sending(peer) => {
                 self.presence.compare_lag(peer, matched, metrics.last_log_index.unwrap_or_default());
             }
-            None => self.presence.forget_lag(peer),
+            Some(_) | None => self.presence.forget_lag(peer),
         }
     }
 

@@ -48,7 +48,8 @@ impl Presence {
         if absence.logged_at.is_some_and(|at| runtime::since(at) < reminders::INTERVAL) {
             return false;
         }
-        let (peer, address) = (member.id.0, member.peer_address.as_str());
+        let peer = member.id.0;
+        let address = member.peer_address.as_str();
         if absence.logged_at.replace(runtime::now()).is_none() {
             tracing::warn!(peer, name, address, reason, "a peer is lost; check its machine and the network");
         } else {
@@ -106,7 +107,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn peer_down_for_an_hour_logs_seven_lines() {
-        let (presence, member) = (Presence::default(), Member::default());
+        let presence = Presence::default();
+        let member = Member::default();
         assert!(!presence.missed(&member, None, "late") && !presence.answered(&member, None));
         let mut lines = 0;
         for _ in 0..1_800 {

@@ -92,7 +92,8 @@ impl<E: Engine> Features<E> {
         applied_bytes: Arc<AtomicU64>,
     ) -> Self {
         let Replication { freshness, fence, transfers, followers, .. } = &replication;
-        let (admission, contact) = (Arc::<Admission>::default(), Arc::new(LeaderContact::new()));
+        let admission = Arc::<Admission>::default();
+        let contact = Arc::new(LeaderContact::new());
 
         let greetings = Arc::new(Greetings::new(node.clone(), transfers.clone()));
         let skew = Arc::new(ClockSkew::new(node.clone(), greetings.clone()));
@@ -192,7 +193,8 @@ impl<E: Engine> Features<E> {
         runtime::spawn(async move { housekeeping.run().await });
         let housekeeping = self.housekeeping.clone();
         runtime::spawn(async move { housekeeping.flush_regularly().await });
-        let (watcher, transfers) = (node.clone(), self.replication.transfers.clone());
+        let watcher = node.clone();
+        let transfers = self.replication.transfers.clone();
         runtime::spawn(async move {
             watcher.watch_for_stop().await;
             transfers.stop();

@@ -50,7 +50,8 @@ impl<E: Engine> Cluster<E> {
     ) -> Result<Self, StartError> {
         check_data(&settings, &log, &machine)?;
         let worker = ApplyWorker::new(machine.clone(), settings.apply_inline).map_err(storage)?;
-        let (applied, applied_bytes) = (worker.applied(), worker.applied_bytes());
+        let applied = worker.applied();
+        let applied_bytes = worker.applied_bytes();
         let peers = Arc::new(Peers::new(myself(&settings), dial, Runs::new(settings.run, &settings.name)));
         let configured = settings.timers;
         settings.timers = latency::fit(&settings, &machine, &peers).await;
@@ -68,7 +69,8 @@ impl<E: Engine> Cluster<E> {
             machine: machine.clone(),
             log: log.clone(),
         };
-        let (log_store, state) = (LogStore(log.clone()), StateMachine { worker, log: log.clone() });
+        let log_store = LogStore(log.clone());
+        let state = StateMachine { worker, log: log.clone() };
         let raft = Raft::new(settings.node.0, raft_config, network, log_store, state).await;
         let raft = raft.map_err(storage)?;
         restore_leader(&raft, &log, settings.node.0).await;
@@ -138,7 +140,7 @@ impl<E: Engine> Cluster<E> {
 
 /// Injects the leader-restore bug, if the simulation enables it for this process. Normally Raft demotes a restarted
 /// leader. This function passes the node's stored, committed vote back to Raft, so the node leads again in the same
-/// term without an election.
+/// term without an election. With debug assertions, openraft panics instead if the log has an entry of that term.
 async fn restore_leader<E: Engine>(raft: &RaftHandle<E>, log: &Log<E>, node: u64) {
     if !simulation::restores_leaders() {
         return;

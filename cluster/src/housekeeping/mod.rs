@@ -77,10 +77,12 @@ impl<E: Engine> Housekeeping<E> {
     /// Estimates the size of the log written before this process started, and adds it to `applied_bytes`. Returns
     /// `Marks` that hold the estimated size at several log indexes.
     async fn earlier_marks(&self) -> Marks {
-        let (log, applied) = (self.node.log().clone(), self.node.applied_index());
+        let log = self.node.log().clone();
+        let applied = self.node.applied_index();
         let earlier = TypeConfig::spawn_blocking(move || retention::estimate(&log, applied)).await;
         let snapshot = self.snapshot_index().unwrap_or_default();
-        let (mut marks, mut total) = (Marks::new(self.node.settings().log_retention.bytes_kept), 0);
+        let mut marks = Marks::new(self.node.settings().log_retention.bytes_kept);
+        let mut total = 0;
         for (index, bytes) in earlier.unwrap_or_default() {
             marks.note(index, bytes);
             total = bytes;
@@ -95,10 +97,12 @@ impl<E: Engine> Housekeeping<E> {
     /// Sleeps for `ROUND`. Meanwhile records the applied index and `applied_bytes` in `marks` several times, so that
     /// `marks` stays accurate during a burst of writes.
     async fn sample_for_one_round(&self, marks: &mut Marks) {
-        let (end, mut applied) = (runtime::now() + ROUND, self.node.applied());
+        let end = runtime::now() + ROUND;
+        let mut applied = self.node.applied();
         while runtime::now() < end && self.node.pause(ROUND / NOTES_PER_ROUND).await {
             marks.note(*applied.borrow_and_update(), self.applied_bytes.load(Ordering::Relaxed));
-            let (changed, stopped) = (pin!(applied.changed()), pin!(self.node.stopped()));
+            let changed = pin!(applied.changed());
+            let stopped = pin!(self.node.stopped());
             runtime::timeout(runtime::remaining(end), select(changed, stopped)).await.ok();
         }
     }
@@ -114,7 +118,8 @@ impl<E: Engine> Housekeeping<E> {
 
     /// Switches the log's storage format to segment files once the feature level allows that format.
     async fn begin_segments_when_due(&self) {
-        let (log, machine) = (self.node.log().clone(), self.node.machine().clone());
+        let log = self.node.log().clone();
+        let machine = self.node.machine().clone();
         if !log.can_begin_segments()
             || !machine.view().ledger().is_ok_and(|ledger| ledger.level >= SEGMENTS_LEVEL)
         {

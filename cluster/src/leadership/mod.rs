@@ -121,7 +121,8 @@ impl<E: Engine> LeaderTransfer<E> {
         let timers = self.node.settings().timers;
         let timeout = Duration::from_millis(3 * timers.election_max_ms);
         let heartbeat = Duration::from_millis(timers.heartbeat_ms);
-        let (began, mut changes) = (runtime::now(), self.node.watch_metrics());
+        let began = runtime::now();
+        let mut changes = self.node.watch_metrics();
         loop {
             let metrics = self.node.metrics();
             if metrics.state != ServerState::Leader {
@@ -256,5 +257,5 @@ async fn step_down_after_transfer<E: Engine>(
 /// The current leader, if it has committed an entry in its own term.
 fn settled_leader(metrics: &RaftMetrics) -> Option<NodeId> {
     let committed = metrics.local_committed.map(|id| id.leader_id.term);
-    metrics.current_leader.filter(|_| committed == Some(metrics.current_term)).map(NodeId)
+    if committed == Some(metrics.current_term) { metrics.current_leader.map(NodeId) } else { None }
 }

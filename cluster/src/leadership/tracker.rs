@@ -79,7 +79,8 @@ impl<E: Engine> LeaderTracker<E> {
     /// acknowledged.
     pub(crate) fn note_own_quorum(&self) {
         let metrics = self.node.metrics();
-        let (myself, term) = (self.node.id().0, metrics.current_term);
+        let myself = self.node.id().0;
+        let term = metrics.current_term;
         if let Some(leader) = metrics.current_leader {
             self.leaderships.note(term, NodeId(leader), || self.node.now());
         }

@@ -47,7 +47,8 @@ impl ChangeReadiness {
         if !vote.committed || vote.node != node {
             return Self::Never;
         }
-        let (committed, last) = (state.membership_state.committed(), state.membership_state.effective());
+        let committed = state.membership_state.committed();
+        let last = state.membership_state.effective();
         let own_term_committed = state.cluster_committed().is_some_and(|id| id.leader_id.term == vote.term);
         if own_term_committed && committed.log_id() == last.log_id() {
             Self::Now(Basis { stored: Arc::clone(last) })
@@ -105,7 +106,8 @@ fn joint_step(membership: &RaftMembership, target: &BTreeSet<u64>, retain: bool)
     if membership.get_joint_config().contains(target) {
         return None;
     }
-    let (before, current) = (voters(membership), next_voters(membership));
+    let before = voters(membership);
+    let current = next_voters(membership);
     let mut nodes = members(membership);
     nodes.retain(|id, _| retain || !before.contains(id) || current.contains(id) || target.contains(id));
     RaftMembership::new(vec![current, target.clone()], nodes).ok()

@@ -70,10 +70,10 @@ impl<E: Engine> WriteChecks<E> {
         refused_for_level(self.node.view().ledger().map_or(0, |ledger| ledger.level), proposal)?;
         // Read the feature level linearizably. A higher level may be committed but not yet applied on this node.
         let view = self.reads.read(ReadMode::Linearizable, None);
-        let view = runtime::timeout(runtime::remaining(deadline), view).await;
-        let Some(ledger) = view.ok().and_then(Result::ok).and_then(|view| view.ledger().ok()) else {
+        let Ok(Ok(view)) = runtime::timeout(runtime::remaining(deadline), view).await else {
             return Some(Attempt::NotWritten);
         };
+        let Ok(ledger) = view.ledger() else { return Some(Attempt::NotWritten) };
         let answer = refused_for_level(ledger.level, proposal)?;
         Some(match proposal.items.as_slice() {
             [_] => Attempt::Answered(vec![answer]),

@@ -67,15 +67,23 @@ impl Gatherer {
     }
 }
 
+/// The group of writes that was submitted last.
+struct SubmittedGroup {
+    /// Resolves when the group's last write is committed.
+    committed: Committed,
+    proposals: usize,
+    began: Instant,
+}
+
 async fn run<E: Engine>(
     raft: RaftHandle<E>,
     mut applied: watch::Receiver<u64>,
     mut queue: mpsc::Receiver<QueuedWrite>,
 ) {
-    let mut before: Option<(Committed, usize, Instant)> = None;
+    let mut previous = None;
     let mut group = Vec::new();
     while queue.recv_many(&mut group, ITEMS_IN_FLIGHT_MAX).await > 0 {
-        if let Some((committed, proposals, began)) = before.take() {
+        if let Some(SubmittedGroup { committed, proposals, began }) = previous.take() {
             // Wait until the previous batch of writes is applied. Waiting only for its commit would double the number
             // of batches.
             let done = async {
@@ -90,13 +98,14 @@ async fn run<E: Engine>(
             }
         }
         group.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(ITEMS_IN_FLIGHT_MAX));
-        let (proposals, began) = (group.len(), runtime::now());
+        let proposals = group.len();
+        let began = runtime::now();
         // Submit the writes back to back: openraft combines all writes waiting in its channel into one append.
         for QueuedWrite { proposal, responder, committed } in group.drain(..) {
             if raft.client_write_ff(proposal, Some(responder)).await.is_err() {
                 return;
             }
-            before = Some((committed, proposals, began));
+            previous = Some(SubmittedGroup { committed, proposals, began });
         }
     }
 }

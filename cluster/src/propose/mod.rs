@@ -67,8 +67,16 @@ impl<E: Engine> Proposals<E> {
         attachments: Arc<Attachments<E>>,
     ) -> Self {
         let gatherer = Gatherer::start(raft, node.applied());
-        let (forwarding, streams) = Default::default();
-        Self { gatherer, forwarding, streams, node, admission, checks, skew, attachments }
+        Self {
+            gatherer,
+            forwarding: Forwarding::default(),
+            streams: AtomicBool::new(false),
+            node,
+            admission,
+            checks,
+            skew,
+            attachments,
+        }
     }
 
     /// Proposes items in order on behalf of `principal`, through the current leader, and returns one result per item.
@@ -107,7 +115,8 @@ impl<E: Engine> Proposals<E> {
     /// Reserves capacity for a write. Public writes are shed first: they are admitted only while the node is almost
     /// idle.
     fn reserve(&self, principal: Principal, items: &[Item]) -> Option<Reservation> {
-        let (count, bytes) = (items.len(), items.iter().map(weight).sum());
+        let count = items.len();
+        let bytes = items.iter().map(weight).sum();
         match principal {
             Principal::Public => self.admission.enter_idle(count, bytes),
             Principal::System | Principal::Operator | Principal::Session { .. } | Principal::Sms { .. } => {

@@ -34,7 +34,8 @@ enum Answer {
 impl<E: Engine> Reads<E> {
     /// Whether a majority currently follows this node as the leader of `term`.
     pub(crate) async fn is_followed(&self, term: u64) -> bool {
-        let (configurations, myself) = (self.node.configurations(), self.node.id().0);
+        let configurations = self.node.configurations();
+        let myself = self.node.id().0;
         let mut following = BTreeSet::from([myself]);
         let others: BTreeSet<u64> = configurations.iter().flatten().copied().collect();
         let others = others.into_iter().filter(|voter| *voter != myself);

@@ -92,7 +92,8 @@ impl Session {
 
     /// Notifies the peer that it is fenced. The peer then checks its log, and stops if it lacks the entry at `index`.
     fn notify_fenced(&self, index: u64) {
-        let (link, deadline) = (Arc::clone(&self.link), self.deadline);
+        let link = Arc::clone(&self.link);
+        let deadline = self.deadline;
         runtime::spawn(async move {
             if let Err(error) = link.call(Route::Fenced, wire::query::FENCED.encode(&index), deadline).await {
                 tracing::warn!(%error, peer = link.peer().id.0, "a fenced peer could not be notified");
@@ -249,7 +250,8 @@ impl Pipeline {
     }
 
     fn send(&mut self, request: AppendEntriesRequest<TypeConfig>) {
-        let (sent, pulse) = (AppendInfo::of(&request), self.session.pulse());
+        let sent = AppendInfo::of(&request);
+        let pulse = self.session.pulse();
         let frame = wire::append::encode_request(&Append { request, pulse });
         self.in_flight.push_back(AppendInfo { bytes: frame.len(), ..sent });
         // The channel's capacity equals the limit on appends in flight, so the channel is full only if the connection
@@ -268,7 +270,8 @@ impl Pipeline {
     }
 
     fn failed(&self, error: &PeerError) -> RPCError<TypeConfig> {
-        let (peer, bytes) = (self.session.link.peer().id.0, self.bytes_in_flight());
+        let peer = self.session.link.peer().id.0;
+        let bytes = self.bytes_in_flight();
         tracing::debug!(peer, bytes, %error, "a stream of entries failed");
         self.session.batch.failed(bytes);
         rpc_error(error, RPCTypes::AppendEntries, &self.session)

@@ -86,7 +86,9 @@ impl BatchLimit {
         let AppendEntriesRequest { vote, prev_log_id, entries, leader_commit } = request;
         let part = |prev_log_id, entries| AppendEntriesRequest { vote, prev_log_id, entries, leader_commit };
         let mut parts = VecDeque::with_capacity(1);
-        let (mut previous, mut taken, mut bytes) = (prev_log_id, Vec::new(), 0_usize);
+        let mut previous = prev_log_id;
+        let mut taken = Vec::new();
+        let mut bytes = 0_usize;
         for entry in entries {
             if bytes + bytes_of(&entry) > limit && !taken.is_empty() {
                 let last = taken.last().map(|entry: &RaftEntry| entry.log_id);

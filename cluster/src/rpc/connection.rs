@@ -192,9 +192,10 @@ impl Link {
             self.newest_epoch.record_header(&head.headers);
             self.runs.refused(self.peer.id, &head.headers);
         }
-        let text = collect(body).await.unwrap_or_default();
-        let text = text.get(..text.len().min(REFUSAL_BYTES_MAX)).unwrap_or_default();
-        Err(PeerError::Refused(String::from_utf8_lossy(text).into_owned()))
+        // The status has said that the peer refuses, even if its reason cannot be read.
+        let mut reason = collect(body).await.unwrap_or_default();
+        reason.truncate(REFUSAL_BYTES_MAX);
+        Err(PeerError::Refused(String::from_utf8_lossy(&reason).into_owned()))
     }
 
     fn broken(&self, error: &hyper::Error) -> PeerError {

@@ -134,7 +134,9 @@ impl Stream {
     /// Sends the oldest unsent calls as one group. Skips calls whose callers have given up.
     fn send(&mut self, unsent: &mut VecDeque<Call>) -> Result<(), PeerError> {
         let slot = self.sender.try_reserve().map_err(PeerError::broken)?;
-        let (mut frames, mut replies, mut bytes) = (Vec::new(), Vec::new(), 0_usize);
+        let mut frames = Vec::new();
+        let mut replies = Vec::new();
+        let mut bytes = 0_usize;
         while let Some(Call { frame, reply }) = unsent.pop_front_if(|_| bytes < SPLIT_BYTES) {
             if !reply.is_closed() {
                 bytes += frame.len();

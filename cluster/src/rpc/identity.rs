@@ -95,8 +95,10 @@ impl LocalIdentity {
             return Err(IdentityError::Epoch { theirs: envelope.epoch, ours: self.epoch });
         }
         if envelope.from != certificate.node {
-            let (certificate, claimed) = (certificate.node.0, envelope.from.0);
-            return Err(IdentityError::Certificate { certificate, claimed });
+            return Err(IdentityError::Certificate {
+                certificate: certificate.node.0,
+                claimed: envelope.from.0,
+            });
         }
         if envelope.from_edge != certificate.edge {
             return Err(IdentityError::Role);

@@ -49,15 +49,17 @@ impl Pacer {
             self.entries_at = Some(now);
         }
         let owed_at = self.owed.take().map(|(_, at)| at);
-        let delays = |(sent, at): &(Option<RaftLogId>, Instant)| {
-            let early = last.is_none() || now < *at + INTERVAL;
-            self.streak >= STREAK_MIN && request.leader_commit > *sent && early
-        };
-        let Some((sent, _)) = self.sent.filter(delays) else { return Some(self.note_sent(request, now)) };
+        let Some((sent_commit, sent_at)) = self.sent else { return Some(self.note_sent(request, now)) };
+        let is_steady = self.streak >= STREAK_MIN;
+        let has_newer_commit = request.leader_commit > sent_commit;
+        let is_early = last.is_none() || now < sent_at + INTERVAL;
+        if !(is_steady && has_newer_commit && is_early) {
+            return Some(self.note_sent(request, now));
+        }
         let owed = Request { prev_log_id: last.or(request.prev_log_id), entries: Vec::new(), ..request };
         self.owed = Some((owed, owed_at.unwrap_or_else(|| now + INTERVAL * 2)));
-        request.leader_commit = sent;
-        last.map(|_| request)
+        request.leader_commit = sent_commit;
+        last.is_some().then_some(request)
     }
 
     fn note_sent(&mut self, request: Request, now: Instant) -> Request {
@@ -104,8 +106,8 @@ mod tests {
 
     /// Two appends: the first carries the entry at `index`, and the second commits it.
     fn appends(index: u64) -> [Request; 2] {
-        let (vote, before) =
-            (raft_vote(store::Vote { term: 1, node: 1, committed: true }), index.checked_sub(1).map(id));
+        let vote = raft_vote(store::Vote { term: 1, node: 1, committed: true });
+        let before = index.checked_sub(1).map(id);
         let entries = vec![RaftEntry { log_id: id(index), payload: openraft::EntryPayload::Blank }];
         [
             Request { vote, prev_log_id: before, entries, leader_commit: before },
@@ -134,7 +136,9 @@ mod tests {
             }
         };
         let following = async {
-            let (mut count, mut last, mut committed) = (0_usize, None, None);
+            let mut count = 0_usize;
+            let mut last = None;
+            let mut committed = None;
             while committed != Some(id(99)) {
                 let request = output.next().await.unwrap();
                 assert!(request.prev_log_id == last && request.leader_commit >= committed);
@@ -144,7 +148,8 @@ mod tests {
                 }
                 let oldest_uncommitted = committed.map_or(0, |id: RaftLogId| id.index + 1);
                 assert!(runtime::now() <= due(oldest_uncommitted) + INTERVAL * 2);
-                (count, committed) = (count + 1, request.leader_commit);
+                count += 1;
+                committed = request.leader_commit;
             }
             count
         };

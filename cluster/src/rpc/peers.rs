@@ -46,7 +46,8 @@ impl Peers {
             return Arc::clone(link);
         }
         let envelope = self.myself.envelope(peer.id, peer.incarnation).to_header();
-        let (dial, epochs) = (Arc::clone(&self.dial), Arc::clone(&self.newest_epoch));
+        let dial = Arc::clone(&self.dial);
+        let epochs = Arc::clone(&self.newest_epoch);
         let link = Arc::new(Link::new(peer.clone(), purpose, envelope, dial, epochs, Arc::clone(&self.runs)));
         links.insert((peer.id, purpose), Arc::clone(&link));
         link

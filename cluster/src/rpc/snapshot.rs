@@ -123,11 +123,12 @@ async fn send_files<E: Engine>(
     handle: &SnapshotHandle<E>,
     is_needed: &(impl Fn() -> bool + Sync),
 ) -> Result<Response, PeerError> {
-    let check = || is_needed().then_some(()).ok_or_else(|| PeerError::Unreachable("cancelled".into()));
+    let check = || if is_needed() { Ok(()) } else { Err(PeerError::Unreachable("cancelled".into())) };
     let manifest = handle.manifest().clone();
     let asked_at = runtime::now();
     hello::request(link).await?;
-    let (round_trip, mut chunk_bytes) = (runtime::since(asked_at), CHUNK_BYTES_MIN);
+    let round_trip = runtime::since(asked_at);
+    let mut chunk_bytes = CHUNK_BYTES_MIN;
     let offer = wire::snapshot::OFFER.encode(&manifest.encode());
     let state = link.call(Route::SnapshotOffer, offer, CHUNK_DEADLINE).await?;
     let offsets = wire::snapshot::STATE.decode(state).map_err(PeerError::broken)?;
@@ -149,7 +150,8 @@ async fn send_files<E: Engine>(
             link.call(Route::SnapshotChunk, wire::snapshot::CHUNK.encode(&chunk), CHUNK_DEADLINE).await?;
             let took = runtime::since(sent_at).saturating_sub(round_trip);
             chunk_bytes = next_chunk_bytes(chunk_bytes, chunk.bytes.len(), took);
-            (offset, left_bytes) = (offset + sent, left_bytes.saturating_sub(sent));
+            offset += sent;
+            left_bytes = left_bytes.saturating_sub(sent);
             transfer.sent(sent).await;
             transfer.report_if_slow(left_bytes);
         }
@@ -178,7 +180,8 @@ async fn read<E: Engine>(
     offset: u64,
     bytes: usize,
 ) -> Result<Bytes, PeerError> {
-    let (handle, file) = (handle.clone(), file.to_owned());
+    let handle = handle.clone();
+    let file = file.to_owned();
     let read = TypeConfig::spawn_blocking(move || handle.read(&file, offset, bytes)).await;
     read.map_err(PeerError::broken)?.map_err(PeerError::broken)
 }

@@ -112,7 +112,9 @@ impl Transfers {
     /// Records that the snapshot transfer to `peer` made progress. The log must keep the entries after `index` for it.
     pub(crate) fn progressed(&self, peer: NodeId, index: u64) {
         if let Some(hold) = self.holds.lock().get_mut(&peer) {
-            (hold.index, hold.progress_at, hold.active) = (hold.index.min(index), runtime::now(), true);
+            hold.index = hold.index.min(index);
+            hold.progress_at = runtime::now();
+            hold.active = true;
         }
     }
 
@@ -150,9 +152,11 @@ impl Transfers {
     }
 
     pub(crate) fn bytes(&self) -> SnapshotBytes {
-        let [sent, received, resumed] =
-            [&self.sent, &self.received, &self.resumed].map(|bytes| bytes.load(Ordering::Relaxed));
-        SnapshotBytes { sent, received, resumed }
+        SnapshotBytes {
+            sent: self.sent.load(Ordering::Relaxed),
+            received: self.received.load(Ordering::Relaxed),
+            resumed: self.resumed.load(Ordering::Relaxed),
+        }
     }
 
     /// Whether a snapshot transfer to the peer has begun, and the peer has not installed the snapshot yet.
@@ -167,7 +171,9 @@ impl Transfers {
         self.holds.lock().retain(|peer, hold| {
             let Some(&matched) = matched.get(&peer.0) else { return false };
             if matched > hold.index {
-                (hold.index, hold.progress_at, hold.installed) = (matched, runtime::now(), true);
+                hold.index = matched;
+                hold.progress_at = runtime::now();
+                hold.installed = true;
             }
             matched <= snapshot
         });
@@ -208,7 +214,8 @@ impl Transfer {
     pub(crate) fn report_if_slow(&self, left_bytes: u64) {
         let passed = runtime::since(self.began);
         if passed >= SLOW_AFTER && self.transfers.reminders.due((self.peer, "slow")) {
-            let (peer, bytes_per_s) = (self.peer.0, self.bytes / passed.as_secs());
+            let peer = self.peer.0;
+            let bytes_per_s = self.bytes / passed.as_secs();
             let left_s = left_bytes.checked_div(bytes_per_s);
             tracing::info!(peer, bytes_per_s, left_bytes, left_s, "a snapshot is on its way to a peer");
         }

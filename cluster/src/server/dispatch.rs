@@ -45,7 +45,6 @@ pub(crate) struct Handlers<E: Engine> {
 
 impl<E: Engine> Handlers<E> {
     /// Decodes a request, calls the component that serves it, and encodes the result.
-    #[expect(clippy::cognitive_complexity, reason = "one flat arm per route; the lint counts each await")]
     pub(super) async fn dispatch(
         &self,
         route: Route,

@@ -97,13 +97,15 @@ impl<E: Engine> PeerServer<E> {
     }
 
     async fn respond(&self, request: Request<Incoming>, certificate: PeerIdentity) -> Response<PeerBody> {
-        let (peer, runs) = (certificate.node, self.node.peers().runs());
+        let peer = certificate.node;
+        let runs = self.node.peers().runs();
         let greeting = Route::of_path(request.uri().path()) == Some(Route::Hello);
         let cloned = greeting && runs.is_clone(peer, request.headers());
-        let answer = self.answer(request, certificate).await;
-        match answer
-            .and_then(|body| if cloned { Err(IdentityError::Cloned(peer.0).into()) } else { Ok(body) })
-        {
+        let mut answer = self.answer(request, certificate).await;
+        if cloned && answer.is_ok() {
+            answer = Err(IdentityError::Cloned(peer.0).into());
+        }
+        match answer {
             Ok(body) => {
                 let mut response = Response::new(body);
                 if greeting {

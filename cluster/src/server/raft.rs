@@ -19,6 +19,7 @@ use crate::leadership::drain::LeaderContact;
 use crate::local::LocalNode;
 use crate::rpc::body::{Frames, PeerBody};
 use crate::rpc::wire;
+use crate::rpc::wire::append::Append;
 use crate::runtime;
 use crate::settings::APPENDS_IN_FLIGHT_MAX;
 use crate::types::{TypeConfig, store_vote};
@@ -53,30 +54,16 @@ impl<E: Engine> RaftHandlers<E> {
         // Each append carries a `Pulse`, which says how current the leader's data is. Use it only after Raft accepts
         // the append.
         let pulse = Arc::new(Mutex::new(Pulse::default()));
-        let (latest, reader) = (Arc::clone(&pulse), Arc::clone(self));
+        let latest = Arc::clone(&pulse);
+        let reader = Arc::clone(self);
         let requests = futures_util::stream::unfold(Frames::new(body), move |mut frames| {
-            let (latest, reader) = (Arc::clone(&latest), Arc::clone(&reader));
+            let latest = Arc::clone(&latest);
+            let reader = Arc::clone(&reader);
             async move {
                 let frame = frames.next().await.ok().flatten()?;
-                match wire::append::decode_request(frame) {
-                    Ok(append) if !reader.disk.accepts(&append.request.entries) => {
-                        // The disk is full, which is already logged. Pause before closing the stream, because the
-                        // leader retries as soon as it closes. Keep the pause short, or the leader would consider the
-                        // link dead.
-                        let pause_ms = reader.node.settings().timers.election_min_ms / 2;
-                        runtime::sleep(Duration::from_millis(pause_ms)).await;
-                        None
-                    }
-                    Ok(append) => {
-                        reader.contact.note();
-                        *latest.lock() = append.pulse;
-                        Some((without_later_commit(append.request), frames))
-                    }
-                    Err(error) => {
-                        tracing::warn!(%error, "closing a stream of entries that cannot be decoded");
-                        None
-                    }
-                }
+                let append = reader.admit(frame).await?;
+                *latest.lock() = append.pulse;
+                Some((without_later_commit(append.request), frames))
             }
         });
         runtime::spawn(async move {
@@ -91,6 +78,26 @@ impl<E: Engine> RaftHandlers<E> {
             }
         });
         PeerBody::Stream(receiver)
+    }
+
+    /// Decodes the next append of a stream. Returns `None` if the stream must be closed.
+    async fn admit(&self, frame: Bytes) -> Option<Append> {
+        let append = match wire::append::decode_request(frame) {
+            Ok(append) => append,
+            Err(error) => {
+                tracing::warn!(%error, "closing a stream of entries that cannot be decoded");
+                return None;
+            }
+        };
+        if !self.disk.accepts(&append.request.entries) {
+            // The disk is full, which is already logged. Pause before closing the stream, because the leader retries
+            // as soon as it closes. Keep the pause short, or the leader would consider the link dead.
+            let pause_ms = self.node.settings().timers.election_min_ms / 2;
+            runtime::sleep(Duration::from_millis(pause_ms)).await;
+            return None;
+        }
+        self.contact.note();
+        Some(append)
     }
 
     pub(super) async fn heartbeat(&self, frame: Bytes) -> Result<Bytes, Refusal> {

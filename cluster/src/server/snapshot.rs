@@ -74,13 +74,15 @@ impl<E: Engine> SnapshotReceiver<E> {
         let _running = self.admit(sender)?;
         let machine = self.node.machine().clone();
         let settings = self.node.settings();
-        let (cluster, epoch) = (settings.cluster, settings.epoch);
+        let cluster = settings.cluster;
+        let epoch = settings.epoch;
         let received = TypeConfig::spawn_blocking(move || {
             let manifest = Manifest::decode(&manifest).map_err(|error| error.to_string())?;
             if manifest.meta.cluster != cluster || manifest.meta.epoch != epoch {
                 return Err("the snapshot is of another cluster or epoch".into());
             }
-            let (found, newest) = (manifest.meta.level, machine.levels().newest);
+            let found = manifest.meta.level;
+            let newest = machine.levels().newest;
             if found > newest {
                 return Err(format!("the snapshot is of level {found}, this release reads up to {newest}"));
             }
@@ -91,7 +93,8 @@ impl<E: Engine> SnapshotReceiver<E> {
             offsets.map(|offsets| (receiving, offsets)).map_err(|error| error.to_string())
         });
         let (receiving, offsets) = received.await.map_err(|error| error.to_string())??;
-        let (resumed_bytes, total_bytes): (u64, u64) = (offsets.iter().sum(), receiving.manifest().size());
+        let resumed_bytes: u64 = offsets.iter().sum();
+        let total_bytes = receiving.manifest().size();
         self.transfers.resumed(resumed_bytes);
         let id = &receiving.manifest().id;
         tracing::info!(
@@ -158,8 +161,10 @@ impl<E: Engine> SnapshotReceiver<E> {
     async fn vote_for_install(&self, sent: RaftVote) -> RaftVote {
         let decided = |metrics: &RaftMetrics| metrics.vote <= sent || store_vote(&metrics.vote).committed;
         let metrics = self.raft.wait(Some(self.silence_max())).metrics(decided, "a leader is known").await;
-        let later = metrics.ok().map(|metrics| metrics.vote).filter(|own| *own > sent);
-        later.filter(|own| store_vote(own).node != self.node.id().0).unwrap_or(sent)
+        match metrics.map(|metrics| metrics.vote) {
+            Ok(own) if own > sent && store_vote(&own).node != self.node.id().0 => own,
+            Ok(_) | Err(_) => sent,
+        }
     }
 
     fn silence_max(&self) -> Duration {
@@ -190,7 +195,8 @@ impl<E: Engine> SnapshotReceiver<E> {
     /// Stores the partly received snapshot. Does nothing unless the current transfer is still from `sender`.
     fn put(&self, sender: NodeId, snapshot: Option<IncomingSnapshot<E>>) {
         if let Some(incoming) = self.incoming.lock().as_mut().filter(|incoming| incoming.sender == sender) {
-            (incoming.active_at, incoming.snapshot) = (runtime::now(), snapshot);
+            incoming.active_at = runtime::now();
+            incoming.snapshot = snapshot;
         }
     }
 
@@ -198,11 +204,13 @@ impl<E: Engine> SnapshotReceiver<E> {
     /// because two senders may use one id for different files.
     fn take(&self, sender: NodeId, id: &str) -> Result<(IncomingSnapshot<E>, Arc<()>), String> {
         let mut incoming = self.incoming.lock();
-        let found = incoming.as_mut().filter(|incoming| incoming.sender == sender).and_then(|incoming| {
-            let snapshot = incoming.snapshot.take_if(|receiving| receiving.manifest().id == id)?;
-            Some((snapshot, Arc::clone(&incoming.requests)))
-        });
-        found.ok_or_else(|| format!("snapshot {id} is not being received here; offer it again"))
+        if let Some(incoming) = incoming.as_mut()
+            && incoming.sender == sender
+            && let Some(snapshot) = incoming.snapshot.take_if(|receiving| receiving.manifest().id == id)
+        {
+            return Ok((snapshot, Arc::clone(&incoming.requests)));
+        }
+        Err(format!("snapshot {id} is not being received here; offer it again"))
     }
 }
 

@@ -189,7 +189,8 @@ async fn missing_or_damaged_attachment_is_fetched_from_peers() {
     let away_settings = world.node(away).settings().clone();
     world.kill(away).await;
     let leader = world.node(world.leader().await);
-    let (first, second) = (content(1, 600_000), content(2, 1_000));
+    let first = content(1, 600_000);
+    let second = content(2, 1_000);
     let mut ids = Vec::new();
     for (number, bytes) in [(1, &first), (2, &second)] {
         let id = store(&leader, bytes, TIMEOUT).await.unwrap().record.id;
@@ -287,11 +288,13 @@ async fn unreferenced_attachment_is_removed_after_48_hours() {
         writer.finish(&AttachmentMetadata { media_type: MediaType::Jpeg, scan: None }, at).unwrap().id
     };
     assert_eq!(ATTACHMENT_UNNAMED_MS, 48 * 3_600_000);
-    let (named, fresh) = (put(1, 1), put(2, 40));
+    let named = put(1, 1);
+    let fresh = put(2, 40);
     report_with(&node, 1, named).await;
     // Make the referenced attachment look old: remove it, then store it again with an earlier time.
     files.remove(named).unwrap();
-    let (old_named, old) = (put(1, 60), put(3, 49));
+    let old_named = put(1, 60);
+    let old = put(3, 49);
     assert_eq!(old_named, named);
     until("it is removed", || !files.contains(old).unwrap()).await;
     let scrubbed = node.attachment_status().scrubbed_total;

@@ -58,7 +58,8 @@ async fn promotion_is_refused_with_the_exact_number_of_missing_attachments() {
     let lacking = ids.iter().filter(|id| !holds(&learner, **id)).count();
     assert!(lacking >= ids.len() - 2 * ATTACHMENT_PULLS_MAX);
     assert_refused(leader.promote(id).await, &format!("has not fetched {lacking} attachments"));
-    let (lacking, index) = (u64::try_from(lacking).unwrap(), leader.view().index());
+    let lacking = u64::try_from(lacking).unwrap();
+    let index = leader.view().index();
     assert_eq!(learner.attachment_status().missing, lacking);
     // The learner reports the number itself, so the leader needs no scan.
     assert_eq!(leader.features().attachments.lacking_on(id, index).await, Ok(Some(lacking)));
@@ -70,7 +71,8 @@ async fn removal_waits_until_a_majority_of_the_others_has_every_attachment() {
     let leader = world.node(world.leader().await);
     define_election(&leader).await;
     let others: Vec<u64> = (1..=5).filter(|id| *id != leader.settings().node.0).collect();
-    let (away, removed) = (&others[..2], NodeId(others[2]));
+    let away = &others[..2];
+    let removed = NodeId(others[2]);
     for id in away {
         world.kill(*id).await;
     }

@@ -202,9 +202,11 @@ async fn newcomer(world: &mut World<Disk>) -> u64 {
 
 async fn at_every_step(victim: Victim) {
     let mut world = World::with((1..=3).map(|id| (id, Disk::new(MemoryDisk::new()))).collect(), quick).await;
-    let (mut losses, mut losses_after) = (0_u64, 0_u64);
+    let mut losses = 0_u64;
+    let mut losses_after = 0_u64;
     for step in 0..STEPS_MAX {
-        let (id, before) = (newcomer(&mut world).await, losses);
+        let id = newcomer(&mut world).await;
+        let before = losses;
         let level = level_of(&world.node(world.leader().await)) + 1;
         for operation in [Operation::Promote, Operation::Level(level), Operation::Remove] {
             match interrupt(&world, operation, id, victim, step).await {

@@ -18,7 +18,8 @@ fn term(node: &Node) -> u64 {
 async fn deposed_leader_cannot_confirm_leadership() {
     let world = World::of(3).await;
     let before = world.leader().await;
-    let (leader, led) = (world.node(before), term(&world.node(before)));
+    let leader = world.node(before);
+    let led = term(&leader);
     assert!(leader.features().reads.is_followed(led).await);
     let next = world.follower().await;
     leader.transfer(Some(NodeId(next))).await.unwrap();

@@ -71,7 +71,8 @@ async fn log_time_ignores_leader_clock_jump() {
     for _ in 0..20 {
         write(&node, world.item()).await;
     }
-    let (log_ms, now_ms) = (node.view().ledger().unwrap().log_time.0, SystemClock.now().0);
+    let log_ms = node.view().ledger().unwrap().log_time.0;
+    let now_ms = SystemClock.now().0;
     assert!(log_ms < now_ms + 60_000, "log time {log_ms}, clock {now_ms}");
 }
 

@@ -68,7 +68,8 @@ impl<E: Engine> Dial for Pipes<E> {
     ) -> BoxFuture<'static, io::Result<BoxedIo>> {
         let found = self.hub.find(peer);
         let no_appends = purpose == Purpose::Append && self.hub.no_appends.load(Ordering::Relaxed);
-        let (from, mut delay) = (self.from, *self.hub.delay.lock());
+        let from = self.from;
+        let mut delay = *self.hub.delay.lock();
         if purpose == Purpose::Bulk {
             delay += *self.hub.bulk_delay.lock();
         }
@@ -91,7 +92,8 @@ impl<E: Engine> Dial for Pipes<E> {
 const PIPE_BYTES: usize = 256 * 1024;
 
 async fn relay_with_delay(one: DuplexStream, other: DuplexStream, delay: Duration) {
-    let ((from_one, to_one), (from_other, to_other)) = (split(one), split(other));
+    let (from_one, to_one) = split(one);
+    let (from_other, to_other) = split(other);
     futures_util::future::join(
         relay_one_way(from_one, to_other, delay),
         relay_one_way(from_other, to_one, delay),
@@ -128,8 +130,8 @@ fn incarnation(id: u64) -> [u8; 16] {
 pub(super) fn settings(id: u64) -> Settings {
     // These timers are slow enough to avoid constant elections on a loaded machine.
     let timers = Timers { heartbeat_ms: 100, election_min_ms: 500, election_max_ms: 800 };
-    let (bytes_max, bytes_kept) = (u64::MAX, u64::MAX);
-    let log_retention = LogRetention { entries_max: 1_000_000, bytes_max, entries_kept: 10, bytes_kept };
+    let log_retention =
+        LogRetention { entries_max: 1_000_000, bytes_max: u64::MAX, entries_kept: 10, bytes_kept: u64::MAX };
     let release = format!("release of {id}");
     // Scrub fast, so that damage is found at once.
     let rate = 1_000_000_000;

@@ -227,7 +227,8 @@ async fn change_planned_on_outdated_membership_is_refused() {
 async fn membership_change_waits_for_commit_in_current_term() {
     let world = World::of(3).await;
     world.agree().await;
-    let (leader, next) = (world.node(world.leader().await), world.node(world.follower().await));
+    let leader = world.node(world.leader().await);
+    let next = world.node(world.follower().await);
     let earlier = leader.features().membership.basis().await.unwrap();
     // Block appends but not votes, so that the next leader is elected but cannot commit its first entry.
     world.hub.no_appends.store(true, Ordering::Relaxed);
@@ -260,7 +261,8 @@ async fn leader_is_reelected_after_transfer_to_dead_successor() {
     for node in &others {
         node.features().raft.runtime_config().elect(false);
     }
-    let (led, successor) = (leader.features().node.metrics().current_term, others[0].settings().node);
+    let led = leader.features().node.metrics().current_term;
+    let successor = others[0].settings().node;
     world.kill(successor.0).await;
     leader.features().transfer.start_transfer(successor).await.unwrap();
     until("it leads in a later term", || {
@@ -274,7 +276,8 @@ async fn leader_is_reelected_after_transfer_to_dead_successor() {
 async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
     let world = World::of(3).await;
     world.agree().await;
-    let (leader, successor) = (world.node(world.leader().await), world.follower().await);
+    let leader = world.node(world.leader().await);
+    let successor = world.follower().await;
     for node in world.all() {
         node.features().raft.runtime_config().elect(false);
     }
@@ -286,7 +289,8 @@ async fn ineligible_leader_steps_down_after_transfer_to_dead_successor() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn removing_one_voter_passes_through_a_joint_configuration() {
     let world = World::of(4).await;
-    let (leader, gone) = (world.node(world.leader().await), world.follower().await);
+    let leader = world.node(world.leader().await);
+    let gone = world.follower().await;
     leader.remove(NodeId(gone), false).await.unwrap();
     let entries = leader.features().node.log().read(0, u64::MAX, usize::MAX).unwrap();
     let sizes: Vec<Vec<usize>> = entries
@@ -305,7 +309,8 @@ async fn removing_one_voter_passes_through_a_joint_configuration() {
 async fn restarted_follower_refuses_votes_during_leader_lease() {
     let world = World::of(3).await;
     world.agree().await;
-    let (leader, follower) = (world.leader().await, world.follower().await);
+    let leader = world.leader().await;
+    let follower = world.follower().await;
     let candidate = (1..=3).find(|id| ![leader, follower].contains(id)).unwrap();
     // Stop the follower first, so that its stored vote stays with the leader. Stop the other nodes too, so that no
     // heartbeat can renew the leader's lease.

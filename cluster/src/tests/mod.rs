@@ -1,7 +1,6 @@
 //! Tests of whole clusters in one process, with in-memory connections and disks. A few use `RocksDB` instead.
 //!
 //! Invariant: a test waits for conditions with a deadline, never for time to pass.
-#![allow(clippy::indexing_slicing, reason = "tests may panic")]
 
 mod attachments;
 mod catching_up;

@@ -39,7 +39,8 @@ async fn purge(node: &Cluster<MemoryEngine>) {
 /// snapshot is five entries newer.
 async fn slow_transfer(world: &World<MemoryDisk>) -> [Cluster<MemoryEngine>; 3] {
     let (settings, _) = leave_behind(world).await;
-    let (sender, other) = (world.node(world.leader().await), world.node(world.follower().await));
+    let sender = world.node(world.leader().await);
+    let other = world.node(world.follower().await);
     for _ in 0..40 {
         let results = sender.propose(Principal::System, (0..200).map(|_| world.item()).collect()).await;
         assert!(results.iter().all(Result::is_ok));

@@ -19,7 +19,8 @@ fn fill(world: &World<MemoryDisk>, id: u64, percent_free: u64) {
 async fn only_client_writes_are_refused_when_most_disks_are_full() {
     let world = World::of(3).await;
     let submit = |id: u64| {
-        let (node, item) = (world.node(id), world.item());
+        let node = world.node(id);
+        let item = world.item();
         async move { node.propose(CLIENT, vec![item]).await.pop().unwrap() }
     };
     submit(1).await.unwrap();
@@ -53,13 +54,14 @@ async fn only_client_writes_are_refused_when_most_disks_are_full() {
 async fn writes_succeed_when_one_disk_fills_as_another_recovers() {
     let world = World::of(3).await;
     let leader = world.leader().await;
-    let [mut full, mut free] = [leader % 3 + 1, (leader + 1) % 3 + 1];
+    let mut full = leader % 3 + 1;
+    let mut free = (leader + 1) % 3 + 1;
     let known =
         |id: u64| world.node(leader).features().disk.pressure_of(tally::ids::NodeId(id)) == DiskLevel::Scarce;
     fill(&world, full, 3);
     until("the leader knows", || known(full)).await;
     for _ in 0..3 {
-        (full, free) = (free, full);
+        std::mem::swap(&mut full, &mut free);
         fill(&world, free, 50);
         fill(&world, full, 3);
         while !known(full) || known(free) {

@@ -65,7 +65,8 @@ async fn at_newest_level() -> World<MemoryDisk> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_writes_share_fsyncs() {
     let world = at_newest_level().await;
-    let (leader, follower) = (world.node(world.leader().await), world.node(world.follower().await));
+    let leader = world.node(world.leader().await);
+    let follower = world.node(world.follower().await);
     let before = leader.log().statistics().fsyncs;
     let written = (1_000..1_300).map(|key| write(&follower, item_with_key(key)));
     let answers = futures_util::future::join_all(written).await;
