@@ -27,7 +27,15 @@ pub(super) struct Files {
 /// Held while this process owns the directory. The kernel releases it when the process ends.
 #[derive(Debug)]
 pub struct FileLock {
-    _file: File,
+    file: File,
+}
+
+impl Drop for FileLock {
+    fn drop(&mut self) {
+        // Closing the file is not enough. If another thread is starting a child process, the child has a copy of the
+        // descriptor until it calls `exec`, and that copy would keep the lock.
+        drop(self.file.unlock());
+    }
 }
 
 /// Maps "not found" to `Ok(None)`.
@@ -107,7 +115,7 @@ impl Files {
         let path = self.root.join(LOCK_FILE);
         let file = OpenOptions::new().create(true).truncate(false).write(true).open(path)?;
         match flock(&file, FlockOperation::NonBlockingLockExclusive) {
-            Ok(()) => Ok(Some(FileLock { _file: file })),
+            Ok(()) => Ok(Some(FileLock { file })),
             Err(error) if error == rustix::io::Errno::WOULDBLOCK => Ok(None),
             Err(error) => Err(error.into()),
         }
@@ -182,7 +190,8 @@ impl Files {
         let target = self.path(to);
         fs::create_dir_all(&target)?;
         for name in self.list(from)? {
-            let (source, copy) = (self.path(from).join(&name), target.join(&name));
+            let source = self.path(from).join(&name);
+            let copy = target.join(&name);
             if Path::new(&name).extension().is_some_and(|suffix| suffix == SHARED_SUFFIX) {
                 fs::hard_link(&source, &copy)?;
             } else {
@@ -252,5 +261,16 @@ mod tests {
         files.clone().sync_file("device").unwrap_err();
         files.sync_file("photo").unwrap();
         assert!(files.failed_flush().unwrap().contains("device failed"));
+    }
+
+    #[test]
+    fn dropped_lock_is_free_while_a_copy_of_its_descriptor_is_open() {
+        let directory = tempfile::tempdir().unwrap();
+        let files = Files::new(directory.path());
+        let lock = files.lock().unwrap().unwrap();
+        let _copy = lock.file.try_clone().unwrap();
+        assert!(files.lock().unwrap().is_none());
+        drop(lock);
+        assert!(files.lock().unwrap().is_some());
     }
 }

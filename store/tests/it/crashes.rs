@@ -25,7 +25,8 @@ const OTHER: Identity = Identity { node: 3, incarnation: [8; 16], ..IDENTITY };
 
 /// Options without background threads. A failed flush does not end the process, because these tests cause failures.
 fn driven() -> Options {
-    let (fatal, segment_bytes): (store::Fatal, _) = (Arc::new(|_| ()), Some(600));
+    let fatal: store::Fatal = Arc::new(|_| ());
+    let segment_bytes = Some(600);
     Options { flusher: Flusher::Driven, fatal, segment_bytes, levels: LEVELS_NEXT, ..Options::default() }
 }
 
@@ -135,7 +136,8 @@ fn run_workload<D: Disk>(
         if part.first() == all.get(segments_from) {
             log.use_segments()?;
         }
-        let (acknowledged, last) = (Arc::clone(acknowledged), part.last().unwrap().id.index);
+        let acknowledged = Arc::clone(acknowledged);
+        let last = part.last().unwrap().id.index;
         let flushed = move |result: std::io::Result<()>| {
             if result.is_ok() {
                 acknowledged.store(last, Ordering::SeqCst);
@@ -213,7 +215,8 @@ fn places(directory: &Path) -> (PathBuf, PathBuf) {
 #[test]
 #[ignore = "run by snapshot_install_survives_kills_on_real_disk, in a process of its own"]
 fn child_installs_snapshot_until_killed() {
-    let directory = PathBuf::from(std::env::var_os(DIRECTORY).unwrap());
+    // `--include-ignored` runs this test without a parent.
+    let Some(directory) = std::env::var_os(DIRECTORY).map(PathBuf::from) else { return };
     let limit = std::env::var(LIMIT).unwrap().parse().unwrap();
     let (source, target) = places(&directory);
     let (_log, machine) = open_on(&RocksDisk::new(&source), None, driven()).unwrap();
