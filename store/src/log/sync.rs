@@ -24,10 +24,21 @@ pub(super) fn flush_once<E: Engine>(shared: &Shared<E>) {
     if !callbacks.is_empty() {
         flush(shared, |result| {
             for callback in callbacks {
-                callback(result.map_err(io::Error::other));
+                callback(result.clone().map_err(io::Error::other));
             }
         });
     }
+}
+
+/// The cause of a failed flush. All callbacks of that flush share it.
+#[derive(Debug, thiserror::Error)]
+enum FlushError {
+    #[error("an earlier disk operation failed")]
+    EarlierFailure,
+    #[error(transparent)]
+    Database(#[from] EngineError),
+    #[error("writing a log segment: {0}")]
+    Segment(#[source] io::Error),
 }
 
 /// Identifies the writes that a flush has made durable.
@@ -38,16 +49,15 @@ enum FlushOutcome {
 
 /// Makes all writes durable and calls `done`. Queues the upkeep tasks only afterwards, so that waking the upkeep thread
 /// does not delay `done`.
-fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
+fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), Arc<FlushError>>)) {
     let worker = &shared.worker;
-    let flushed = worker.timed(|| {
-        if worker.failed() { Err("an earlier disk operation failed".to_owned()) } else { write_out(shared) }
-    });
+    let flushed =
+        worker.timed(|| if worker.failed() { Err(FlushError::EarlierFailure) } else { write_out(shared) });
     let flushed = match flushed {
         Ok(flushed) => flushed,
-        Err(message) => {
-            worker.fail(&message);
-            return done(Err(&message));
+        Err(error) => {
+            worker.fail(&error.to_string());
+            return done(Err(Arc::new(error)));
         }
     };
     done(Ok(()));
@@ -63,14 +73,14 @@ fn flush<E: Engine>(shared: &Shared<E>, done: impl FnOnce(Result<(), &str>)) {
     });
 }
 
-fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
+fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, FlushError> {
     let mut ends = shared.ends.lock();
     let Ends { state, vote, committed, .. } = *ends;
     let Some(segments) = &mut ends.segments else {
-        save_committed(&shared.engine, &mut ends).map_err(|error| error.to_string())?;
+        save_committed(&shared.engine, &mut ends)?;
         let mark = Mark { generation: 0, sequence: shared.engine.sequence(), vote, last: state.last };
         drop(ends);
-        shared.engine.sync().map_err(|error| error.to_string())?;
+        shared.engine.sync()?;
         return Ok(FlushOutcome::Database(mark));
     };
     let group = segments.seal(LogPositions {
@@ -85,10 +95,9 @@ fn write_out<E: Engine>(shared: &Shared<E>) -> Result<FlushOutcome, String> {
     if !writer.has_begun() {
         // Sync the database before this process first writes to a segment. That write depends on earlier database
         // writes, which may not be durable yet.
-        shared.engine.sync().map_err(|error| error.to_string())?;
+        shared.engine.sync()?;
     }
-    let written = writer.write(&shared.disk, &shared.spares, &group);
-    let opened_segment = written.map_err(|error| format!("writing a log segment: {error}"))?;
+    let opened_segment = writer.write(&shared.disk, &shared.spares, &group).map_err(FlushError::Segment)?;
     if let Some(segments) = &mut shared.ends.lock().segments {
         segments.note_flushed();
     }
