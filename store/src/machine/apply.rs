@@ -27,6 +27,15 @@ use crate::entry::{LogEntry, LogId, Payload};
 use crate::error::StoreError;
 use crate::keys;
 
+/// Refuses an entry that does not directly follow the last applied one. The first entry may have any index.
+fn check_follows(last: Option<LogId>, next: LogId) -> Result<(), StoreError> {
+    if last.is_some_and(|last| last.index.checked_add(1) != Some(next.index)) {
+        let detail = "an entry to apply does not follow the one before";
+        return Err(StoreError::LogBroken { index: next.index, detail });
+    }
+    Ok(())
+}
+
 fn decide_all<E: Engine>(
     round: &mut Round<'_, E>,
     levels: Levels,
@@ -36,8 +45,8 @@ fn decide_all<E: Engine>(
     if proposal.items.len() > usize::from(u16::MAX) {
         return Err(StoreError::Rules { index, source: Contradiction::Overflow.into() });
     }
-    let (mut place, mut answers) =
-        (ItemPosition { index, term, item: 0 }, Vec::with_capacity(proposal.items.len()));
+    let mut place = ItemPosition { index, term, item: 0 };
+    let mut answers = Vec::with_capacity(proposal.items.len());
     for item in &proposal.items {
         round.is_form_step = matches!(item.command, Command::OnForm { .. });
         let answer = decide(round, &mut place, &proposal.header, item)
@@ -118,49 +127,71 @@ impl<E: Engine> Machine<E> {
             catalog,
         };
         let mut round = Round::new(base, entries.len());
-        let (mut applied, mut sums) = (view.applied().clone(), view.state.sums.clone());
-        let (mut points, mut chunks) = (Arc::clone(&view.state.points), Vec::new());
-        let before = round.row(&RowKey::Ledger).map_err(|source| {
+        let ledger_before = round.row(&RowKey::Ledger).map_err(|source| {
             round.failure.take().unwrap_or(StoreError::Rules { index: view.index(), source: source.into() })
         })?;
+
+        let mut applied = view.applied().clone();
+        let mut sums = view.state.sums.clone();
+        let mut points = Arc::clone(&view.state.points);
+        let mut chunks = Vec::new();
         let mut answers = Vec::with_capacity(entries.len());
         for LogEntry { id, payload } in entries {
-            if applied.id.replace(id).is_some_and(|last| last.index.checked_add(1) != Some(id.index)) {
-                let detail = "an entry to apply does not follow the one before";
-                return Err(StoreError::LogBroken { index: id.index, detail });
-            }
-            let Payload::Proposal(frame) = payload else {
-                if let Payload::Membership(frame) = payload {
-                    (applied.membership_id, applied.membership) = (Some(id), Some(frame));
+            check_follows(applied.id, id)?;
+            applied.id = Some(id);
+            match payload {
+                Payload::Blank => answers.push(Vec::new()),
+                Payload::Membership(frame) => {
+                    applied.membership_id = Some(id);
+                    applied.membership = Some(frame);
+                    answers.push(Vec::new());
                 }
-                answers.push(Vec::new());
-                continue;
-            };
-            let proposal = codec::decode_proposal(&frame)
-                .map_err(|source| StoreError::Undecodable { index: id.index, source })?;
-            answers.push(decide_all(&mut round, self.levels(), id, &proposal)?);
-            // Record a hash point after each `Command::Mark`. Nodes compare their state hashes at these indexes.
-            if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
-                let mut chunk = round.encode(&mut sums);
-                let point = SumsPoint { index: id.index, sums: sums.clone() };
-                add_hash_point(Arc::make_mut(&mut points), point, &mut chunk);
-                chunks.push(chunk);
+                Payload::Proposal(frame) => {
+                    let proposal = codec::decode_proposal(&frame)
+                        .map_err(|source| StoreError::Undecodable { index: id.index, source })?;
+                    answers.push(decide_all(&mut round, self.levels(), id, &proposal)?);
+                    // Record a hash point after each `Command::Mark`. Nodes compare their state hashes there.
+                    if proposal.items.iter().any(|item| matches!(item.command, Command::Mark)) {
+                        let mut chunk = round.encode(&mut sums);
+                        let point = SumsPoint { index: id.index, sums: sums.clone() };
+                        add_hash_point(Arc::make_mut(&mut points), point, &mut chunk);
+                        chunks.push(chunk);
+                    }
+                }
             }
         }
         chunks.push(round.encode(&mut sums));
-        let (bytes, mut buffer) = (chunks.iter().map(Chunk::bytes).sum(), buffer.clone());
-        chunks.into_iter().try_for_each(|chunk| buffer.push(chunk))?;
 
-        let [before, after] = [before.as_deref(), round.held(&RowKey::Ledger)].map(master_data);
+        let bytes = chunks.iter().map(Chunk::bytes).sum();
+        let mut buffer = buffer.clone();
+        for chunk in chunks {
+            buffer.push(chunk)?;
+        }
+
+        let before = master_data(ledger_before.as_deref());
+        let after = master_data(round.held(&RowKey::Ledger));
+        let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
+        let rehearsal_changed = cleared || before.rehearsal != after.rehearsal;
         // The catalog records when each election's sums last changed. Removing a rehearsal's forms must reset those
         // times, so the catalog is reloaded once the removal ends.
-        let cleared = before.first_valid_request != after.first_valid_request || before.clearing();
+        let removal_ended = cleared && !after.clearing();
         let contests = round.contests();
-        let catalog = updated_catalog(&view, &round, &contests)?.filter(|_| !cleared || after.clearing());
-        let catalog = catalog.map_or_else(|| read_catalog(&buffer.over(&core.engine), &contests), Ok)?;
-        let (stored, lookup) = (Arc::clone(stored), Arc::clone(lookup));
-        let next = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
-        self.publish(next, &round, cleared || before.rehearsal != after.rehearsal);
+        let catalog = match updated_catalog(&view, &round, &contests)? {
+            Some(updated) if !removal_ended => updated,
+            _ => read_catalog(&buffer.over(&core.engine), &contests)?,
+        };
+
+        let next = StateSnapshot {
+            stored: Arc::clone(stored),
+            buffer,
+            sums,
+            lookup: Arc::clone(lookup),
+            applied,
+            points,
+            contests,
+            catalog,
+        };
+        self.publish(next, &round, rehearsal_changed);
         self.shared.entries_since_flush.fetch_add(units::to_u64(answers.len()), Ordering::AcqRel);
         self.shared.bytes_since_flush.fetch_add(units::to_u64(bytes), Ordering::AcqRel);
         Ok(answers)
@@ -168,7 +199,8 @@ impl<E: Engine> Machine<E> {
 
     /// Updates the dirty regions, the new attachments and the caches, then publishes the view.
     fn publish(&self, next: StateSnapshot<E>, round: &Round<'_, E>, rehearsal_changed: bool) {
-        let (mut dirty, mut attachments) = (self.shared.dirty.lock(), self.shared.attachments.lock());
+        let mut dirty = self.shared.dirty.lock();
+        let mut attachments = self.shared.attachments.lock();
         if rehearsal_changed {
             *dirty = DirtyRegions::ALL;
         }
