@@ -2,12 +2,7 @@
 //! random order, one form per log entry, 16 entries per call of `apply`, and a flush every 20,000 forms.
 //!
 //! `cargo run --profile production --example apply_cost -- FORMS OPTIONS`
-#![allow(
-    clippy::print_stdout,
-    clippy::unwrap_used,
-    clippy::indexing_slicing,
-    reason = "a measurement for a person"
-)]
+#![allow(clippy::print_stdout, clippy::unwrap_used, reason = "a measurement for a person")]
 
 use std::time::Duration;
 
@@ -46,7 +41,8 @@ fn report(number: u64, options: u32) -> Item {
         votes[usize::try_from(xxh3_64_with_seed(&voter.to_le_bytes(), number) % u64::from(options))
             .unwrap()] += 1;
     }
-    let (total, people) = (valid + 4, |total| People { male: total / 2, female: total - total / 2, total });
+    let total = valid + 4;
+    let people = |total| People { male: total / 2, female: total - total / 2, total };
     let form = Form {
         registered: Some(people(250)),
         turnout: Some(Turnout { dpt: people(total), total: people(total), ..Turnout::default() }),
@@ -96,7 +92,8 @@ fn cpu_times() -> [Duration; 2] {
 
 fn main() {
     let argument = |place, default| std::env::args().nth(place).map_or(default, |text| text.parse().unwrap());
-    let (forms, options): (u32, u32) = (argument(1, 200_000), argument(2, 3));
+    let forms: u32 = argument(1, 200_000);
+    let options: u32 = argument(2, 3);
     let directory = tempfile::tempdir().unwrap();
     let identity = Identity { cluster: CLUSTER, epoch: 1, node: 1, incarnation: [1; 16], edge: false };
     let (_log, machine) =
@@ -118,6 +115,7 @@ fn main() {
     let [thread, process] = [0, 1].map(|clock| ended[clock].saturating_sub(began[clock]) / forms);
     let reported = machine.view().aggregate(&ppwp(), RegionCode::NATION).unwrap().unwrap().reported;
     assert_eq!(reported, u64::from(forms), "all were accepted");
-    let (background, hash) = (process.saturating_sub(thread), machine.state_hash().hash);
+    let background = process.saturating_sub(thread);
+    let hash = machine.state_hash().hash;
     println!("a form: {thread:.1?} to apply, {background:.1?} in RocksDB's threads; state hash {hash:032x}");
 }

@@ -111,10 +111,15 @@ fn identity_of<D: Disk>(
     engine: &D::Engine,
 ) -> Result<Identity, StoreError> {
     let row = |key: &[u8]| engine.get(key).map_err(|source| unopenable(disk, which, directory, source));
-    let format = row(&keys::FORMAT)?.unwrap_or_default();
-    let found = <[u8; 4]>::try_from(format.as_ref()).map_or(0, u32::from_be_bytes);
-    if found > DATA_FORMAT {
-        return Err(StoreError::Newer { dir: place(disk), found, known: DATA_FORMAT });
+    if let Some(format) = row(&keys::FORMAT)? {
+        let Ok(bytes) = <[u8; 4]>::try_from(format.as_ref()) else {
+            let source = codec::CodecError::Value("data format");
+            return Err(damaged_file(disk, &format!("{directory} (format)"), source));
+        };
+        let found = u32::from_be_bytes(bytes);
+        if found > DATA_FORMAT {
+            return Err(StoreError::Newer { dir: place(disk), found, known: DATA_FORMAT });
+        }
     }
     let value = row(&keys::IDENTITY)?.ok_or_else(|| StoreError::Incomplete { dir: place(disk) })?;
     codec::decode_identity(&value)
@@ -128,7 +133,8 @@ fn check_expected<D: Disk>(
 ) -> Result<(), StoreError> {
     let Some(expected) = expected else { return Ok(()) };
     if expected.cluster != identity.cluster {
-        let (found, expected) = (identity.cluster_text(), tally::ids::hex(&expected.cluster));
+        let found = identity.cluster_text();
+        let expected = tally::ids::hex(&expected.cluster);
         return Err(StoreError::OtherCluster { dir: place(disk), found, expected });
     }
     if expected.node != identity.node {

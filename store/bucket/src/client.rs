@@ -246,8 +246,10 @@ impl Bucket {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
                 found => found?,
             };
-            let (meta, attributes) = (found.meta.clone(), found.attributes.clone());
-            let (mut parts, mut bytes) = (found.into_stream(), BytesMut::new());
+            let meta = found.meta.clone();
+            let attributes = found.attributes.clone();
+            let mut parts = found.into_stream();
+            let mut bytes = BytesMut::new();
             while !head
                 && bytes.len() <= OBJECT_BYTES_MAX
                 && let Some(part) = parts.try_next().await?
@@ -279,7 +281,9 @@ impl Bucket {
         after: Option<&str>,
         page_token: Option<String>,
     ) -> Result<PaginatedListResult, BucketError> {
-        let (s3, prefix, offset) = (self.0.s3.clone(), self.key(folder), after.map(|key| self.key(key)));
+        let s3 = self.0.s3.clone();
+        let prefix = self.key(folder);
+        let offset = after.map(|key| self.key(key));
         let options = PaginatedListOptions {
             offset,
             page_token,
@@ -296,7 +300,8 @@ impl Bucket {
         if !may_write {
             return self.list(&folder, None, None).await.map(drop);
         }
-        let (key, bytes) = (format!("{folder}probe"), Bytes::from(folder.clone()));
+        let key = format!("{folder}probe");
+        let bytes = Bytes::from(folder.clone());
         self.write(&key, bytes.clone(), Attributes::new()).await?;
         let read = self.read(&key, false).await;
         let listed = self.list(&folder, None, None).await;

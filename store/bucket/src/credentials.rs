@@ -18,7 +18,8 @@ impl Credentials {
     pub fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let value =
             |name| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
-        let (id, secret) = (value("AWS_ACCESS_KEY_ID")?, value("AWS_SECRET_ACCESS_KEY")?);
+        let id = value("AWS_ACCESS_KEY_ID")?;
+        let secret = value("AWS_SECRET_ACCESS_KEY")?;
         Some(Self::Key { id, secret, token: value("AWS_SESSION_TOKEN") })
     }
 

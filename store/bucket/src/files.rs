@@ -63,13 +63,16 @@ impl Headers {
 impl Bucket {
     /// Lists a folder. `folder` is empty or ends with a slash.
     pub async fn entries(&self, folder: &str) -> Result<Entries, BucketError> {
-        let (prefix, mut entries, mut page_token) = (self.key(folder), Entries::default(), None);
+        let prefix = self.key(folder);
+        let mut entries = Entries::default();
+        let mut page_token = None;
         let name = |path: &Path| {
             let name = path.as_ref().strip_prefix(&prefix);
             name.filter(|name| !name.is_empty() && !name.contains('/')).map(str::to_owned)
         };
         for _ in 0..PAGES_MAX {
-            let ((s3, _), prefix) = (self.target(folder), prefix.clone());
+            let (s3, _) = self.target(folder);
+            let prefix = prefix.clone();
             let options = PaginatedListOptions {
                 delimiter: Some("/".into()),
                 max_keys: Some(LIST_KEYS_MAX),
@@ -103,7 +106,8 @@ impl Bucket {
         mut write: impl FnMut(&[u8]) -> Result<(), E>,
     ) -> Result<(), E> {
         for offset in (0..size.div_ceil(PART_BYTES)).map(|part| part * PART_BYTES) {
-            let ((s3, path), range) = (self.target(key), offset..size.min(offset + PART_BYTES));
+            let (s3, path) = self.target(key);
+            let range = offset..size.min(offset + PART_BYTES);
             let part = async move { s3.get_range(&path, range).await };
             write(&self.request_within(PART_MAX, Access::Read, part).await?)?;
         }
@@ -117,7 +121,8 @@ impl Bucket {
         headers: Headers,
         mut read: impl FnMut() -> Result<Bytes, E>,
     ) -> Result<(), E> {
-        let (first, (s3, path)) = (read()?, self.target(key));
+        let first = read()?;
+        let (s3, path) = self.target(key);
         if tally::units::to_u64(first.len()) < PART_BYTES {
             return Ok(
                 self.send(async move {
@@ -147,11 +152,14 @@ impl Bucket {
     ) -> Result<(), E> {
         let mut parts = Vec::new();
         while !part.is_empty() {
-            let ((s3, path), id, number) = (self.target(key), id.to_owned(), parts.len());
+            let (s3, path) = self.target(key);
+            let id = id.to_owned();
+            let number = parts.len();
             parts.push(self.send(async move { s3.put_part(&path, &id, number, part.into()).await }).await?);
             part = read()?;
         }
-        let ((s3, path), id) = (self.target(key), id.to_owned());
+        let (s3, path) = self.target(key);
+        let id = id.to_owned();
         Ok(self.send(async move { s3.complete_multipart(&path, &id, parts).await.map(drop) }).await?)
     }
 

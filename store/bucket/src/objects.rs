@@ -162,7 +162,8 @@ impl Bucket {
             Some(id) if id == last_of(id.0[0]) && id.0[0] < u8::MAX => (id.0[0] + 1, None),
             Some(id) => (id.0[0], Some(folder.key(id))),
         };
-        let (directory, mut token) = (folder.directory(shard), None);
+        let directory = folder.directory(shard);
+        let mut token = None;
         let prefix = self.key(&directory);
         for _ in 0..LISTS_MAX {
             let listed = self.list(&directory, offset.as_deref(), token).await?;

@@ -323,7 +323,7 @@ impl<F: Disk> AttachmentFiles<F> {
     /// is stored: a killed process may have left directory entries that are not durable.
     pub fn flush_directory(&self, id: AttachmentId) -> Result<(), StoreError> {
         let shard = shard_of(id);
-        let Some(made) = self.shared.made.get(shard) else { return Ok(()) };
+        let made = &self.shared.made[shard];
         if !made.load(Ordering::Acquire) {
             let directory = directory(shard);
             self.shared.files.make_directory(&directory).map_err(failed("making", &directory))?;
@@ -332,8 +332,8 @@ impl<F: Disk> AttachmentFiles<F> {
         Ok(())
     }
 
-    fn shard(&self, shard: usize) -> Option<parking_lot::MutexGuard<'_, ()>> {
-        self.shared.shards.get(shard).map(Mutex::lock)
+    fn shard(&self, shard: usize) -> parking_lot::MutexGuard<'_, ()> {
+        self.shared.shards[shard].lock()
     }
 
     /// The size of an attachment's content: the length of its file without the trailer.

@@ -103,7 +103,8 @@ impl<F: Disk> AttachmentWriter<F> {
 
     fn commit(&mut self, record: &AttachmentRecord) -> Result<AttachmentRecord, StoreError> {
         let attachment_files = self.attachment_files.clone();
-        let (id, path) = (record.id, path_of(record.id));
+        let id = record.id;
+        let path = path_of(id);
         attachment_files.flush_directory(id)?;
         if attachment_files.check(id)? == Condition::Whole && attachment_files.renew(id, record.stored_at)? {
             return attachment_files
@@ -121,7 +122,8 @@ impl<F: Disk> AttachmentWriter<F> {
             Some(size) if size == record.size => Some(Change::None),
             Some(_) => None,
         };
-        let (files, tracker) = (&attachment_files.shared.files, &attachment_files.shared.tracker);
+        let files = &attachment_files.shared.files;
+        let tracker = &attachment_files.shared.tracker;
         tracker.begin(files)?;
         let renamed = files.rename(&self.path, &path);
         tracker.end(shard, change.filter(|_| renamed.is_ok()));

@@ -37,7 +37,7 @@ pub(super) fn refused<T>(why: impl Into<String>) -> Result<T, StoreError> {
 
 pub(crate) fn object_path(sha256: &[u8; 32]) -> String {
     let name = hex(sha256);
-    let begin = name.get(..2).unwrap_or_default();
+    let begin = &name[..2];
     format!("{OBJECTS}/{begin}/{name}")
 }
 
@@ -117,7 +117,8 @@ impl<D: Disk> BackupDirectory<D> {
 
     /// The manifest of a backup. Fails if it is damaged.
     pub fn manifest(&self, id: &str) -> Result<BackupManifest, StoreError> {
-        let (path, hash_file) = (manifest_path(id), hash_path(id));
+        let path = manifest_path(id);
+        let hash_file = hash_path(id);
         let read = |path: &str| self.disk.read(path).map_err(StoreError::file(format!("reading {path}")));
         let Some(frame) = read(&path)? else { return refused(format!("{path} is missing")) };
         let manifest = match BackupManifest::decode(&frame) {
@@ -125,8 +126,7 @@ impl<D: Disk> BackupDirectory<D> {
             Ok(_) => return refused(format!("{path} is the manifest of another backup")),
             Err(error) => return refused(format!("{path} is damaged: {error}")),
         };
-        let kept = read(&hash_file)?.unwrap_or_default();
-        if kept != hash_line(id, &frame).as_bytes() {
+        if read(&hash_file)?.is_none_or(|kept| kept != hash_line(id, &frame).as_bytes()) {
             return refused(format!(
                 "{hash_file} does not name the hash of {path}: one of the two is damaged"
             ));
@@ -193,7 +193,8 @@ impl<D: Disk> BackupDirectory<D> {
     /// Verifies a received object by reading it from disk, then gives it its final name. Removes the object if its hash
     /// is wrong.
     pub fn finish_object(&mut self, object: &BackupObject) -> Result<(), StoreError> {
-        let (partial, path) = (partial_path(object), object_path(&object.sha256));
+        let partial = partial_path(object);
+        let path = object_path(&object.sha256);
         let failed = || StoreError::file(format!("keeping {path}"));
         if object.size == 0 {
             self.disk.write_at(&partial, 0, &[]).map_err(failed())?;
@@ -224,7 +225,8 @@ impl<D: Disk> BackupDirectory<D> {
         let mut stored = manifest.clone();
         for number in 2_u32.. {
             if !self.disk.exists(&manifest_path(&stored.id)).map_err(failed())? {
-                let (name, frame) = (&stored.id, stored.encode());
+                let name = &stored.id;
+                let frame = stored.encode();
                 self.disk
                     .write_whole(&hash_path(name), hash_line(name, &frame).as_bytes())
                     .map_err(failed())?;

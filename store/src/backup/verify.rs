@@ -66,14 +66,17 @@ impl<D: Disk> BackupDirectory<D> {
         for object in &manifest.objects {
             match object.kind {
                 ObjectKind::State => {
-                    let (from, to) = (object_path(&object.sha256), format!("{STATE}/{}", object.name));
+                    let from = object_path(&object.sha256);
+                    let to = format!("{STATE}/{}", object.name);
                     let failed = StoreError::file(format!("referring to {from}"));
                     scratch.refer(&to, &self.disk, &from).map_err(failed)?;
                 }
             }
         }
         let rows = scratch.open(STATE, Purpose::State, OpenMode::ReadOnly)?;
-        let value = rows.get(&keys::IDENTITY)?.unwrap_or_default();
+        let Some(value) = rows.get(&keys::IDENTITY)? else {
+            return refused(format!("the rows of {id} have no identity"));
+        };
         let identity = codec::decode_identity(&value).map_err(StoreError::damaged("the identity"))?;
         let owner = Identity { cluster: manifest.meta.cluster, epoch: manifest.meta.epoch, ..identity };
         if identity != owner || describe(&rows, &identity)? != manifest.meta {

@@ -41,11 +41,9 @@ pub(super) fn append_entry(entry: &LogEntry, buffer: &mut Vec<u8>) {
     buffer.extend_from_slice(&[Format::EntryV1.byte(), 0, 0, 0, 0, kind]);
     buffer.extend_from_slice(&entry.id.term.to_be_bytes());
     buffer.extend_from_slice(payload);
-    let value = buffer.get_mut(begin..).unwrap_or_default();
-    let checksum = checksum(entry.id.index, value.get(COVERED_FROM..).unwrap_or_default());
-    if let Some(place) = value.get_mut(1..COVERED_FROM) {
-        place.copy_from_slice(&checksum.to_be_bytes());
-    }
+    let value = &mut buffer[begin..];
+    let checksum = checksum(entry.id.index, &value[COVERED_FROM..]);
+    value[1..COVERED_FROM].copy_from_slice(&checksum.to_be_bytes());
 }
 
 pub(crate) fn decode_entry(index: u64, value: &Bytes) -> Result<LogEntry, CodecError> {
@@ -54,8 +52,7 @@ pub(crate) fn decode_entry(index: u64, value: &Bytes) -> Result<LogEntry, CodecE
     if format != Format::EntryV1.byte() {
         return Err(CodecError::UnknownFormat(format));
     }
-    if checksum(index, value.get(COVERED_FROM..).unwrap_or_default()) != u32::from_be_bytes([c0, c1, c2, c3])
-    {
+    if checksum(index, &value[COVERED_FROM..]) != u32::from_be_bytes([c0, c1, c2, c3]) {
         return Err(CodecError::Checksum);
     }
     let frame = || value.slice(HEADER_BYTES..);

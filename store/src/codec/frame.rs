@@ -101,10 +101,8 @@ pub(super) fn seal<S: Encode>(format: Format, body: &S) -> Vec<u8> {
     if bincode::encode_into_writer(body, Body(&mut frame), encoding()).is_err() {
         return Vec::new();
     }
-    let checksum = checksum(format.byte(), frame.get(HEADER_BYTES..).unwrap_or_default());
-    if let Some(place) = frame.get_mut(1..HEADER_BYTES) {
-        place.copy_from_slice(&checksum.to_be_bytes());
-    }
+    let checksum = checksum(format.byte(), &frame[HEADER_BYTES..]);
+    frame[1..HEADER_BYTES].copy_from_slice(&checksum.to_be_bytes());
     frame
 }
 

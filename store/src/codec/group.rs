@@ -71,16 +71,15 @@ impl OpenGroup {
 
 /// Fills in the header, in the space reserved at the start of `bytes`.
 fn with_header(mut bytes: Vec<u8>, salt: Salt, sequence: u64, entries_bytes: usize) -> Vec<u8> {
-    if let Some((header, body)) = bytes.split_first_chunk_mut::<HEADER_BYTES>() {
-        let (mut front, covered) = header.split_at_mut(COVERED_FROM);
-        let mut fields = &mut *covered;
-        fields.put_u64(sequence);
-        fields.put_u64(tally::units::to_u64(entries_bytes));
-        fields.put_u64(tally::units::to_u64(body.len()));
-        fields.put_u32(salt.checksum(body));
-        front.put_u8(Format::GroupV1.byte());
-        front.put_u32(salt.checksum(covered));
-    }
+    let (header, body) = bytes.split_at_mut(HEADER_BYTES);
+    let (mut front, covered) = header.split_at_mut(COVERED_FROM);
+    let mut fields = &mut *covered;
+    fields.put_u64(sequence);
+    fields.put_u64(tally::units::to_u64(entries_bytes));
+    fields.put_u64(tally::units::to_u64(body.len()));
+    fields.put_u32(salt.checksum(body));
+    front.put_u8(Format::GroupV1.byte());
+    front.put_u32(salt.checksum(covered));
     bytes
 }
 
@@ -104,7 +103,7 @@ fn header(salt: Salt, bytes: &[u8]) -> Option<&[u8]> {
 /// at offset 0 was flushed.
 pub(crate) fn has_later_group(salt: Salt, bytes: &[u8]) -> bool {
     let starts = bytes.iter().enumerate().skip(1).filter(|(_, byte)| **byte == Format::GroupV1.byte());
-    let mut headers = starts.filter_map(|(start, _)| header(salt, bytes.get(start..)?));
+    let mut headers = starts.filter_map(|(start, _)| header(salt, &bytes[start..]));
     // A recycled segment holds megabytes of old data, so a checksum can match by chance. Check the sequence number too.
     headers.any(|mut fields| fields.get_u64().wrapping_sub(SEQUENCE_BEFORE_FIRST) < GROUPS_MAX)
 }
@@ -114,12 +113,14 @@ pub(crate) fn decode_group(salt: Salt, bytes: &[u8]) -> Result<Option<Group>, Co
     let Some(mut fields) = header(salt, bytes) else { return Ok(None) };
     let sequence = fields.get_u64();
     let mut end = || usize::try_from(fields.get_u64()).unwrap_or(usize::MAX).saturating_add(HEADER_BYTES);
-    let (entries_end, group_end) = (end(), end());
+    let entries_end = end();
+    let group_end = end();
     if bytes.get(HEADER_BYTES..group_end).is_none_or(|body| salt.checksum(body) != fields.get_u32()) {
         return Ok(None);
     }
     let positions = decode_positions(bytes.get(entries_end..group_end).ok_or(CodecError::Short)?)?;
-    let (mut entries, mut offset) = (Vec::new(), HEADER_BYTES);
+    let mut entries = Vec::new();
+    let mut offset = HEADER_BYTES;
     while offset != entries_end {
         let begin = offset.saturating_add(ENTRY_PREFIX_BYTES);
         let mut prefix =

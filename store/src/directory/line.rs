@@ -25,7 +25,7 @@ mod tests {
         assert_eq!(line, b"state-000001 crc32c b1472365\n");
         assert_eq!(read(&line), Some("state-000001"));
         for place in 0..line.len() {
-            assert_eq!(read(line.get(..place).unwrap_or_default()), None, "cut at {place}");
+            assert_eq!(read(&line[..place]), None, "cut at {place}");
             for bit in 0..8 {
                 let mut flipped = line.clone();
                 flipped[place] ^= 1 << bit;

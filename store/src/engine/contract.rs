@@ -283,7 +283,8 @@ fn memory_disk_crash_loses_unsynced_writes() {
 #[test]
 fn ingest_preserves_live_table_despite_leftover_hard_link() {
     let directory = tempfile::tempdir().unwrap();
-    let (disk, folder) = (super::rocks::RocksDisk::new(directory.path()), directory.path().join("state"));
+    let disk = super::rocks::RocksDisk::new(directory.path());
+    let folder = directory.path().join("state");
     let ingest = |mode, key: &[u8]| {
         let engine = disk.open("state", Purpose::State, mode).unwrap();
         engine.ingest(&mut std::iter::once((key, Some(key)))).unwrap();

@@ -124,7 +124,8 @@ impl MemoryDisk {
     #[must_use]
     pub fn copy_with(&self, survivors: &mut dyn FnMut(&str, usize) -> usize) -> Self {
         let contents = self.contents.lock();
-        let (faults, lying) = (contents.faults.clone(), contents.lying.clone());
+        let faults = contents.faults.clone();
+        let lying = contents.lying.clone();
         let mut copy = Contents { faults, lying, ..Contents::default() };
         for (path, file) in &contents.files {
             let kept = if file.durable.as_ref() == Some(&file.content) {
@@ -236,6 +237,7 @@ impl Disk for MemoryDisk {
         let contents = self.contents.lock();
         let file = contents.files.get(path).ok_or_else(|| missing(path))?;
         let first = usize::try_from(offset).map_err(io::Error::other)?;
+        // As on a real disk, a read past the end of the file returns fewer bytes, or none.
         let rest = file.content.get(first..).unwrap_or_default();
         Ok(Bytes::copy_from_slice(rest.get(..length).unwrap_or(rest)))
     }

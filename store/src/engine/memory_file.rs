@@ -28,9 +28,7 @@ impl File {
         let durable = self.durable.get_or_insert_default();
         durable.resize(self.content.len(), 0);
         for part in self.dirty.drain(..) {
-            if let (Some(old), Some(new)) = (durable.get_mut(part.clone()), self.content.get(part)) {
-                old.copy_from_slice(new);
-            }
+            durable[part.clone()].copy_from_slice(&self.content[part]);
         }
     }
 
@@ -39,11 +37,11 @@ impl File {
     pub(super) fn torn(&self, bytes: usize) -> Option<Vec<u8>> {
         let mut left = self.durable.clone();
         if bytes > 0 {
-            let newest = self.content.get(..bytes.min(self.content.len())).unwrap_or_default();
+            let newest = &self.content[..bytes.min(self.content.len())];
             let left = left.get_or_insert_default();
             let kept = left.len().max(newest.len());
             left.resize(kept, 0);
-            left.iter_mut().zip(newest).for_each(|(old, new)| *old = *new);
+            left[..newest.len()].copy_from_slice(newest);
         }
         left
     }

@@ -120,7 +120,8 @@ impl Engine for RocksEngine {
     }
 
     fn ingest(&self, rows: &mut dyn Iterator<Item = SortedRow<'_>>) -> Result<(), EngineError> {
-        let (path, mut rows) = (self.database.path().join(INCOMING), rows.peekable());
+        let path = self.database.path().join(INCOMING);
+        let mut rows = rows.peekable();
         // After a crash, a leftover file may be a hard link to a live SST file. Unlink it instead of overwriting it.
         let refused = |error: io::Error| EngineError { operation: "flush", message: error.to_string() };
         found(std::fs::remove_file(&path)).map_err(refused)?;

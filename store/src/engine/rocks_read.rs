@@ -121,7 +121,8 @@ impl Reader for RocksSnapshot {
         let mut options = bounds(lower, upper);
         options.set_max_skippable_internal_keys(SKIPPED_ROWS_MAX);
         self.pinned.with_dependent(|_, snapshot| {
-            let (mut rows, mut unread) = (snapshot.raw_iterator_opt(options), Vec::new());
+            let mut rows = snapshot.raw_iterator_opt(options);
+            let mut unread = Vec::new();
             for (lower, upper) in ranges.iter().filter(|(lower, upper)| lower < upper) {
                 if rows.key().is_none_or(|key| key < lower.as_slice()) {
                     rows.seek(lower);

@@ -18,9 +18,7 @@ pub(super) struct Durations([AtomicU64; FSYNC_BUCKETS]);
 impl Durations {
     pub(super) fn record(&self, us: u64) {
         let bucket = FSYNC_BOUNDS_US.partition_point(|bound| *bound < us);
-        if let Some(count) = self.0.get(bucket) {
-            count.fetch_add(1, Ordering::AcqRel);
-        }
+        self.0[bucket].fetch_add(1, Ordering::AcqRel);
     }
 
     pub(super) fn counts(&self) -> [u64; FSYNC_BUCKETS] {

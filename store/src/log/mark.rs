@@ -8,7 +8,7 @@ use std::io;
 
 use crate::clock::monotonic_us;
 use crate::codec::group::SEQUENCE_BEFORE_FIRST;
-use crate::codec::{self, Mark};
+use crate::codec::{self, CodecError, Mark};
 use crate::engine::Disk;
 
 pub(crate) const MARK_FILE: &str = "SYNCED";
@@ -30,11 +30,12 @@ pub(crate) struct MarkFile {
     now_us: fn() -> u64,
 }
 
-/// Reads a frame that has a 2-byte length prefix; `None` if the length is 0 or missing.
-fn frame_in(bytes: &[u8]) -> Option<&[u8]> {
+/// Reads a frame that has a 2-byte length prefix. Returns `None` if the length is 0 or missing, and an error if the
+/// frame is truncated.
+fn frame_in(bytes: &[u8]) -> Option<Result<&[u8], CodecError>> {
     let (length, rest) = bytes.split_first_chunk::<2>()?;
     let length = usize::from(u16::from_be_bytes(*length));
-    (length > 0).then(|| rest.get(..length).unwrap_or_default())
+    (length > 0).then(|| rest.get(..length).ok_or(CodecError::Short))
 }
 
 fn push_mark(slot: &mut Vec<u8>, mark: &Mark) -> io::Result<()> {
@@ -47,8 +48,7 @@ fn push_mark(slot: &mut Vec<u8>, mark: &Mark) -> io::Result<()> {
 fn read_slot<D: Disk>(disk: &D, slot: u64) -> io::Result<Option<Mark>> {
     let bytes = disk.read_at(MARK_FILE, slot * SLOT_BYTES, 4096)?;
     let frame = [SEGMENTS_MARK_OFFSET, 0].into_iter().find_map(|offset| frame_in(bytes.get(offset..)?));
-    let frame = frame.unwrap_or_default();
-    let mark = codec::decode_mark(frame);
+    let mark = frame.unwrap_or(Err(CodecError::Short)).and_then(codec::decode_mark);
     if let Err(error) = &mark
         && bytes.iter().any(|byte| *byte != 0)
     {
@@ -105,7 +105,8 @@ mod tests {
 
     #[test]
     fn sync_mark_of_segmented_log_survives_old_format_write() {
-        let (disk, sequence) = (MemoryDisk::new(), SEQUENCE_BEFORE_FIRST + 1);
+        let disk = MemoryDisk::new();
+        let sequence = SEQUENCE_BEFORE_FIRST + 1;
         MarkFile::create(&disk, Mark { sequence, ..Mark::default() }).unwrap();
         let slot = disk.read(MARK_FILE).unwrap().unwrap();
         let (empty, segments) = slot.split_at(256);

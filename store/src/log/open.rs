@@ -68,7 +68,8 @@ pub(crate) fn inspect<E: Engine>(stored: &StoredLog<E>) -> Result<(LogInspection
     }
     let (file, mark) = MarkFile::open(disk).map_err(failed())?;
     let mark = mark.ok_or_else(|| damaged_file(disk, MARK_FILE, CodecError::Checksum))?;
-    let (vote, purged) = (stored.vote()?, stored.purged()?);
+    let vote = stored.vote()?;
+    let purged = stored.purged()?;
     let Entries { last, broken: hole } = Entries::survey(stored, purged)?;
     let broken = stored.missing(mark, vote, last);
     Ok((LogInspection { vote, purged, last, broken, hole }, file))
@@ -103,7 +104,8 @@ pub(crate) fn open<E: Engine>(
     let segments = segments
         .zip(segment_bytes)
         .map(|(found, bytes)| Appender::new(Some(found), identity.incarnation, bytes));
-    let (state, tail) = (LogState { purged, last }, Tail::new(options.tail_bytes_max));
+    let state = LogState { purged, last };
+    let tail = Tail::new(options.tail_bytes_max);
     let shared = Shared {
         ends: Mutex::new(Ends {
             state,

@@ -12,7 +12,8 @@ impl<E: Engine> Log<E> {
     /// Reads every unpurged entry.
     pub fn scrub(&self, pause: Rest<'_>) -> ScrubResult {
         let last = self.state().last.map_or(0, |last| last.index);
-        let (mut counter, mut next) = (RowCounter::new(pause), 0);
+        let mut counter = RowCounter::new(pause);
+        let mut next = 0;
         loop {
             let page = match self.read_from(Source::Disk, next..last.saturating_add(1), PAGE_BYTES) {
                 Ok(page) if page.is_empty() => return ScrubResult::Sound { index: last, rows: counter.rows },

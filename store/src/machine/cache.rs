@@ -55,7 +55,10 @@ impl RowCache {
     }
 
     fn cell(&self, key: &RowKey) -> Option<&Cell> {
-        self.cells.get(usize::try_from(place_of(key)?).ok()?.checked_rem(self.cells.len())?)
+        let place = usize::try_from(place_of(key)?).ok()?;
+        // A cache of size 0 has no cells.
+        let cell = place.checked_rem(self.cells.len())?;
+        Some(&self.cells[cell])
     }
 
     /// Whether rows of this kind are cached.
@@ -101,7 +104,8 @@ mod tests {
 
     #[test]
     fn cache_returns_only_rows_valid_at_the_requested_log_index() {
-        let (cache, key) = (RowCache::new(1), RowKey::Account(AccountId(1)));
+        let cache = RowCache::new(1);
+        let key = RowKey::Account(AccountId(1));
         let read = |index| cache.get(&key, index).map(|slot| slot.stored_hash);
         cache.offer(&key, &slot(10), 3);
         assert_eq!([read(2), read(3), read(4)], [Some(10); 3], "nothing has changed it");
@@ -114,7 +118,8 @@ mod tests {
 
     #[test]
     fn write_invalidates_cached_row_despite_lock_contention() {
-        let (cache, key) = (RowCache::new(1), RowKey::Ledger);
+        let cache = RowCache::new(1);
+        let key = RowKey::Ledger;
         cache.offer(&key, &slot(10), 1);
         let reader = cache.cells[0].content.lock();
         cache.change(&key, &slot(11), 2);

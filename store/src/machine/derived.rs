@@ -23,12 +23,15 @@ impl<E: Engine> Machine<E> {
 
     /// Replaces a derived file, unless the disk is nearly full.
     pub fn write_derived(&self, name: &str, parts: impl Iterator<Item = impl AsRef<[u8]>>) -> io::Result<()> {
-        let (disk, unfinished) = (self.disk(), format!("{name}.new"));
+        let disk = self.disk();
+        let unfinished = format!("{name}.new");
         disk.remove_tree(&unfinished)?;
         if disk.space()?.free_bytes < FREE_BYTES_MIN {
             return Ok(());
         }
-        let (mut parts, mut buffer, mut offset) = (parts.peekable(), Vec::new(), 0);
+        let mut parts = parts.peekable();
+        let mut buffer = Vec::new();
+        let mut offset = 0;
         while let Some(part) = parts.next() {
             buffer.extend_from_slice(part.as_ref());
             if buffer.len() >= UNSYNCED_BYTES_MAX || parts.peek().is_none() {

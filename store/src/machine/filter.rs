@@ -28,7 +28,7 @@ impl KeyFilter {
         let hash = xxh3_64(key);
         let word = usize::try_from(hash >> 24).ok()?.checked_rem(self.words.len())?;
         let bits = [0, 6, 12, 18].into_iter().fold(0, |bits, shift| bits | 1 << (hash >> shift & 63));
-        Some((self.words.get(word)?, bits))
+        Some((&self.words[word], bits))
     }
 
     pub(super) fn add(&self, key: &[u8]) {

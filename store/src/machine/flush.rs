@@ -21,7 +21,8 @@ impl<E: Engine> StateSnapshot<E> {
     fn closed(&self, has_failed: bool) -> Result<Self, EngineError> {
         let AppliedPosition { id, membership_id, membership } = self.applied.clone();
         let record = AppliedRecord { id, membership_id, membership, hash: self.sums.hash };
-        let (mut closed, mut chunk) = (self.clone(), Chunk::with_capacity(2));
+        let mut closed = self.clone();
+        let mut chunk = Chunk::with_capacity(2);
         chunk.add(&keys::APPLIED, Some(&codec::encode_applied(&record)));
         chunk.add(&keys::SUMS, Some(&codec::encode_sums(&self.sums)));
         // A failed apply round may have left rows in the write buffer's current table. Start a new table, so that those

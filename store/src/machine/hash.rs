@@ -18,11 +18,11 @@ use crate::{codec, keys};
 pub(super) const POINTS_MAX: usize = 64;
 /// Number of buckets for rows outside any regency. The four buckets hold the small tables, the change feed, the
 /// idempotency records, and the national and provincial rows.
-const BUCKETS_BEFORE_REGENCIES: u64 = 4;
+const BUCKETS_BEFORE_REGENCIES: usize = 4;
 /// Number of buckets for the regencies. A regency's code modulo this number selects its bucket.
 const REGENCY_BUCKETS: u64 = 60;
 
-const _: () = assert!(BUCKETS_BEFORE_REGENCIES + REGENCY_BUCKETS == 64 && BUCKETS == 64);
+const _: () = assert!(BUCKETS_BEFORE_REGENCIES as u64 + REGENCY_BUCKETS == 64 && BUCKETS == 64);
 
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
 pub struct HashPoint {
@@ -47,7 +47,7 @@ impl SumsPoint {
 
 /// The bucket that a row belongs to. The mapping is listed in `docs/developing/data-format.md`.
 pub(crate) fn bucket_of(key: &RowKey) -> usize {
-    let bucket = match key {
+    match key {
         RowKey::Ledger
         | RowKey::Contest(_)
         | RowKey::Account(_)
@@ -72,14 +72,13 @@ pub(crate) fn bucket_of(key: &RowKey) -> usize {
         | RowKey::Event(_, station, _)
         | RowKey::Complaint(_, station, _)
         | RowKey::Complaints(station, _) => bucket_of_region(station.village()),
-    };
-    usize::try_from(bucket).unwrap_or_default()
+    }
 }
 
-fn bucket_of_region(region: RegionCode) -> u64 {
+fn bucket_of_region(region: RegionCode) -> usize {
     let regency = region.ancestry().find(|region| region.level() == Level::Regency);
     regency.map_or(BUCKETS_BEFORE_REGENCIES - 1, |regency| {
-        BUCKETS_BEFORE_REGENCIES + regency.number() % REGENCY_BUCKETS
+        BUCKETS_BEFORE_REGENCIES + (regency.number() % REGENCY_BUCKETS) as usize
     })
 }
 

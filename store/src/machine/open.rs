@@ -132,7 +132,8 @@ fn core<E: Engine>(
     let catalog = read_catalog(&engine, &contests)?;
     let stored = Arc::new(FlushedState { snapshot: engine.snapshot(), id: applied.id, sums: sums.clone() });
     let buffer = Buffer::new(memory.buffer_bytes_max / BUFFER_BYTES_PER_KEY, xxh3_64(&identity.incarnation));
-    let (lookup, applied) = (Arc::new(Lookup::new(memory)), AppliedPosition::of(&applied));
+    let lookup = Arc::new(Lookup::new(memory));
+    let applied = AppliedPosition::of(&applied);
     let state = StateSnapshot { stored, buffer, sums, lookup, applied, points, contests, catalog };
     let recent = RecentSums::new(memory.recent_sums_bytes_max);
     Ok((Core { engine, directory, recent, failure: None }, Arc::new(state)))
@@ -215,8 +216,10 @@ impl<E: Engine> Machine<E> {
         self.shared.entries_since_flush.store(0, Ordering::Release);
         self.shared.bytes_since_flush.store(0, Ordering::Release);
         // Hold both locks until the state is published, or a caller could take `Any` and still scan the old state.
-        let (mut dirty, mut attachments) = (self.shared.dirty.lock(), self.shared.attachments.lock());
-        (*dirty, *attachments) = (DirtyRegions::ALL, NewAttachments::Any);
+        let mut dirty = self.shared.dirty.lock();
+        let mut attachments = self.shared.attachments.lock();
+        *dirty = DirtyRegions::ALL;
+        *attachments = NewAttachments::Any;
         self.shared.state.store(state);
         Ok(self.applied())
     }

@@ -16,7 +16,8 @@ impl<E: Engine> Machine<E> {
     /// [`Self::is_preloaded`]. Preloading restarts after a snapshot is installed.
     pub fn preload(&self) -> Result<(), StoreError> {
         let state = self.shared.state.load_full();
-        let (lookup, mut left) = (&state.lookup, self.shared.memory.preload_rows);
+        let lookup = &state.lookup;
+        let mut left = self.shared.memory.preload_rows;
         let mut next = lookup.unread.lock();
         for family in [keys::STATION].into_iter().chain(keys::FILTERED) {
             let Some(first) = next.clone() else { return Ok(()) };

@@ -39,7 +39,8 @@ impl RecentSums {
         };
         self.young_bytes -= replaced.map_or(0, |value| ENTRY_BYTES + value.len());
         if self.young_bytes > self.bytes_max / 2 {
-            (self.old, self.young_bytes) = (std::mem::take(&mut self.young), 0);
+            self.old = std::mem::take(&mut self.young);
+            self.young_bytes = 0;
         }
     }
 }

@@ -114,14 +114,16 @@ impl<'a, E: Engine> Round<'a, E> {
         let is_changed = |(_, status): &(Slot, Status)| *status == Status::Changed;
         let mut chunk = Chunk::with_capacity(self.rows.values().filter(|row| is_changed(row)).count());
         for (key, (slot, status)) in self.rows.iter_mut().filter(|(_, row)| is_changed(row)) {
-            let (key_bytes, value) = (keys::row(key), slot.row.as_deref().map(codec::encode_row));
+            let key_bytes = keys::row(key);
+            let value = slot.row.as_deref().map(codec::encode_row);
             let row = chunk.add(&key_bytes, value.as_deref());
             let hash = if value.is_some() { contribution_of(row) } else { 0 };
             sums.exchange(bucket_of(key), slot.stored_hash, hash);
             if slot.stored_hash == 0 {
                 self.base.lookup.filter.add(&key_bytes);
             }
-            (slot.stored_hash, *status) = (hash, Status::Encoded);
+            slot.stored_hash = hash;
+            *status = Status::Encoded;
             if RecentSums::takes(key) {
                 self.base.recent.change(key, value.as_deref());
             }

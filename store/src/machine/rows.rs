@@ -107,7 +107,8 @@ pub(super) fn between<R: Reader>(
     last: &RowKey,
     mut visit: impl FnMut(RowKey, Row) -> ControlFlow<()>,
 ) -> Result<(), StoreError> {
-    let ((lower, upper), mut result) = (key_range(first, last), Ok(()));
+    let (lower, upper) = key_range(first, last);
+    let mut result = Ok(());
     reader.scan(&lower, &upper, Direction::Forward, &mut |key, value| match parse(key, value) {
         Ok((key, row)) => visit(key, row),
         Err(error) => {

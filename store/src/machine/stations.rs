@@ -30,7 +30,8 @@ impl Village {
         let number = code.station_number();
         self.stations.retain(|kept| kept.number != number);
         if let Some(&Station { kind, name: None, registered, index, withdrawal: None, code: _ }) = station {
-            let (has_register, registered) = (registered.is_some(), registered.unwrap_or(0));
+            let has_register = registered.is_some();
+            let registered = registered.unwrap_or(0);
             let place = self.stations.partition_point(|kept| kept.number < number);
             self.stations.insert(place, PlainStation { number, kind, has_register, registered, index });
         }
@@ -46,7 +47,7 @@ impl StationTable {
         let villages = self.0.try_read()?;
         let stations = &villages.get(&code.village()).filter(|village| village.changed <= at)?.stations;
         let place = stations.binary_search_by_key(&code.station_number(), |kept| kept.number).ok()?;
-        let &PlainStation { kind, has_register, registered, index, .. } = stations.get(place)?;
+        let PlainStation { kind, has_register, registered, index, .. } = stations[place];
         Some(Station {
             code,
             kind,

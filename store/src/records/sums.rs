@@ -16,17 +16,17 @@ impl Default for StateSums {
     }
 }
 
-fn low_half(hash: u128) -> u64 {
-    u64::try_from(hash & u128::from(u64::MAX)).unwrap_or_default()
+#[expect(clippy::cast_possible_truncation, reason = "the high half is dropped on purpose")]
+const fn low_half(hash: u128) -> u64 {
+    hash as u64
 }
 
 impl StateSums {
     /// Subtracts a row's old contribution and adds its new one.
     pub(crate) fn exchange(&mut self, bucket: usize, before: u128, after: u128) {
         self.hash = self.hash.wrapping_sub(before).wrapping_add(after);
-        if let Some(sum) = self.buckets.get_mut(bucket) {
-            *sum = sum.wrapping_sub(low_half(before)).wrapping_add(low_half(after));
-        }
+        let sum = &mut self.buckets[bucket];
+        *sum = sum.wrapping_sub(low_half(before)).wrapping_add(low_half(after));
     }
 
     /// Whether the wrapping sum of `buckets` equals the low 64 bits of `hash`.

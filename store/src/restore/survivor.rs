@@ -70,7 +70,8 @@ impl<D: Disk> Survivor<D> {
         let record = read_applied(&rows)?;
         // If the node died before its first flush, the state is empty and everything is in the log.
         let ledger = read_ledger(&rows)?.unwrap_or_default();
-        let (applied, hash) = (record.id.unwrap_or_default(), sums(&rows)?.state);
+        let applied = record.id.unwrap_or_default();
+        let hash = sums(&rows)?.state;
         let mut report = SurvivorReport {
             identity,
             name: ledger.name.clone(),
@@ -114,7 +115,8 @@ impl<D: Disk> Survivor<D> {
     /// an object storage bucket.
     pub fn lost_attachments(&self, holders: &[D]) -> Result<Option<u64>, StoreError> {
         let rows = self.disk.open(&self.state, Purpose::State, OpenMode::ReadOnly)?;
-        let (mut only_in_log, mut has_moved) = (BTreeSet::new(), false);
+        let mut only_in_log = BTreeSet::new();
+        let mut has_moved = false;
         self.replay(|round| {
             has_moved |= round.iter().any(moves_attachments);
             for id in round.iter().flat_map(attachments_of).filter(|id| is_lost(*id, holders)) {
@@ -195,7 +197,8 @@ fn continue_with_log<D: Disk>(
     directory::inspect(disk)?;
     let database = disk.open(directory::LOG, Purpose::Log, OpenMode::ReadOnly).map_err(StoreError::from)?;
     let stored = StoredLog::open(database, disk, &report.identity)?;
-    let (found, applied) = (log::inspect(&stored)?.0, report.applied);
+    let found = log::inspect(&stored)?.0;
+    let applied = report.applied;
     if let Some(detail) = found.broken {
         return Err(LogFault { text: format!("its log lost flushed data: {detail}"), is_damage: true });
     }
@@ -205,7 +208,8 @@ fn continue_with_log<D: Disk>(
             is_damage: true,
         });
     }
-    let (last, mut membership) = (found.last.unwrap_or_default().max(applied), report.membership.clone());
+    let last = found.last.unwrap_or_default().max(applied);
+    let mut membership = report.membership.clone();
     // A log begins at index 0 or 1, depending on how the cluster was founded.
     let first = if has_state { applied.next_index() } else { first_index(&stored)? };
     walk(&stored, first, last.index, |round| {
@@ -274,7 +278,9 @@ fn apply_to_ledger(ledger: &mut Ledger, index: u64, frame: &[u8]) -> Result<(), 
     for item in proposal.items {
         if let Command::Found { name, epoch, next_node, .. } = item.command {
             if ledger.epoch == 0 {
-                (ledger.name, ledger.epoch, ledger.next_node) = (name, epoch, next_node);
+                ledger.name = name;
+                ledger.epoch = epoch;
+                ledger.next_node = next_node;
             }
         } else if matches!(item.command, Command::AllocateNode) {
             ledger.next_node.0 = ledger.next_node.0.saturating_add(1);

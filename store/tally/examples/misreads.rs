@@ -11,7 +11,6 @@
 #![allow(
     clippy::print_stdout,
     clippy::unwrap_used,
-    clippy::indexing_slicing,
     clippy::float_arithmetic,
     clippy::cast_precision_loss,
     reason = "a measurement that stops where a file is not what it should be"

@@ -45,7 +45,8 @@ pub fn contest_changes(before: &Contest, after: &Contest) -> Vec<ValueChange> {
     let values = contest_values(before).into_iter().zip(contest_values(after));
     let mut changes: Vec<ValueChange> =
         values.filter_map(|((field, old), (_, new))| ValueChange::of(field, old, new)).collect();
-    let (old, new) = (options_by_id(before), options_by_id(after));
+    let old = options_by_id(before);
+    let new = options_by_id(after);
     for id in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
         let values = option_values(old.get(id).copied()).into_iter().zip(option_values(new.get(id).copied()));
         changes.extend(values.filter_map(|((field, old), (_, new))| {

@@ -51,13 +51,10 @@ impl Contest {
         }
         let mut counted = alloc::vec![0_u64; self.options.len()];
         for (own, (recipient, votes)) in self.recipients().into_iter().zip(votes).enumerate() {
-            let sum = match recipient {
-                Recipient::Option => counted.get_mut(own),
-                Recipient::Party(position) => counted.get_mut(position),
-                Recipient::Void => None,
-            };
-            if let Some(sum) = sum {
-                *sum += votes;
+            match recipient {
+                Recipient::Option => counted[own] += votes,
+                Recipient::Party(position) => counted[position] += votes,
+                Recipient::Void => {}
             }
         }
         counted

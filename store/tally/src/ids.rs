@@ -110,13 +110,13 @@ impl ContestId {
     /// The inverse of [`Self::bytes`]; `None` for any other bytes.
     pub fn from_bytes(bytes: [u8; CONTEST_ID_BYTES_MAX]) -> Option<Self> {
         let length = bytes.iter().position(|byte| *byte == 0).unwrap_or(CONTEST_ID_BYTES_MAX);
-        let text = core::str::from_utf8(bytes.get(..length)?).ok()?;
+        let text = core::str::from_utf8(&bytes[..length]).ok()?;
         Self::parse(text).filter(|id| id.0 == bytes)
     }
 
     pub fn as_str(&self) -> &str {
         let length = self.0.iter().position(|byte| *byte == 0).unwrap_or(CONTEST_ID_BYTES_MAX);
-        self.0.get(..length).and_then(|bytes| core::str::from_utf8(bytes).ok()).unwrap_or("")
+        core::str::from_utf8(&self.0[..length]).unwrap_or_else(|_| unreachable!("an identifier is ASCII"))
     }
 }
 
@@ -136,7 +136,7 @@ impl fmt::Debug for ContestId {
 pub fn hex(bytes: &[u8]) -> String {
     const DIGITS: [char; 16] =
         ['0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'];
-    let digit = |nibble: u8| DIGITS.get(usize::from(nibble)).copied().unwrap_or('0');
+    let digit = |nibble: u8| DIGITS[usize::from(nibble)];
     bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 0x0f)]).collect()
 }
 

@@ -46,7 +46,7 @@ impl Options {
             return Cow::Borrowed(&self.by_id);
         }
         let mut positions: Vec<usize> = (0..self.list.len()).collect();
-        positions.sort_by_key(|&position| self.list.get(position).map(|option| &option.id));
+        positions.sort_by_key(|&position| &self.list[position].id);
         Cow::Owned(positions)
     }
 }

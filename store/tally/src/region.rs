@@ -144,9 +144,11 @@ impl RegionCode {
 
     /// The lowest and highest possible station codes in the region.
     pub fn station_range(self) -> Option<(StationCode, StationCode)> {
-        let (mut first, mut last) = (self, self);
+        let mut first = self;
+        let mut last = self;
         while let (Some((lowest, _)), Some((_, highest))) = (first.children(), last.children()) {
-            (first, last) = (lowest, highest);
+            first = lowest;
+            last = highest;
         }
         Some((first.stations()?.0, last.stations()?.1))
     }

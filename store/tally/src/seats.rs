@@ -42,7 +42,8 @@ impl SeatPlan {
 
     /// The fewest votes that reach the threshold.
     pub fn votes_needed(&self, all_votes: u64) -> u64 {
-        let (threshold, whole) = (u64::from(self.threshold_basis_points), u64::from(WHOLE_BASIS_POINTS));
+        let threshold = u64::from(self.threshold_basis_points);
+        let whole = u64::from(WHOLE_BASIS_POINTS);
         // Divides first, so that no product overflows.
         all_votes / whole * threshold + (all_votes % whole * threshold).div_ceil(whole)
     }
@@ -77,7 +78,8 @@ pub struct Allocation {
 
 /// Allocates the seats of a constituency. Pass 0 votes for a party below the threshold.
 pub fn allocate(votes: &[u64], seats: u32) -> Allocation {
-    let seats = usize::try_from(seats.min(SEATS_MAX)).unwrap_or_default();
+    #[expect(clippy::as_conversions, reason = "at most `SEATS_MAX`")]
+    let seats = seats.min(SEATS_MAX) as usize;
     let mut quotients = Vec::new();
     for (party, votes) in votes.iter().copied().enumerate().filter(|(_, votes)| *votes > 0) {
         let divisors = (1..).step_by(2).take(seats + 1);

@@ -49,7 +49,8 @@ impl Shares {
     /// A region's turnout and share of invalid votes. Returns `None` if any form is incomplete, because the sums do not
     /// record which parts are missing.
     pub fn of_whole_forms(sums: &Aggregate) -> Option<Self> {
-        let (forms, totals) = (sums.reported.saturating_sub(sums.held), &sums.totals);
+        let forms = sums.reported.saturating_sub(sums.held);
+        let totals = &sums.totals;
         (sums.partial == 0).then_some(Self {
             turnout: Ratio { forms, part: totals.turnout, whole: totals.registered },
             invalid: Ratio { forms, part: totals.invalid, whole: totals.total },

@@ -53,9 +53,11 @@ fn country() -> Vec<Proposal> {
 fn item() -> impl Strategy<Value = Item> {
     let numbers = (0..26, 0..6_u64, 0..6_u64, any::<bool>(), [0..80_u32, 0..80, 0..80], 0..60_u8);
     numbers.prop_map(|(kind, one, other, flag, votes, key)| {
-        let (station, to, definition) = (code(one), code(other), contest(usize::try_from(one % 3).unwrap()));
-        let (contest, submission) =
-            (if other < 4 { ppwp() } else { definition.id }, submission(form(votes, 1)));
+        let station = code(one);
+        let to = code(other);
+        let definition = contest(usize::try_from(one % 3).unwrap());
+        let contest = if other < 4 { ppwp() } else { definition.id };
+        let submission = submission(form(votes, 1));
         let registered = flag.then_some(votes[0] * 3);
         let command = match kind {
             0..3 => amend(Amendment::WithdrawStation { station, merged_into: flag.then_some(to) }),
@@ -120,7 +122,8 @@ proptest! {
         let begin = rehearsed.then(|| unkeyed([amend(Amendment::BeginRehearsal)]));
         let steps = begin.into_iter().chain(steps).zip(6..).map(|(items, number)| proposal(number, items));
         let all: Vec<Proposal> = country().into_iter().chain(steps).collect();
-        let (mut model, mut expected) = (Model::default(), Vec::new());
+        let mut model = Model::default();
+        let mut expected = Vec::new();
         let machine = machine_with(kept);
         for (chunk, log) in all.chunks(round).zip(entries(1, &all).chunks(round)) {
             for (proposal, entry) in chunk.iter().zip(log) {
@@ -151,7 +154,9 @@ proptest! {
 }
 
 fn every_amendment() -> Vec<Command> {
-    let (station, to, mut rehearsed) = (code(0), code(4), submission(form([1, 2, 3], 0)));
+    let station = code(0);
+    let to = code(4);
+    let mut rehearsed = submission(form([1, 2, 3], 0));
     rehearsed.count_kind = CountKind::Rehearsal;
     let amendments = [
         Amendment::CorrectContest(contest(0)),
@@ -199,7 +204,8 @@ fn every_row() -> Vec<(RowKey, Row)> {
     for (index, entry) in (1..).zip(country()) {
         model.apply(&entry, index, 3).unwrap();
     }
-    let (station, village) = (code(0), code(0).village());
+    let station = code(0);
+    let village = code(0).village();
     let keys = [RowKey::Ledger, RowKey::Region(village), RowKey::Station(station), RowKey::Contest(ppwp())];
     let mut rows: Vec<(RowKey, Row)> = keys.map(|key| (key.clone(), model.rows()[&key].clone())).into();
     for (_, row) in &mut rows {
@@ -221,7 +227,8 @@ fn every_row() -> Vec<(RowKey, Row)> {
         }
     }
     let changes = vec![ValueChange { field: "name".to_owned(), before: None, after: Some("Ani".to_owned()) }];
-    let (at, reason) = (LogTime(5), || "SK 1".to_owned());
+    let at = LogTime(5);
+    let reason = || "SK 1".to_owned();
     let amended = |subject| AuditEvent::Amended { subject, reason: reason(), changes: changes.clone() };
     let events = [Subject::Contest(ppwp()), Subject::Region(village), Subject::Station(station)].map(amended);
     let events = events.into_iter().chain([AuditEvent::Rehearsal { running: true, reason: reason() }]);
@@ -235,7 +242,9 @@ fn every_row() -> Vec<(RowKey, Row)> {
 
 #[test]
 fn feature_level_4_frames_match_golden_bytes() {
-    let (proposed, answers, rows) = (proposal(1, unkeyed(every_amendment())), every_obstacle(), every_row());
+    let proposed = proposal(1, unkeyed(every_amendment()));
+    let answers = every_obstacle();
+    let rows = every_row();
     golden_values("level-4-v1", &[proposed], &answers, &rows);
     assert_eq!(
         rows.iter().map(|(_, row)| encode_row(row)[0]).collect::<Vec<_>>(),
@@ -245,7 +254,8 @@ fn feature_level_4_frames_match_golden_bytes() {
 
 #[test]
 fn disqualification_and_unmarked_count_match_golden_bytes() {
-    let (option, mut unmarked) = (contest(0).options[0].id.clone(), submission(form([1, 2, 3], 0)));
+    let option = contest(0).options[0].id.clone();
+    let mut unmarked = submission(form([1, 2, 3], 0));
     unmarked.count_kind = CountKind::Unmarked;
     let amendment =
         Amendment::SetDisqualified { contest: ppwp(), option: option.clone(), disqualified: true };
@@ -261,7 +271,8 @@ fn disqualification_and_unmarked_count_match_golden_bytes() {
 
 #[test]
 fn attach_command_matches_golden_bytes() {
-    let (attachments, holders) = (vec![AttachmentId([7; 32])], vec![NodeId(1), NodeId(3)]);
+    let attachments = vec![AttachmentId([7; 32])];
+    let holders = vec![NodeId(1), NodeId(3)];
     let command = FormStep::Attach { revision: 2, attachments, holders }.on(ppwp(), station(1));
     let proposed = proposal(1, unkeyed(vec![command]));
     golden_values("photos-follow-v1", &[proposed], &[], &[]);

@@ -215,8 +215,10 @@ fn stop_at_every_step(
 
 #[test]
 fn attachment_operations_are_atomic_across_crashes() {
-    let (bytes, other) = (content(1, 600_000), content(2, 1_000));
-    let (id, other_id) = (id_of(&bytes), id_of(&other));
+    let bytes = content(1, 600_000);
+    let other = content(2, 1_000);
+    let id = id_of(&bytes);
+    let other_id = id_of(&other);
     let old = |disk: &MemoryDisk| {
         let files = AttachmentFiles::open(disk.clone()).unwrap();
         put(&files, &other, 1).unwrap();
@@ -281,7 +283,8 @@ fn disk_operations_do_not_grow_with_attachment_count() {
         })
         .collect();
     // A write needs one disk operation fewer if its directory already exists.
-    let (least, most) = (costs.iter().min().unwrap(), costs.iter().max().unwrap());
+    let least = costs.iter().min().unwrap();
+    let most = costs.iter().max().unwrap();
     assert!(most - least <= 1 && *most < 15, "{least} to {most} steps");
 }
 

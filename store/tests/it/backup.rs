@@ -50,7 +50,8 @@ fn fetch<E: Engine, D: Disk>(from: &BackupSource<E>, to: &mut BackupDirectory<D>
             let chunk = from.read(&object.sha256, offset, 1_000).unwrap();
             to.write(object, offset, &chunk).unwrap();
             let length = u64::try_from(chunk.len()).unwrap();
-            (offset, fetched_bytes) = (offset + length, fetched_bytes + length);
+            offset += length;
+            fetched_bytes += length;
         }
         to.finish_object(object).unwrap();
     }
@@ -287,7 +288,8 @@ fn backups_with_same_id_are_both_kept() {
     let source = machine.build_backup().unwrap();
     let mut directory = BackupDirectory::open_or_create(MemoryDisk::new()).unwrap();
     fetch(&source, &mut directory);
-    let (id, mut other) = (&source.manifest().id, source.manifest().clone());
+    let id = &source.manifest().id;
+    let mut other = source.manifest().clone();
     other.node += 1;
     for _ in 0..2 {
         assert_eq!(directory.finish(&other).unwrap().id, format!("{id}-002"));

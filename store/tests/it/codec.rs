@@ -38,7 +38,9 @@ fn every_command() -> Vec<Proposal> {
     detailed.attachments = vec![AttachmentId([5; 32])];
     detailed.holders = vec![NodeId(1), NodeId(3)];
     detailed.observed_at = Some(LogTime(6));
-    let (contest, station, reason) = (ppwp(), station(0), "foto terbalik".to_owned());
+    let contest = ppwp();
+    let station = station(0);
+    let reason = "foto terbalik".to_owned();
     let commands = vec![
         Command::Mark,
         Command::RaiseLevel { level: 2 },
@@ -205,7 +207,8 @@ fn every_row() -> Vec<(RowKey, Row)> {
         sessions_after: LogTime(1),
         sms_key: None,
     };
-    let (id, opened_at) = (SessionId([1; 16]), LogTime(2));
+    let id = SessionId([1; 16]);
+    let opened_at = LogTime(2);
     let session = Session {
         id,
         account: AccountId(1),

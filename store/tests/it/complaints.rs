@@ -30,7 +30,8 @@ fn complain(number: u64) -> Command {
 }
 
 fn answer(number: u64) -> Command {
-    let (verdict, text) = (ComplaintVerdict::Accepted, "dikoreksi".to_owned());
+    let verdict = ComplaintVerdict::Accepted;
+    let text = "dikoreksi".to_owned();
     FormStep::AnswerComplaint { number: 1, verdict, text }.on(ppwp(), station(number))
 }
 
@@ -54,7 +55,8 @@ fn complaint(answer: Option<ComplaintAnswer>) -> Row {
 
 /// One row of each kind used for complaints.
 fn rows() -> Vec<(RowKey, Row)> {
-    let (contest, station) = (ppwp(), station(0));
+    let contest = ppwp();
+    let station = station(0);
     let answer = ComplaintAnswer {
         verdict: ComplaintVerdict::Duplicate,
         text: "lihat nomor 1".to_owned(),

@@ -214,7 +214,8 @@ fn file_damage_is_either_detected_or_harmless() {
         .chain([Damage::CutTail, Damage::Remove])
         .collect();
     let mut kinds = BTreeSet::new();
-    let (mut noticed, mut harmless) = (0, 0);
+    let mut noticed = 0;
+    let mut harmless = 0;
     for path in &paths {
         let kind = kind(path);
         for damage in damages.iter().copied() {

@@ -90,7 +90,8 @@ fn databases_with_different_identities_are_refused() {
         drop(store::create(directory.path(), identity).unwrap());
         directory
     };
-    let (one, other) = (make(&IDENTITY), make(&Identity { incarnation: [1; 16], ..IDENTITY }));
+    let one = make(&IDENTITY);
+    let other = make(&Identity { incarnation: [1; 16], ..IDENTITY });
     std::fs::remove_dir_all(one.path().join("state-000001")).unwrap();
     std::fs::rename(other.path().join("state-000001"), one.path().join("state-000001")).unwrap();
     assert!(matches!(refusal(&RocksDisk::new(one.path()), None), StoreError::IdentitiesDiffer { .. }));

@@ -57,8 +57,11 @@ fn command() -> impl Strategy<Value = Command> {
         |(kind, number, overlapping, votes)| {
             let chosen =
                 if overlapping && number % 3 == 0 { 3 } else { usize::try_from(number % 3).unwrap() };
-            let (definition, station, reason) = (contest(chosen), station(number), "uji".to_owned());
-            let (contest, mut submission) = (definition.id, submission(form(votes, 1)));
+            let definition = contest(chosen);
+            let station = station(number);
+            let reason = "uji".to_owned();
+            let contest = definition.id;
+            let mut submission = submission(form(votes, 1));
             submission.attachments.clear();
             match kind {
                 0 | 1 => Command::DefineContest(definition),
@@ -84,7 +87,9 @@ fn run(machine: &Machine<MemoryEngine>, index: u64, command: Command) {
 
 fn recount(view: &View<MemoryEngine>, region: RegionCode) {
     let Some(election) = view.catalog().election(&id("pdpr")) else { return };
-    let (mut votes, mut stations, mut reported) = ([0_u64; 5], 0, 0);
+    let mut votes = [0_u64; 5];
+    let mut stations = 0;
+    let mut reported = 0;
     for code in (0..STATIONS + 3).map(station).filter(|code| region.contains(code.village())) {
         let mut members = CONTESTS.iter().filter(|(name, area, _)| {
             code.to_string().starts_with(area) && election.constituency(&id(name)).is_some()
@@ -179,7 +184,8 @@ fn catalog_is_rebuilt_after_a_sum_underflow() {
     // Restart, so that the contest's sums are not cached. Then corrupt the stored sums, so that they claim five forms.
     // This contradicts the `Catalog`, which counts only two forms in the whole election.
     let (_log, machine) = open_on(&disk, None, Options::default()).unwrap();
-    let (contest, nation) = (id("pdpr-1"), RegionCode::NATION);
+    let contest = id("pdpr-1");
+    let nation = RegionCode::NATION;
     let sums = machine.view().aggregate(&contest, nation).unwrap().unwrap();
     let key = [&[0x19][..], &contest.bytes()[..], &[nation.level().number()], &nation.number().to_be_bytes()]
         .concat();

@@ -57,7 +57,8 @@ fn findings(report: &Report, name: &str) -> String {
 /// The first key-value pair whose key starts with the byte `family`.
 fn first<E: Engine>(engine: &E, family: u8) -> (Vec<u8>, Vec<u8>) {
     let mut found = None;
-    let (lower, upper) = ([family], [family + 1]);
+    let lower = [family];
+    let upper = [family + 1];
     let visit = &mut |key: &[u8], value: &[u8]| {
         found = Some((key.to_vec(), value.to_vec()));
         ControlFlow::Break(())

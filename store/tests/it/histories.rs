@@ -39,9 +39,11 @@ fn kind_of(command: &Command) -> String {
 /// Replays the generated histories at a feature level. Returns a digest of all answers and state hashes, and the
 /// command kinds that were accepted.
 fn replay(level: u32, memory: StateMemory, round: usize) -> (Vec<u8>, BTreeSet<String>) {
-    let (mut digest, mut accepted) = (Sha256::new(), BTreeSet::new());
+    let mut digest = Sha256::new();
+    let mut accepted = BTreeSet::new();
     for seed in 0..SEEDS {
-        let (machine, proposals) = (machine_with(memory), generate(level, seed));
+        let machine = machine_with(memory);
+        let proposals = generate(level, seed);
         // Record the state hash after every 12 entries. No apply batch crosses that boundary, whatever the batch size
         // (`round`).
         for (proposals, entries) in proposals.chunks(12).zip(entries(1, &proposals).chunks(12)) {

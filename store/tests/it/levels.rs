@@ -106,7 +106,8 @@ fn snapshot_is_refused_if_the_feature_level_is_too_new() {
 /// level 1 stay unchanged.
 #[test]
 fn level_2_frames_match_golden_bytes() {
-    let (node, release) = (NodeId(3), "0.2.0".to_owned());
+    let node = NodeId(3);
+    let release = "0.2.0".to_owned();
     let command = Command::NoteStart { node, release: release.clone() };
     let proposed = proposal(1, vec![Item { request: None, command }]);
     let record = AuditRecord {
@@ -138,7 +139,8 @@ fn level_3_frames_match_golden_bytes() {
 
 #[test]
 fn past_election_results_match_golden_bytes() {
-    let (contest, region) = (ContestId::parse("ppwp").unwrap(), RegionCode::parse("31").unwrap());
+    let contest = ContestId::parse("ppwp").unwrap();
+    let region = RegionCode::parse("31").unwrap();
     let contestants = vec![Contestant { name: "A".to_owned(), votes: 3_066_137, number_now: Some(2) }];
     let result = EarlierResult { region, name: "2019".to_owned(), contestants };
     let command = Command::DefineEarlier { contest, results: vec![result.clone()] };
@@ -205,7 +207,8 @@ fn ledger_after_rehearsal_matches_golden_bytes() {
 
 #[test]
 fn transparency_log_frames_match_golden_bytes() {
-    let (name, last) = (LogName { id: [1; 16], rehearsal: Some(2) }, FeedPosition { index: 300, item: 4 });
+    let name = LogName { id: [1; 16], rehearsal: Some(2) };
+    let last = FeedPosition { index: 300, item: 4 };
     let signatures = vec![NodeSignature { node: NodeId(3), line: "line".to_owned() }];
     let checkpoint =
         SignedText { index: 300, text: "text\n".to_owned(), keys: "keys\n".to_owned(), signatures };

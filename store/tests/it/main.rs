@@ -1,5 +1,5 @@
 //! Tests of the store through its public interface.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test stops at the first surprise")]
+#![allow(clippy::unwrap_used, reason = "a test stops at the first surprise")]
 
 mod amendments;
 mod attachments;

@@ -54,9 +54,11 @@ fn read_all(disk: &MemoryDisk) -> Result<Vec<LogEntry>, StoreError> {
 #[test]
 fn torn_final_write_is_always_discarded() {
     let (disk, log) = filled(0);
-    let (before, last) = (disk.copy(), files(&disk, "log-").pop().unwrap());
+    let before = disk.copy();
+    let last = files(&disk, "log-").pop().unwrap();
     append(&log, ENTRIES..ENTRIES + 1);
-    let (old, new) = (before.read(&last).unwrap().unwrap(), disk.read(&last).unwrap().unwrap());
+    let old = before.read(&last).unwrap().unwrap();
+    let new = disk.read(&last).unwrap().unwrap();
     let changed: Vec<usize> = (0..old.len()).filter(|place| old[*place] != new[*place]).collect();
     assert!(changed.len() > 280);
     // The end of a write group (the data of one flush) may reach the disk before its start, so test a torn write in

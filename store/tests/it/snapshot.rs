@@ -103,7 +103,8 @@ fn received_file_is_fetched_again_after_a_failed_flush() {
     let (_disk, (_log, source)) = founded();
     let mut manifest = source.build_snapshot().unwrap().manifest().clone();
     manifest.files[0].size = 10 * MIB;
-    let (name, chunk) = (manifest.files[0].name.clone(), vec![7; 1024 * 1024]);
+    let name = manifest.files[0].name.clone();
+    let chunk = vec![7; 1024 * 1024];
     let path = format!("staging/{}/state/{name}", manifest.id);
     let target = MemoryDisk::new();
     let (_target_log, machine) = create_on(&target, &OTHER, Options::default()).unwrap();

@@ -97,12 +97,13 @@ impl VerifierKey {
 
     fn id(&self) -> [u8; 4] {
         let hash = Sha256::digest([self.name.as_bytes(), b"\n", &self.encoded()].concat());
-        hash.first_chunk().copied().unwrap_or_default()
+        [hash[0], hash[1], hash[2], hash[3]]
     }
 
     /// Checks each of the note's signature lines that has this key's name and ID. Repeated lines count once.
     pub fn verify(&self, note: &Note) -> Verification {
-        let (mut result, mut latest_s) = (Verification::Absent, None);
+        let mut result = Verification::Absent;
+        let mut latest_s = None;
         for line in note.signatures.iter().filter(|line| self.is_named_by(line)) {
             let (time_s, signature) = match (self.role, line.bytes.split_first_chunk()) {
                 (KeyRole::Witness, Some((time, rest))) => (Some(u64::from_be_bytes(*time)), rest),
@@ -124,7 +125,8 @@ impl VerifierKey {
 
 impl fmt::Display for VerifierKey {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (id, encoded) = (u32::from_be_bytes(self.id()), STANDARD.encode(self.encoded()));
+        let id = u32::from_be_bytes(self.id());
+        let encoded = STANDARD.encode(self.encoded());
         write!(formatter, "{}+{id:08x}+{encoded}", self.name)
     }
 }

@@ -18,9 +18,11 @@ fn middle(leaves: &Range<u64>) -> Option<u64> {
 /// Descends from the root towards a leaf until `stop` returns true. Returns the subtree reached, and the siblings on
 /// the path from that subtree up to the root.
 fn descend(size: u64, leaf: u64, stop: impl Fn(&Range<u64>) -> bool) -> (Range<u64>, Vec<Range<u64>>) {
-    let (mut subtree, mut siblings) = (0..size, Vec::new());
+    let mut subtree = 0..size;
+    let mut siblings = Vec::new();
     while let Some(middle) = middle(&subtree).filter(|_| !stop(&subtree)) {
-        let (left, right) = (subtree.start..middle, middle..subtree.end);
+        let left = subtree.start..middle;
+        let right = middle..subtree.end;
         let (own, sibling) = if leaf < middle { (left, right) } else { (right, left) };
         siblings.push(sibling);
         subtree = own;
@@ -68,12 +70,14 @@ pub fn extends(new: &TreeHead, old: &TreeHead, proof: &[Hash]) -> bool {
     let (shared, siblings) = descend(new.size, last, |subtree| subtree.end == old.size);
     let parts = if shared.start > 0 { proof.split_first() } else { Some((&old.root, proof)) };
     let Some((first, hashes)) = parts else { return false };
-    let (mut old_root, mut new_root) = (*first, *first);
+    let mut old_root = *first;
+    let mut new_root = *first;
     for (range, sibling) in siblings.iter().zip(hashes) {
         if range.start > last {
             new_root = node_hash(&new_root, sibling);
         } else {
-            (old_root, new_root) = (node_hash(sibling, &old_root), node_hash(sibling, &new_root));
+            old_root = node_hash(sibling, &old_root);
+            new_root = node_hash(sibling, &new_root);
         }
     }
     old_root == old.root && new_root == new.root

@@ -54,9 +54,11 @@ impl Tile {
             TileKind::Entries => "entries".to_string(),
             TileKind::Hashes(level) => level.to_string(),
         };
-        let (mut digits, mut rest) = (format!("{:03}", self.index % 1000), self.index / 1000);
+        let mut digits = format!("{:03}", self.index % 1000);
+        let mut rest = self.index / 1000;
         while rest > 0 {
-            (digits, rest) = (format!("x{:03}/{digits}", rest % 1000), rest / 1000);
+            digits = format!("x{:03}/{digits}", rest % 1000);
+            rest /= 1000;
         }
         let partial = if self.width < FULL_WIDTH { format!(".p/{}", self.width) } else { String::new() };
         format!("tile/{kind}/{digits}{partial}")
@@ -105,12 +107,14 @@ pub fn subtree_hash<B: AsRef<[u8]>>(
     leaves: Range<u64>,
     read: &mut impl FnMut(Tile) -> Option<B>,
 ) -> Option<Hash> {
-    let (mut start, mut parts) = (leaves.start, Vec::new());
+    let mut start = leaves.start;
+    let mut parts = Vec::new();
     while let Some(height) = leaves.end.checked_sub(start)?.checked_ilog2() {
         if start.trailing_zeros() < height {
             return None;
         }
-        let (level, count) = (height / HEIGHT, 1_usize.checked_shl(height % HEIGHT)?);
+        let level = height / HEIGHT;
+        let count = 1_usize.checked_shl(height % HEIGHT)?;
         let position = start.checked_shr(level.checked_mul(HEIGHT)?)?;
         let tile = Tile::in_tree(TileKind::Hashes(level), position / 256, size)?;
         let bytes = read(tile)?;

@@ -64,7 +64,8 @@ fn feed<Q: StateQueries + ?Sized>(
         Some(before) => bundle_node(state, before)?.map(|node| node.last.next()),
     };
     let Some(first) = first else { return Ok(Vec::new()) };
-    let (first, last) = (RowKey::Change(first.index, first.item), RowKey::Change(u64::MAX, u16::MAX));
+    let first = RowKey::Change(first.index, first.item);
+    let last = RowKey::Change(u64::MAX, u16::MAX);
     Ok(state
         .range(&first, &last, width.into())?
         .iter()
@@ -79,7 +80,8 @@ fn collect<Q: StateQueries + ?Sized>(
     tile: Tile,
     mut append: impl FnMut(&mut Vec<u8>, Entry, Option<Form>) -> Result<Option<()>, Q::Error>,
 ) -> Result<Option<Vec<u8>>, Q::Error> {
-    let (feed, mut bytes) = (feed(state, tile.index, tile.width)?, Vec::new());
+    let feed = feed(state, tile.index, tile.width)?;
+    let mut bytes = Vec::new();
     for (_, change) in &feed {
         let event = state.event(&change.contest, change.station, change.event)?;
         let event = event.ok_or_else(|| state.missing_event(*change))?;
@@ -139,7 +141,8 @@ pub fn subtree_hashes<E, B: AsRef<[u8]> + Clone>(
     ranges: Vec<Range<u64>>,
     mut read: impl FnMut(Tile) -> Result<Option<B>, E>,
 ) -> Result<Option<Vec<Hash>>, E> {
-    let (mut tiles, mut failure) = (BTreeMap::new(), None);
+    let mut tiles = BTreeMap::new();
+    let mut failure = None;
     let mut read_once = |tile: Tile| {
         let fresh = || read(tile).map_err(|error| failure = Some(error)).ok().flatten();
         tiles.entry(tile).or_insert_with(fresh).clone()
@@ -155,7 +158,8 @@ fn entries_before<Q: StateQueries + ?Sized>(
     size: u64,
     position: FeedPosition,
 ) -> Result<u64, Q::Error> {
-    let (mut low, mut high) = (0, size / WIDTH);
+    let mut low = 0;
+    let mut high = size / WIDTH;
     while low < high {
         let middle = low.midpoint(high);
         if bundle_node(state, middle)?.is_some_and(|node| node.last < position) {
@@ -174,7 +178,8 @@ pub fn has_history<Q: StateQueries + ?Sized>(state: &Q, statement: &Statement) -
     let Some(log) = state.log()?.filter(|log| log.name.origin() == statement.origin) else {
         return Ok(false);
     };
-    let (size, after) = (statement.head.size, FeedPosition { index: statement.index, item: u16::MAX }.next());
+    let size = statement.head.size;
+    let after = FeedPosition { index: statement.index, item: u16::MAX }.next();
     if statement.index > state.index() || entries_before(state, log.size, after)? != size {
         return Ok(false);
     }

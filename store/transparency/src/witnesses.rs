@@ -23,7 +23,8 @@ pub struct Agreement {
 /// Computes how much of the log the witnesses have cosigned. Ignores witnesses that lag by more than `BEHIND_MS_MAX`,
 /// so that they do not hold back `Agreement::until`.
 pub fn agreement<Q: StateQueries + ?Sized>(state: &Q) -> Result<Agreement, Q::Error> {
-    let (signatures, current) = (state.signatures()?, state.log()?.is_some());
+    let signatures = state.signatures()?;
+    let current = state.log()?.is_some();
     let cosigned =
         signatures.witnesses.iter().filter_map(|witness| witness.cosigned.as_ref()).filter(|_| current);
     let newest = cosigned.clone().map(|cosigned| cosigned.at.0).max().unwrap_or(0);

@@ -116,7 +116,8 @@ impl DiskRead {
         Self { entries: entries.start..entries.start + units::to_u64(locations.len()), locations }
     }
 
-    /// Visits the key and value of each entry. A value that is truncated on disk is passed as empty.
+    /// Visits the key and value of each entry. A value that is truncated on disk is passed as empty, so that
+    /// decoding it fails and names the entry.
     pub(in crate::log) fn visit<E: Engine>(
         &self,
         database: &E,
@@ -124,7 +125,8 @@ impl DiskRead {
         visit: Visit<'_>,
     ) -> Result<(), StoreError> {
         let (Some(first), Some(last)) = (self.locations.first(), self.locations.last()) else {
-            let (lower, upper) = (keys::entry(self.entries.start), keys::entry(self.entries.end));
+            let lower = keys::entry(self.entries.start);
+            let upper = keys::entry(self.entries.end);
             return Ok(database.scan(&lower, &upper, crate::engine::Direction::Forward, visit)?);
         };
         let within = |found: &Location| {
@@ -136,9 +138,8 @@ impl DiskRead {
         let bytes = disk.read_at(&file, first.place.offset, within(last).end);
         let bytes = bytes.map_err(StoreError::file(format!("reading {file}")))?;
         for (index, found) in self.entries.clone().zip(&self.locations) {
-            if visit(&keys::entry(index), bytes.get(within(found)).unwrap_or_default())
-                == ControlFlow::Break(())
-            {
+            let value = bytes.get(within(found)).unwrap_or_default();
+            if visit(&keys::entry(index), value) == ControlFlow::Break(()) {
                 break;
             }
         }

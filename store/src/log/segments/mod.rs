@@ -71,7 +71,8 @@ impl Appender {
 
     /// Closes the open group so that it can be written. Ignores `positions.first_segment` and computes that value.
     pub(super) fn seal(&mut self, positions: LogPositions) -> SealedGroup {
-        let (place, first) = (self.place, self.index.first());
+        let place = self.place;
+        let first = self.index.first();
         let first_segment = first.and_then(|first| self.index.place_of(first)).unwrap_or(place).segment;
         let positions = LogPositions { first_segment, ..positions };
         self.sequence = self.sequence.saturating_add(1);

@@ -39,7 +39,8 @@ impl RecoveredSegments {
     /// may be only in the page cache. Calling [`Disk::evict`] is not enough, because a file system may ignore that
     /// call.
     pub(in crate::log) fn make_durable<D: Disk>(&self, disk: &D) -> io::Result<()> {
-        let (name, (Place { offset, .. }, bytes)) = (self.last_file(), self.last_group);
+        let name = self.last_file();
+        let (Place { offset, .. }, bytes) = self.last_group;
         let file = disk.open_file(&name)?;
         file.write_at(offset, &disk.read_at(&name, offset, bytes)?)?;
         file.sync()
@@ -47,8 +48,8 @@ impl RecoveredSegments {
 
     fn after(before: Option<Self>, place: Place, group: Group) -> Self {
         let Group { sequence, entries, positions, bytes } = group;
-        let (mut index, first_segment) = before
-            .map_or((SegmentIndex::default(), place.segment), |before| (before.index, before.first_segment));
+        let first_segment = before.as_ref().map_or(place.segment, |before| before.first_segment);
+        let mut index = before.map(|before| before.index).unwrap_or_default();
         for (entry, value) in entries {
             index.push(entry, place, value);
         }
@@ -77,8 +78,9 @@ pub(in crate::log) fn recover<D: Disk>(
     let mut found: Option<RecoveredSegments> = None;
     for segment in segments(disk).map_err(failed(DIRECTORY))? {
         let bytes = disk.read(&path(segment)).map_err(failed(&path(segment)))?.unwrap_or_default();
-        let (salt, mut rest, mut place) =
-            (Salt::of(incarnation, segment), &*bytes, Place { segment, offset: 0 });
+        let salt = Salt::of(incarnation, segment);
+        let mut rest = &*bytes;
+        let mut place = Place { segment, offset: 0 };
         while let Some(group) = decode_group(salt, rest).map_err(|source| damaged(segment, source))? {
             if let Some(before) =
                 found.as_ref().filter(|before| before.sequence.checked_add(1) != Some(group.sequence))
@@ -87,7 +89,7 @@ pub(in crate::log) fn recover<D: Disk>(
                 let lacking = before.end.segment.saturating_add(1).min(segment.saturating_sub(1));
                 return Err(damaged(lacking.max(before.end.segment), CodecError::Short));
             }
-            rest = rest.get(group.bytes..).unwrap_or_default();
+            rest = &rest[group.bytes..];
             let recovered = RecoveredSegments::after(found, place, group);
             place = recovered.end;
             found = Some(recovered);

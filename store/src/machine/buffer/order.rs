@@ -26,8 +26,8 @@ impl Table {
             left.0.cmp(&right.0).then_with(|| self.key(left.1).cmp(self.key(right.1)))
         };
         let keys = (known.chunks..chunks).flat_map(|chunk| self.new_keys(chunk));
-        let (mut run, mut runs): (Run, _) =
-            (keys.map(|(place, key)| (prefix(key), place)).collect(), known.runs.clone());
+        let mut run: Run = keys.map(|(place, key)| (prefix(key), place)).collect();
+        let mut runs = known.runs.clone();
         run.sort_unstable_by(compare);
         while let Some(last) = runs.pop_if(|last| last.len() <= 2 * run.len()) {
             // Merge the two runs: a stable sort detects the two sorted parts and merges them.
@@ -54,10 +54,11 @@ impl Table {
             let [first, end] = bounds.map(|(start, bound)| {
                 run.partition_point(|key| key.0.cmp(&start).then_with(|| self.key(key.1).cmp(bound)).is_lt())
             });
-            let (run, mut ranks) = (Arc::clone(run), first..end);
+            let run = Arc::clone(run);
+            let mut ranks = first..end;
             (first < end).then_some(std::iter::from_fn(move || {
                 let rank = if direction == Direction::Forward { ranks.next() } else { ranks.next_back() };
-                Some(self.key(run.get(rank?)?.1))
+                rank.map(|rank| self.key(run[rank].1))
             }))
         };
         self.runs(chunks).runs.iter().filter_map(within).collect()

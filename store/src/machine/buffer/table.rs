@@ -135,12 +135,15 @@ impl Table {
         chunks <= self.chunks.len() && keys * 4 <= self.slots.len() * 3
     }
 
-    fn version(&self, place: Place) -> Option<Version<'_>> {
-        Version::at(self.chunks.get(place.chunk()?)?.get()?, place.offset())
+    /// The row version at `place`, which must not be `Place::NONE`.
+    fn version(&self, place: Place) -> Version<'_> {
+        let chunk = place.chunk().and_then(|number| self.chunks[number].get());
+        let version = chunk.and_then(|bytes| Version::at(bytes, place.offset()));
+        version.unwrap_or_else(|| unreachable!("a chunk is published before any place in it"))
     }
 
     pub(super) fn key(&self, place: Place) -> &[u8] {
-        self.version(place).map_or(&[], |version| version.key)
+        self.version(place).key
     }
 
     fn hash(&self, key: &[u8]) -> u64 {
@@ -170,9 +173,9 @@ impl Table {
     pub(super) fn get(&self, key: &[u8], chunks: usize) -> Option<Option<&[u8]>> {
         let (_, mut place) = self.probe(key, self.hash(key))?;
         while place.chunk()? >= chunks {
-            place = self.version(place)?.previous;
+            place = self.version(place).previous;
         }
-        Some(self.version(place)?.value)
+        Some(self.version(place).value)
     }
 
     /// Adds the next chunk. The table must have capacity for it. Returns the number of new keys.

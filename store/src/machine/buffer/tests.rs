@@ -76,8 +76,11 @@ proptest! {
         steps in proptest::collection::vec(step(), 0..50),
         table_keys in proptest::sample::select(&[0, 20, 400]),
     ) {
-        let (engine, mut buffer, mut model) = (MemoryEngine::default(), Buffer::new(table_keys, 1), Map::new());
-        let (mut flushing, mut views) = (None::<Buffer>, Vec::new());
+        let engine = MemoryEngine::default();
+        let mut buffer = Buffer::new(table_keys, 1);
+        let mut model = Map::new();
+        let mut flushing: Option<Buffer> = None;
+        let mut views = Vec::new();
         for step in steps {
             match step {
                 Step::Change(rows) => {
@@ -110,7 +113,8 @@ proptest! {
 
 #[test]
 fn readers_see_stable_snapshots_during_concurrent_writes() {
-    let (engine, mut buffer) = (MemoryEngine::default(), Buffer::new(40_000, 1));
+    let engine = MemoryEngine::default();
+    let mut buffer = Buffer::new(40_000, 1);
     std::thread::scope(|scope| {
         let readers = [(); 3].map(|()| {
             let (sender, views) = mpsc::sync_channel::<(Buffer, Map)>(8);

@@ -22,6 +22,6 @@ const STAGING: &str = "staging";
 pub(crate) fn describe<R: Reader>(rows: &R, identity: &Identity) -> Result<SnapshotMeta, StoreError> {
     let AppliedRecord { id, membership_id, membership, hash } = read_applied(rows)?;
     let level = read_level(rows)?;
-    let (cluster, epoch) = (identity.cluster, identity.epoch);
+    let Identity { cluster, epoch, .. } = *identity;
     Ok(SnapshotMeta { cluster, epoch, applied: id, membership_id, membership, hash, level })
 }

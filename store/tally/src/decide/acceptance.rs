@@ -123,7 +123,9 @@ pub(super) fn accept_reading(
     flags.extend(before.awaits_photos().then(photos_follow_flag));
     let confirm = flags.iter().filter(|flag| flag.severity == Severity::Confirm).map(|flag| flag.rule);
     let remarks = Remarks { confirm: confirm.collect(), differences, ..Remarks::default() };
-    let (form, digest, author) = (second.form.clone(), second.digest, second.account);
+    let form = second.form.clone();
+    let digest = second.digest;
+    let author = second.account;
     let accepted =
         AcceptedForm { form, digest, flags, author, readings: Readings::Agreed, neighbour, remarks };
     store(case, draft, found, by, Some(before), accepted)

@@ -43,13 +43,15 @@ pub(super) fn decide(
     }
     let before = case.rows.complaints(station, contest)?.copied().unwrap_or_default();
     let after = Complaints { open: before.open.checked_sub(1).ok_or(Contradiction::Underflow)?, ..before };
-    let (at, index) = (case.now, case.place.index);
+    let at = case.now;
+    let index = case.place.index;
     let answer = ComplaintAnswer { verdict, text: text.into(), account: by.id, role: by.role, at, index };
     let answered = Complaint { answer: Some(answer), ..complaint.clone() };
     draft.put(RowKey::Complaint(contest, station, number), Row::Complaint(answered));
     draft.put(RowKey::Complaints(station, contest), Row::Complaints(after));
     draft.note(AuditEvent::ComplaintAnswered { contest, station, number, verdict });
-    let (term, node) = (case.place.term, case.header.node);
+    let term = case.place.term;
+    let node = case.header.node;
     let verdict = Some(verdict);
     Ok(Outcome::Complained(ComplaintReceipt { contest, station, number, verdict, index, term, at, node }))
 }

@@ -13,7 +13,7 @@ use crate::row::{Row, RowKey};
 use super::draft::{Case, Draft};
 use super::error::{CommandResult, Contradiction};
 use super::rights::Caller;
-use super::tallying::{TargetRevision, TargetRows, current, find};
+use super::tallying::{Target, TargetRevision, TargetRows, current, find};
 
 pub(super) fn decide(
     case: &Case<'_>,
@@ -27,7 +27,7 @@ pub(super) fn decide(
     // Refuse a complaint about an older revision: the error may already be fixed, so the complainant must check the
     // current revision first.
     current(case, seen)?;
-    let (contest, station) = (seen.target.contest, seen.target.station);
+    let Target { contest, station } = seen.target;
     let before = case.rows.complaints(station, contest)?.copied().unwrap_or_default();
     if !before.accepts_more() {
         return Err(Refusal::ComplaintsFull.into());

@@ -20,7 +20,8 @@ pub(super) fn decide(
     let found = find(case, target)?;
     let by = caller.station_step(Role::reports, target.station)?;
     if let Some(tally) = case.rows.tally(target.contest, target.station)? {
-        let (current_revision, digest) = (tally.revision, Some(tally.digest));
+        let current_revision = tally.revision;
+        let digest = Some(tally.digest);
         return Err(Refusal::StaleRevision { current_revision, digest }.into());
     }
     accept(case, draft, &found, by, None, submission)

@@ -54,7 +54,8 @@ impl SumsChange {
                 change_above(state, target, options, |sums| {
                     before.iter().try_for_each(|one| shift(sums, one, Direction::Out))?;
                     after.iter().try_for_each(|one| shift(sums, one, Direction::In))?;
-                    (sums.index, sums.updated_at) = (index, now);
+                    sums.index = index;
+                    sums.updated_at = now;
                     Direction::In.step(&mut sums.version, events.into())
                 })
             }
@@ -139,7 +140,8 @@ fn shift(sums: &mut Aggregate, one: &Aggregate, direction: Direction) -> Result<
     direction.step(&mut sums.flagged, one.flagged)?;
     direction.step(&mut sums.partial, one.partial)?;
     direction.step(&mut sums.certified, one.certified)?;
-    let (totals, one) = (&mut sums.totals, &one.totals);
+    let totals = &mut sums.totals;
+    let one = &one.totals;
     if totals.votes.len() != one.votes.len() {
         return Err(Contradiction::Options);
     }

@@ -29,9 +29,7 @@ impl Constituency {
     pub fn by_party(&self, votes: impl IntoIterator<Item = u64>) -> Vec<u64> {
         let mut sums = vec![0_u64; self.party_count];
         for (party, count) in self.parties.iter().zip(votes) {
-            if let Some(sum) = sums.get_mut(*party) {
-                *sum += count;
-            }
+            sums[*party] += count;
         }
         sums
     }

@@ -67,7 +67,8 @@ impl Recorder {
 
 /// Builds log entries. The first ones set up test master data at feature `level`; the rest are generated from `data`.
 pub fn history(level: u32, data: &[u8]) -> Vec<Proposal> {
-    let (mut script, country) = (Script::of(data), world::country());
+    let mut script = Script::of(data);
+    let country = world::country();
     let mut recorder = Recorder { world: World::empty(), proposals: Vec::new() };
     recorder.entry(Principal::Operator, country.master_data().into_iter().map(item).collect());
     recorder.entry(Principal::System, country.sign_in().into_iter().map(item).collect());
@@ -101,7 +102,8 @@ fn constituency(area: &str) -> Contest {
 }
 
 fn report(script: &mut Script<'_>, contest: ContestId) -> Option<Command> {
-    let (form, reason) = (script.plausible_form()?, Some(String::from("sesuai formulir")));
+    let form = script.plausible_form()?;
+    let reason = Some(String::from("sesuai formulir"));
     let submission = Submission { form, confirm: RuleSet(!1), reason, ..Submission::default() };
     Some(FormStep::Report { submission }.on(contest, station(script.choose(&world::stations())?)))
 }
@@ -120,7 +122,8 @@ fn rare_command(world: &World) -> Option<(Principal, Command)> {
         _ => None,
     });
     if world.index.is_multiple_of(8) {
-        let (before, after) = (Some(sample::password_hash("auditor")), sample::password_hash("lain"));
+        let before = Some(sample::password_hash("auditor"));
+        let after = sample::password_hash("lain");
         return Some((sample::signed_in(4), Command::SetPassword { before, after }));
     }
     waiting.next().map(|command| (certifier, command))
@@ -128,7 +131,8 @@ fn rare_command(world: &World) -> Option<(Principal, Command)> {
 
 /// Generates a command and its sender. At least one of the two needs feature level 3 or higher.
 fn later_command(script: &mut Script<'_>, world: &World) -> Option<(Principal, Command)> {
-    let (choice, contest) = (script.byte()?, named("pdpr-1101"));
+    let choice = script.byte()?;
+    let contest = named("pdpr-1101");
     let command = match choice % 16 {
         0..7 => amend(amendment(script)?),
         7..11 => return Some((Principal::System, Command::Log(log_command(script, world)?))),
@@ -139,7 +143,8 @@ fn later_command(script: &mut Script<'_>, world: &World) -> Option<(Principal, C
         }
         13 => {
             let code = station(script.choose(&world::stations())?);
-            let (attachments, holders) = ([AttachmentId([choice; 32])].into(), [NodeId(1)].into());
+            let attachments = [AttachmentId([choice; 32])].into();
+            let holders = [NodeId(1)].into();
             FormStep::Attach { revision: world.revision(code), attachments, holders }.on(ppwp(), code)
         }
         14 => {
@@ -162,8 +167,11 @@ fn later_command(script: &mut Script<'_>, world: &World) -> Option<(Principal, C
 
 fn amendment(script: &mut Script<'_>) -> Option<Amendment> {
     let codes: Vec<&str> = sample::STATIONS.into_iter().chain(FREE_CODES).collect();
-    let (station, to) = (station(script.choose(&codes)?), station(script.choose(&codes)?));
-    let (choice, contest) = (script.byte()?, named("pdpr-1101"));
+    let mut any_station = || script.choose(&codes).map(station);
+    let station = any_station()?;
+    let to = any_station()?;
+    let choice = script.byte()?;
+    let contest = named("pdpr-1101");
     let flag = choice >= 0x80;
     let village = if flag { region(EMPTY_VILLAGE) } else { station.village() };
     Some(match choice % 16 {
@@ -185,15 +193,17 @@ fn amendment(script: &mut Script<'_>) -> Option<Amendment> {
 }
 
 fn log_command(script: &mut Script<'_>, world: &World) -> Option<LogCommand> {
-    let (choice, rows) = (script.byte()?, world.model.rows());
-    let (flag, text) = (choice >= 0x80, || String::from("text"));
+    let choice = script.byte()?;
+    let rows = world.model.rows();
+    let flag = choice >= 0x80;
+    let text = || String::from("text");
     let node = NodeId(flag.into());
     Some(match (choice % 8, rows.get(&RowKey::Signatures), rows.get(&RowKey::Log)) {
         (0, ..) => LogCommand::SetSigners([node].into()),
         (1, ..) => LogCommand::SetKey { node, key: [choice; 32] },
         (2, Some(Row::Signatures(signatures)), _) => {
-            let (generation, signatures) =
-                (signatures.generation, [NodeSignature { node, line: text() }].into());
+            let generation = signatures.generation;
+            let signatures = [NodeSignature { node, line: text() }].into();
             let checkpoint = SignedText { index: world.index, text: text(), keys: text(), signatures };
             let kind = if flag { CheckpointKind::Tree } else { CheckpointKind::Totals };
             LogCommand::Sign { generation, kind, opens: true, checkpoint }

@@ -87,7 +87,8 @@ fn check_retry(world: &mut World, principal: Principal, items: &[Item], first: &
 /// repair must list at least one box and one rule.
 pub fn forms(data: &[u8]) {
     let mut script = Script::of(data);
-    let (contest, station) = (sample::contest(), world::station_of(&mut script));
+    let contest = sample::contest();
+    let station = world::station_of(&mut script);
     let form = script.wild_form();
     let flags = check(&form, &contest, &station);
     assert!(flags.is_sorted_by(|left, right| left.rule < right.rule), "{flags:?}");

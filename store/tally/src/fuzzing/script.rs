@@ -32,13 +32,15 @@ impl<'a> Script<'a> {
 
     /// Reads a number for a box of a form, up to 65535. Returns 0 once the script is used up.
     fn figure(&mut self) -> u32 {
-        let (high, low) = (self.byte().unwrap_or(0), self.byte().unwrap_or(0));
+        let high = self.byte().unwrap_or(0);
+        let low = self.byte().unwrap_or(0);
         u32::from(u16::from_be_bytes([high, low]))
     }
 
     /// An arbitrary `u32`, from the full range.
     fn number(&mut self) -> u32 {
-        let (high, low) = (self.figure(), self.figure());
+        let high = self.figure();
+        let low = self.figure();
         high.wrapping_shl(16) | low
     }
 
@@ -54,7 +56,10 @@ impl<'a> Script<'a> {
         Form {
             registered: has(0).then(|| self.people()),
             turnout: has(1).then(|| {
-                let (dpt, dptb, dpk, total) = (self.people(), self.people(), self.people(), self.people());
+                let dpt = self.people();
+                let dptb = self.people();
+                let dpk = self.people();
+                let total = self.people();
                 Turnout { dpt, dptb, dpk, total }
             }),
             ballots: has(2).then(|| Ballots {
@@ -74,7 +79,8 @@ impl<'a> Script<'a> {
     /// A realistic form with three options. Its sums are correct or slightly off.
     pub(super) fn plausible_form(&mut self) -> Option<Form> {
         let votes = [self.byte()?, self.byte()?, self.byte()?].map(u32::from);
-        let (invalid, off) = (u32::from(self.byte()? % 9), self.byte()?);
+        let invalid = u32::from(self.byte()? % 9);
+        let off = self.byte()?;
         // Three in four forms are consistent. In the others, `valid` exceeds the sum of the votes by up to 31.
         let off = if off < 0xc0 { 0 } else { u32::from(off & 0x1f) };
         let absent = u32::from(self.byte()? % 30);
@@ -82,7 +88,8 @@ impl<'a> Script<'a> {
         let total = valid + invalid;
         let all = total + absent;
         let people = |total: u32| People { male: total / 2, female: total.div_ceil(2), total };
-        let (dpt, none) = (people(total), People::default());
+        let dpt = people(total);
+        let none = People::default();
         Some(Form {
             registered: Some(people(all)),
             turnout: Some(Turnout { dpt, dptb: none, dpk: none, total: dpt }),

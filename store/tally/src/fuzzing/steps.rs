@@ -104,7 +104,8 @@ fn command(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> 
 
 /// A command on a form. It usually carries the current revision, and sometimes a revision from 0 to 3.
 fn on_form(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> {
-    let (contest, station) = (ppwp(), sample::station(script.choose(&stations())?));
+    let contest = ppwp();
+    let station = sample::station(script.choose(&stations())?);
     let variant = script.byte()?;
     let current = world.revision(station);
     let revision = if variant < 0xe0 { current } else { u32::from(variant & 3) };
@@ -131,7 +132,8 @@ fn on_form(script: &mut Script<'_>, world: &World, kind: u8) -> Option<Command> 
 
 /// A `TouchSession` command, a complaint, or an answer to a complaint.
 fn touch_or_complaint(script: &mut Script<'_>, world: &World) -> Option<Command> {
-    let (contest, choice) = (ppwp(), script.byte()?);
+    let contest = ppwp();
+    let choice = script.byte()?;
     if choice < 0x40 {
         return Some(Command::TouchSession);
     }
@@ -174,7 +176,7 @@ fn submission(script: &mut Script<'_>) -> Option<Submission> {
         attachments: if how & 2 == 0 { Vec::new() } else { Vec::from([AttachmentId([how / 16; 32])]) },
         holders: if how & 2 == 0 { Vec::new() } else { Vec::from([NodeId(1), NodeId(2)]) },
         observed_at: (how & 4 != 0).then_some(LogTime(1_707_890_000_000)),
-        count_kind: CountKind::ALL.get(usize::from(how / 64)).copied().unwrap_or_default(),
+        count_kind: CountKind::ALL[usize::from(how / 64)],
     })
 }
 

@@ -79,15 +79,19 @@ impl Entry {
         let rest = &mut bytes;
         let [VERSION, kind, state] = take(rest)? else { return None };
         let station = StationCode::new(u64::from_be_bytes(take(rest)?))?;
-        let (event, revision) = (u32::from_be_bytes(take(rest)?), u32::from_be_bytes(take(rest)?));
-        let (leaf_index, index) = (u64::from_be_bytes(take(rest)?), u64::from_be_bytes(take(rest)?));
-        let (at, digest) = (LogTime(u64::from_be_bytes(take(rest)?)), FormDigest(take(rest)?));
+        let event = u32::from_be_bytes(take(rest)?);
+        let revision = u32::from_be_bytes(take(rest)?);
+        let leaf_index = u64::from_be_bytes(take(rest)?);
+        let index = u64::from_be_bytes(take(rest)?);
+        let at = LogTime(u64::from_be_bytes(take(rest)?));
+        let digest = FormDigest(take(rest)?);
         let [length] = take(rest)?;
         let (name, photos) = rest.split_at_checked(length.into())?;
         let name = core::str::from_utf8(name).ok()?;
         let contest = ContestId::parse(name).filter(|contest| contest.as_str() == name)?;
         let photos = if photos.is_empty() { None } else { Some(photos.try_into().ok()?) };
-        let (kind, state) = (EventKind::from_number(kind)?, TallyState::from_number(state)?);
+        let kind = EventKind::from_number(kind)?;
+        let state = TallyState::from_number(state)?;
         Some(Self { kind, state, contest, station, event, revision, leaf_index, index, at, digest, photos })
     }
 }

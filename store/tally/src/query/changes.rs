@@ -74,11 +74,13 @@ fn entry<Q: StateQueries + ?Sized>(state: &Q, change: Change) -> Result<ChangeEn
     let event = read(sequence)?;
     let mut form = event.form.clone();
     let mut earlier = sequence;
-    while form.is_none() {
+    loop {
+        if let Some(form) = form {
+            return Ok(ChangeEntry { contest, station, sequence, event, form });
+        }
         earlier = earlier.checked_sub(1).ok_or_else(|| missing(sequence))?;
         form = read(earlier)?.form;
     }
-    Ok(ChangeEntry { contest, station, sequence, event, form: form.unwrap_or_default() })
 }
 
 /// Shortens a page that has more than `limit` events, by dropping all events of its last log index. Does nothing if

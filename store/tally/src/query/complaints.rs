@@ -60,8 +60,11 @@ pub(super) fn open_complaints<Q: StateQueries + ?Sized>(
     if first.station > last {
         return Ok(OpenComplaints::default());
     }
-    let (mut places, mut open, mut scanned) = (Vec::new(), 0_u64, 0_usize);
-    let (mut last_seen, mut next) = (None, None);
+    let mut places = Vec::new();
+    let mut open = 0_u64;
+    let mut scanned = 0_usize;
+    let mut last_seen = None;
+    let mut next = None;
     let end = RowKey::Complaints(last, ContestId::LAST);
     state.rows(&RowKey::Complaints(first.station, first.contest), &end, &mut |key, row| {
         let (RowKey::Complaints(station, contest), Row::Complaints(counts)) = (key, row) else {

@@ -170,7 +170,8 @@ pub trait StateQueries {
         village: RegionCode,
     ) -> Result<Vec<(StationCode, Tally)>, Self::Error> {
         let Some((first, last)) = village.stations() else { return Ok(Vec::new()) };
-        let (first, last) = (RowKey::Tally(*contest, first), RowKey::Tally(*contest, last));
+        let first = RowKey::Tally(*contest, first);
+        let last = RowKey::Tally(*contest, last);
         collect(self, &first, &last, NO_LIMIT, |key, row| match (key, row) {
             (RowKey::Tally(_, station), Row::Tally(tally)) => Some((station, tally)),
             _ => None,
@@ -205,7 +206,8 @@ pub trait StateQueries {
         region: RegionCode,
     ) -> Result<Vec<(RegionCode, Aggregate)>, Self::Error> {
         let Some((first, last)) = region.children() else { return Ok(Vec::new()) };
-        let (first, last) = (RowKey::Aggregate(*contest, first), RowKey::Aggregate(*contest, last));
+        let first = RowKey::Aggregate(*contest, first);
+        let last = RowKey::Aggregate(*contest, last);
         collect(self, &first, &last, NO_LIMIT, |key, row| match (key, row) {
             (RowKey::Aggregate(_, below), Row::Aggregate(aggregate)) => Some((below, aggregate)),
             _ => None,

@@ -17,10 +17,9 @@ const READ_FOR: [[u8; 10]; 10] = [
     [2, 1, 0, 5, 5, 0, 0, 2, 5, 0],
 ];
 
-/// How often `written` was misread as `read`.
+/// How often `written` was misread as `read`. Both are digits from 0 to 9.
 pub(super) fn times(read: u8, written: u8) -> u32 {
-    let row = READ_FOR.get(usize::from(read));
-    row.and_then(|row| row.get(usize::from(written))).copied().map_or(0, u32::from)
+    READ_FOR[usize::from(read)][usize::from(written)].into()
 }
 
 #[cfg(test)]
@@ -31,6 +30,5 @@ mod tests {
     fn digit_confusion_matrix_returns_measured_counts() {
         assert_eq!((times(2, 1), times(4, 1), times(7, 3), times(9, 4)), (68, 62, 58, 5));
         assert_eq!((0..10).map(|digit| times(digit, digit)).sum::<u32>(), 0);
-        assert_eq!(times(10, 1), 0);
     }
 }

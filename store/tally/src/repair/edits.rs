@@ -135,7 +135,7 @@ fn one_digit(field: Field, count: u32) -> Vec<Edit> {
     for (position, read) in digits.iter().copied().enumerate() {
         for written in (0..10).filter(|digit| *digit != read) {
             let mut changed = digits.clone();
-            changed.iter_mut().skip(position).take(1).for_each(|digit| *digit = written);
+            changed[position] = written;
             // Add 1 to the observed count, because a misreading that was never observed is still possible.
             let weight = digits::times(read, written) + 1;
             add(&changed, Slip::Misread { read, written }, weight);
@@ -167,7 +167,9 @@ fn swapped(one: (Field, u32), other: (Field, u32)) -> Edit {
 fn swapped_columns(form: &Form, named: &BTreeSet<Field>) -> Vec<Edit> {
     let pairs = form.people_rows().flat_map(|(first, People { male, female, total })| {
         let at = |place: u16| Field(first.0 + place);
-        let (male, female, total) = ((at(0), male), (at(1), female), (at(2), total));
+        let male = (at(0), male);
+        let female = (at(1), female);
+        let total = (at(2), total);
         [(male, female), (male, total), (female, total)]
     });
     let concerned = pairs.filter(|(one, other)| named.contains(&one.0) || named.contains(&other.0));

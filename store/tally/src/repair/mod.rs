@@ -42,8 +42,8 @@ pub fn repairs(form: &Form, contest: &Contest, station: &Station) -> Vec<Repair>
     let broken = |flags: &[Flag]| flags.iter().filter(is_serious).map(|flag| flag.rule).collect::<RuleSet>();
     let mut flags = rules::check(form, contest, station);
     let before = broken(&flags);
-    // One rule may check several rows or columns of the form. A repair must not break a consistent row or column, even
-    // if the rule is already broken elsewhere.
+    // A place is a broken rule together with one box that its flag names. Comparing rules alone is not enough: an edit
+    // could break a second row or column under a rule that is already broken, and the set of rules would not change.
     let places = |flags: &[Flag]| -> BTreeSet<(RuleId, Field)> {
         flags
             .iter()
@@ -138,7 +138,7 @@ mod tests {
         assert_eq!(found.first(), Some(&wanted));
         let mut form = whole_form();
         let people = form.registered.as_mut().unwrap();
-        (people.male, people.total) = (people.total, people.male);
+        core::mem::swap(&mut people.male, &mut people.total);
         let found = proposed(&form);
         assert!(found.iter().any(|(_, slip)| *slip == Slip::Swapped), "{found:?}");
     }

@@ -15,7 +15,8 @@ const VOTES_CHANGE_MAX: u32 = 50;
 /// Any correction is large if the form was certified, or if an earlier correction still awaits approval.
 pub(super) fn large_change(input: &RuleInput<'_>) -> Option<Finding> {
     let before = input.circumstances.before?;
-    let (old, new) = (&before.form.votes, &input.form.votes);
+    let old = &before.form.votes;
+    let new = &input.form.votes;
     let changed = vote_fields(input.form).zip(old.iter().zip(new));
     let much =
         changed.filter(|(_, (old, new))| old.abs_diff(**new) > VOTES_CHANGE_MAX).map(|(field, _)| field);

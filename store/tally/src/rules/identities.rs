@@ -52,15 +52,11 @@ pub(super) fn total_is_ballots_used(input: &RuleInput<'_>) -> Option<Finding> {
 /// R11: listed, moved and special voters add up to the voters who voted, in each column.
 pub(super) fn turnout_rows_sum_to_total(input: &RuleInput<'_>) -> Option<Finding> {
     let turnout = input.form.turnout?;
-    let rows = [turnout.dpt, turnout.dptb, turnout.dpk, turnout.total].map(columns);
-    let [dpt, dptb, dpk, total] = rows;
-    let parts = dpt.into_iter().zip(dptb).zip(dpk);
-    let sums = parts.map(|((dpt, dptb), dpk)| [dpt, dptb, dpk].into_iter().map(u64::from).sum::<u64>());
-    let broken = sums.zip(total).map(|(sum, total)| sum != u64::from(total));
-    let fields = (0_u16..)
-        .zip(broken)
-        .filter(|(_, broken)| *broken)
-        .flat_map(|(column, _)| [3, 6, 9, 12].map(|row: u16| Field(row + column)));
+    let broken = (0_u16..3).filter(|&column| {
+        let count = |row: People| u64::from(columns(row)[usize::from(column)]);
+        count(turnout.dpt) + count(turnout.dptb) + count(turnout.dpk) != count(turnout.total)
+    });
+    let fields = broken.flat_map(|column| [3, 6, 9, 12].map(|row: u16| Field(row + column)));
     finding(Severity::Confirm, fields)
 }
 

@@ -111,7 +111,8 @@ mod tests {
             form.turnout = None;
             form.registered.as_mut().unwrap().male = 251;
             form.votes = [total, 0, 0].into();
-            (form.valid, form.total) = (Some(total), Some(total));
+            form.valid = Some(total);
+            form.total = Some(total);
             serious_flags_of(&form)
         };
         assert_eq!(votes(257), []);

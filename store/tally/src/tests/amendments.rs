@@ -123,7 +123,8 @@ fn moved_station_counts_once_and_keeps_history() {
     let mut world = at_level(4);
     let photographed = Submission { attachments: [AttachmentId([1; 32])].into(), ..whole() };
     world.accept(OFFICER, report_of(FIRST, photographed.clone()));
-    let (votes, report) = (world.votes("0"), world.event(FIRST, 1).clone());
+    let votes = world.votes("0");
+    let report = world.event(FIRST, 1).clone();
     let moved = |from, to| amend(Amendment::MoveStation { station: station(from), to: station(to) });
     obstructed(&mut world, moved(FIRST, STATIONS[2]), Obstacle::CodeTaken);
     obstructed(&mut world, moved(FIRST, "9949010001007"), Obstacle::TargetUnfit);

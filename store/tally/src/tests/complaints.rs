@@ -99,7 +99,9 @@ fn complaints_are_audited_without_their_text() {
         Some(Row::Audit(record)) => (record.actor, record.event.clone()),
         row => panic!("no line: {row:?}"),
     };
-    let (contest, station, number) = (ppwp(), station(HERE), 1);
+    let contest = ppwp();
+    let station = station(HERE);
+    let number = 1;
     let event = AuditEvent::Complained { contest, station, number, kind: ComplaintKind::Other };
     assert_eq!(line(complained), (Actor::Public, event));
     let verdict = ComplaintVerdict::Declined;
@@ -130,7 +132,9 @@ fn invalid_complaint_is_refused() {
     let mut world = reported();
     let kind = ComplaintKind::WrongNumber;
     let long = "\u{e9}".repeat(COMPLAINT_BYTES_MAX / 2 + 1);
-    let (text, field, count) = (ComplaintProblem::Text, ComplaintProblem::Field, ComplaintProblem::Count);
+    let text = ComplaintProblem::Text;
+    let field = ComplaintProblem::Field;
+    let count = ComplaintProblem::Count;
     let cases = [
         (complain_with(ComplaintKind::Other, None, None, " "), text),
         (complain_with(kind, None, None, &long), text),
@@ -171,7 +175,9 @@ fn complaint_is_answered_once_by_official_in_scope() {
         assert_eq!(world.refusal(principal, answer_of(HERE, 1)), Refusal::Forbidden);
     }
     let saying = |text: String| {
-        let (contest, station, verdict) = (ppwp(), station(HERE), ComplaintVerdict::Accepted);
+        let contest = ppwp();
+        let station = station(HERE);
+        let verdict = ComplaintVerdict::Accepted;
         FormStep::AnswerComplaint { number: 1, verdict, text }.on(contest, station)
     };
     let problem = Refusal::InvalidComplaint(ComplaintProblem::Text);

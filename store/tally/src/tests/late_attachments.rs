@@ -45,7 +45,8 @@ fn late_attachments_can_be_added_only_once() {
     assert!(matches!(world.refusal(OFFICER, attach_to(FIRST, 1, 7)), Refusal::StaleRevision { .. }));
     assert_eq!(world.refusal(CERTIFIER, attach_to(FIRST, 2, 7)), Refusal::Forbidden);
     world.accept(OFFICER, attach_to(FIRST, 2, 7));
-    let (tally, event) = (world.tally(FIRST), world.event(FIRST, 4));
+    let tally = world.tally(FIRST);
+    let event = world.event(FIRST, 4);
     assert_eq!((tally.state, tally.revision, tally.flags.len()), (TallyState::Reviewed, 2, 0));
     assert_eq!((event.kind, event.attachments.len()), (EventKind::Photos, 1));
     assert!(matches!(world.refusal(OFFICER, attach_to(FIRST, 2, 8)), Refusal::InvalidState { .. }));

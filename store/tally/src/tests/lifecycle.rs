@@ -271,7 +271,8 @@ fn photo_reused_from_another_station_puts_form_on_hold() {
 #[test]
 fn blank_reason_is_refused_for_certification_and_hold() {
     let mut world = reported();
-    let (contest, station) = (ppwp(), super::world::station(HERE));
+    let contest = ppwp();
+    let station = super::world::station(HERE);
     let reason = alloc::string::String::from("  ");
     let steps = [
         FormStep::Certify { revision: 1, level: None, reason: reason.clone() }.on(contest, station),

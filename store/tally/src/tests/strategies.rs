@@ -64,7 +64,8 @@ pub(super) fn form() -> impl Strategy<Value = Form> {
         let valid: u32 = votes.iter().sum::<u32>() + off;
         let total = valid + invalid;
         let half = |total: u32| People { male: total / 2, female: total - total / 2, total };
-        let (dpt, none) = (half(total), People::default());
+        let dpt = half(total);
+        let none = People::default();
         Form {
             registered: Some(half(total + absent)),
             turnout: Some(Turnout { dpt, dptb: none, dpk: none, total: dpt }),

@@ -83,7 +83,8 @@ pub(super) fn complaint_of(code: &str, revision: u32) -> Command {
 }
 
 pub(super) fn answer_of(code: &str, number: u32) -> Command {
-    let (verdict, text) = (ComplaintVerdict::Declined, "angka sama dengan foto".into());
+    let verdict = ComplaintVerdict::Declined;
+    let text = "angka sama dengan foto".into();
     FormStep::AnswerComplaint { number, verdict, text }.on(ppwp(), station(code))
 }
 
@@ -142,7 +143,9 @@ impl World {
         if let Command::OnForm { contest, station, step: FormStep::Correct { submission, .. } } = &command
             && current(*contest, *station).is_none()
         {
-            let (contest, station, submission) = (*contest, *station, submission.clone());
+            let contest = *contest;
+            let station = *station;
+            let submission = submission.clone();
             return FormStep::Report { submission }.on(contest, station);
         }
         if let Command::OnForm { contest, station, step } = &mut command

@@ -27,7 +27,8 @@ fn head(leaves: &[Hash]) -> TreeHead {
 impl Log {
     fn of(size: u64) -> Self {
         let leaves: Vec<Hash> = (0..size).map(|number| leaf_hash(number.to_string().as_bytes())).collect();
-        let (mut hashes, mut files) = (leaves.clone(), BTreeMap::new());
+        let mut hashes = leaves.clone();
+        let mut files = BTreeMap::new();
         for level in 0..3 {
             for (index, chunk) in (0..).zip(hashes.chunks(256)) {
                 let tile = Tile::in_tree(TileKind::Hashes(level), index, size).unwrap();
@@ -59,7 +60,8 @@ impl Log {
 fn damaged(proof: &[Hash]) -> Vec<Vec<Hash>> {
     let mut all = std::vec![[proof, &[[0; 32]]].concat()];
     for place in 0..proof.len() {
-        let (mut changed, mut shorter) = (proof.to_vec(), proof.to_vec());
+        let mut changed = proof.to_vec();
+        let mut shorter = proof.to_vec();
         changed[place][0] ^= 1;
         shorter.remove(place);
         all.extend([changed, shorter]);
@@ -71,7 +73,8 @@ fn damaged(proof: &[Hash]) -> Vec<Vec<Hash>> {
 fn merkle_tree_matches_go_implementation() {
     const SIZE: u64 = 70_000;
     let log = Log::of(SIZE);
-    let (mut files, mut proofs) = (Sha256::new(), Sha256::new());
+    let mut files = Sha256::new();
+    let mut proofs = Sha256::new();
     for (path, bytes) in &log.files {
         files.update(path);
         files.update(bytes);
@@ -92,7 +95,8 @@ fn small_trees_accept_only_undamaged_proofs() {
         let new = log.head(size);
         assert_eq!(log.hash(0..size), Some(new.root));
         for index in 0..size {
-            let (leaf, proof) = (log.leaf(index), log.proof(inclusion_ranges(index, size)));
+            let leaf = log.leaf(index);
+            let proof = log.proof(inclusion_ranges(index, size));
             let places: Vec<_> = (0..=size).filter(|place| includes(&new, *place, &leaf, &proof)).collect();
             assert_eq!(places, [index]);
             assert!(!includes(&new, index, &leaf_hash(b"other"), &proof));
@@ -131,7 +135,8 @@ fn tile_rejects_non_canonical_paths() {
 
 #[test]
 fn bundle_decodes_only_with_the_right_number_of_entries() {
-    let (mut bundle, written) = (Vec::new(), [b"ab".as_slice(), b"", b"c"]);
+    let mut bundle = Vec::new();
+    let written = [b"ab".as_slice(), b"", b"c"];
     for entry in written {
         append_entry(&mut bundle, entry).unwrap();
     }
@@ -146,7 +151,8 @@ proptest! {
 
     #[test]
     fn replaced_entry_breaks_consistency_proof(replaced in 0..300_u64, later in 1..300_u64, added in 0..300_u64) {
-        let (old_size, size) = (replaced + later, replaced + later + added);
+        let old_size = replaced + later;
+        let size = replaced + later + added;
         let log = Log::of(size);
         let proof = log.proof(consistency_ranges(old_size, size));
         prop_assert!(extends(&log.head(size), &log.head(old_size), &proof));

@@ -72,7 +72,8 @@ fn form_matches_golden_bytes() {
 
 #[test]
 fn totals_root_matches_reference_computation() {
-    let (options, form) = (Options::parse(ppwp(), "a\nb\nc\n").unwrap(), submission([1, 2, 3]).form);
+    let options = Options::parse(ppwp(), "a\nb\nc\n").unwrap();
+    let form = submission([1, 2, 3]).form;
     let digest = options.digest(&form).unwrap();
     let entry = Entry { event: 1, state: TallyState::Reported, station: station(0), digest, ..entry() };
     let mut recount = Recount::default();

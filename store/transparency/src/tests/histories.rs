@@ -76,7 +76,8 @@ proptest! {
         steps in vec((0..11_u8, 0..8_u64, 0..8_u8), 1..40),
         before_level in 0..10_usize,
     ) {
-        let (mut world, mut pasts) = (World::new(6), Vec::new());
+        let mut world = World::new(6);
+        let mut pasts = Vec::new();
         for (place, arguments) in steps.into_iter().enumerate() {
             if place == before_level {
                 world.raise();
@@ -86,10 +87,12 @@ proptest! {
             pasts.extend((place >= before_level && place % 3 == 0).then(|| world.clone()));
         }
         assert_eq!(world.0.model.violations(), []);
-        let (mut tree, mut index) = (TotalsTree::default(), 0);
+        let mut tree = TotalsTree::default();
+        let mut index = 0;
         // Move the tree forwards through the past states, then back to the first state.
         for past in pasts.iter().chain(pasts.first()) {
-            (tree, index) = (tree_at(&world, (&tree, index), past.index()), past.index());
+            tree = tree_at(&world, (&tree, index), past.index());
+            index = past.index();
             check(&mut world, past, tree.clone());
         }
     }

@@ -47,7 +47,8 @@ fn checkpoint_needs_majority_and_never_regresses() {
 #[test]
 fn replaced_key_does_not_count_towards_quorum() {
     let mut world = started();
-    let (statement, old_keys) = (world.statement(), world.keys());
+    let statement = world.statement();
+    let old_keys = world.keys();
     let delayed = [1, 2].map(|node| world.signature(&statement, node));
     world.set_key(2, 3);
     assert_eq!(world.keys(), old_keys, "node 3 has that key");

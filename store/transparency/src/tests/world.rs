@@ -158,7 +158,8 @@ impl World {
     /// Builds the command that submits a node's signature of `statement`. The signing key is seeded with the node's
     /// number. Node 1 acts as the leader.
     pub(super) fn signature(&self, statement: &Statement, node: u8) -> LogCommand {
-        let (text, keys) = (statement.to_string(), self.keys().to_string());
+        let text = statement.to_string();
+        let keys = self.keys().to_string();
         let line = key(&statement.origin, node).sign(&text, 0).to_string();
         let signatures = vec![NodeSignature { node: NodeId(node.into()), line }];
         LogCommand::Sign {
@@ -181,8 +182,8 @@ impl World {
             Options::parse(ppwp(), &options_text(&self.contest(&ppwp()).unwrap().unwrap())).unwrap();
         let mut recount = Recount::default();
         for tile in (0..).map_while(|index| Tile::in_tree(TileKind::Entries, index, size)) {
-            let (bundle, forms) =
-                (reader::tile(self, tile).unwrap().unwrap(), reader::forms(self, tile).unwrap().unwrap());
+            let bundle = reader::tile(self, tile).unwrap().unwrap();
+            let forms = reader::forms(self, tile).unwrap().unwrap();
             for (entry, form) in
                 entries(&bundle, tile.width).unwrap().iter().zip(entries(&forms, tile.width).unwrap())
             {

@@ -74,10 +74,13 @@ impl TotalsProof {
         let root = statement.totals.ok_or(ProofError::Malformed("checkpoint"))?;
         let upwards: Vec<RegionCode> = self.station.village().ancestry().collect();
         let row_of = |table: &[TableRow], code: u64| table.iter().find(|row| row.code == code).cloned();
+        if self.tables.len() != upwards.len() {
+            return Err(ProofError::NotIncluded);
+        }
         let station = self.tables.last().and_then(|table| row_of(table, self.station.number()));
-        let station =
-            station.filter(|_| self.tables.len() == upwards.len()).ok_or(ProofError::NotIncluded)?;
-        let (mut regions, mut child) = (Vec::new(), None::<(RegionCode, TableRow)>);
+        let station = station.ok_or(ProofError::NotIncluded)?;
+        let mut regions = Vec::new();
+        let mut child: Option<(RegionCode, TableRow)> = None;
         for (region, table) in upwards.into_iter().zip(self.tables.iter().rev()) {
             if let Some((below, computed)) = child {
                 let stated = row_of(table, below.number()).filter(|row| row.hash == computed.hash);

@@ -41,7 +41,9 @@ impl SavedTree {
     /// `None` if the bytes are damaged or of another version.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let rest = &mut bytes.strip_prefix(HEADER)?;
-        let (log, index, root): (_, _, Hash) = (take(rest)?, u64::from_be_bytes(take(rest)?), take(rest)?);
+        let log = take(rest)?;
+        let index = u64::from_be_bytes(take(rest)?);
+        let root: Hash = take(rest)?;
         let mut tables = BTreeMap::new();
         while !rest.is_empty() {
             let contest = ContestId::from_bytes(take(rest)?)?;
@@ -49,7 +51,8 @@ impl SavedTree {
             let length = usize::try_from(take_varint(rest)?).ok()?;
             tables.insert((contest, district), rest.split_off(..length)?);
         }
-        let (mut tree, districts) = (TotalsTree::default(), tables.keys().copied().collect::<Vec<_>>());
+        let mut tree = TotalsTree::default();
+        let districts = tables.keys().copied().collect::<Vec<_>>();
         let mut saved = |district, _| tables.get(&district).copied().and_then(table::decode).ok_or(());
         tree.update(&districts, &mut saved).ok()?;
         (tree.root() == root).then_some(Self { log, index, tree })

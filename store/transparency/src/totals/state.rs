@@ -68,7 +68,8 @@ impl<'a, Q: StateQueries + ?Sized> Advance<'a, Q> {
     }
 
     fn step(&mut self) -> Result<(), Q::Error> {
-        let (mut districts, mut villages) = (Vec::new(), Vec::new());
+        let mut districts = Vec::new();
+        let mut villages = Vec::new();
         for (&(contest, district), changed) in &self.changed {
             districts.push((contest, district));
             villages.extend(changed.iter().map(|village| (contest, *village)));
@@ -126,7 +127,8 @@ impl<'a, Q: StateQueries + ?Sized> PastForms<'a, Q> {
     /// Builds one table per village, as of log index `self.index`. Skips villages that had no form at that index.
     /// `villages` must be sorted.
     fn tables(&self, villages: &[Village]) -> Result<BTreeMap<Village, Vec<TableRow>>, Q::Error> {
-        let (mut ranges, mut changed) = (Vec::new(), Vec::new());
+        let mut ranges = Vec::new();
+        let mut changed = Vec::new();
         for &(contest, village) in villages {
             let Some((first, last)) = village.station_range() else { continue };
             ranges.push((RowKey::Tally(contest, first), RowKey::Tally(contest, last)));

@@ -110,10 +110,16 @@ pub(super) fn encode(table: &[TableRow]) -> Vec<u8> {
 pub(super) fn decode(mut bytes: &[u8]) -> Option<Vec<TableRow>> {
     let mut table: Vec<TableRow> = Vec::new();
     while !bytes.is_empty() {
-        let (code, hash) = (u64::from_be_bytes(take(&mut bytes)?), take(&mut bytes)?);
+        let code = u64::from_be_bytes(take(&mut bytes)?);
+        let hash = take(&mut bytes)?;
         let mut next = || take_varint(&mut bytes);
-        let (reported, held, valid, invalid) = (next()?, next()?, next()?, next()?);
-        let (total, registered, turnout) = (next()?, next()?, next()?);
+        let reported = next()?;
+        let held = next()?;
+        let valid = next()?;
+        let invalid = next()?;
+        let total = next()?;
+        let registered = next()?;
+        let turnout = next()?;
         let mut votes = vec![0; usize::try_from(next()?).ok().filter(|options| *options <= OPTIONS_MAX)?];
         for count in &mut votes {
             *count = next()?;

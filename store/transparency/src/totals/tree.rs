@@ -28,7 +28,7 @@ pub(super) fn contest_leaf(contest: ContestId, nation: &Hash) -> Hash {
 pub(crate) fn villages(stations: &[TableRow]) -> Vec<TableRow> {
     let village = |row: &TableRow| StationCode::new(row.code).map_or(0, |station| station.village().number());
     let tables = stations.chunk_by(|left, right| village(left) == village(right));
-    tables.filter_map(|table| Some(TableRow::of_table(village(table.first()?), table))).collect()
+    tables.map(|table| TableRow::of_table(village(&table[0]), table)).collect()
 }
 
 /// Adds, replaces or removes the row with this code.
@@ -57,7 +57,7 @@ impl TotalsTree {
         new_table: &mut dyn FnMut(Place, Vec<TableRow>) -> Result<Vec<TableRow>, E>,
     ) -> Result<(), E> {
         for below in districts.chunk_by(|left, right| left.0 == right.0) {
-            let Some(&(contest, _)) = below.first() else { continue };
+            let (contest, _) = below[0];
             match self.recompute((contest, RegionCode::NATION), below, new_table)? {
                 Some(nation) => self.leaves.insert(contest, contest_leaf(contest, &nation.hash)),
                 None => self.leaves.remove(&contest),
@@ -125,8 +125,8 @@ impl TotalsTree {
     /// Returns the contest's position among all contests, the number of contests, and the contest's Merkle inclusion
     /// proof.
     pub(super) fn contest_path(&self, contest: ContestId) -> Option<(u64, u64, Vec<Hash>)> {
-        let (position, count) =
-            (to_u64(self.contests().position(|id| id == contest)?), to_u64(self.leaves.len()));
+        let position = to_u64(self.contests().position(|id| id == contest)?);
+        let count = to_u64(self.leaves.len());
         let subtree = |range: std::ops::Range<u64>| {
             let leaves = (0..).zip(self.leaves.values()).filter(|(place, _)| range.contains(place));
             leaves.map(|(_, leaf)| *leaf).collect::<Frontier>().head().root

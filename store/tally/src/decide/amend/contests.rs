@@ -68,7 +68,8 @@ fn keep_positions(before: &Contest, after: &Contest) -> Options {
     if before.options.len() != after.options.len() {
         return after.options.clone();
     }
-    let (old, new) = (options_by_id(before), options_by_id(after));
+    let old = options_by_id(before);
+    let new = options_by_id(after);
     let mut added = after.options.iter().filter(|option| !old.contains_key(option.id.as_str()));
     let placed = before
         .options

@@ -50,7 +50,8 @@ fn append(
     kind: EventKind,
     tally: Tally,
 ) -> Result<Tally, Stop> {
-    let (Target { contest, station }, place) = (target, edit.case.place);
+    let Target { contest, station } = target;
+    let place = edit.case.place;
     let last = draft.rows(edit.case).event(contest, station, tally.events)?;
     let leaf_index = last.ok_or(Contradiction::LastEvent)?.leaf_index;
     let (account, role) = match edit.caller {

@@ -74,7 +74,8 @@ pub(super) fn end(edit: Edit<'_>, draft: &mut Draft) -> CommandResult {
 
 /// Removes a form with its history, its complaints and the rows that publish its photos.
 fn remove(edit: Edit<'_>, draft: &mut Draft, target: Target) -> Result<(), Stop> {
-    let (rows, Target { contest, station }) = (edit.case.rows, target);
+    let rows = edit.case.rows;
+    let Target { contest, station } = target;
     let counted = rows.tally(contest, station)?;
     let tally = counted.or(rows.set_aside(contest, station)?).ok_or(Contradiction::LastEvent)?;
     let own = |change: &Change| (change.contest, change.station) == (contest, station);

@@ -56,8 +56,9 @@ fn start(case: &Case<'_>, draft: &Draft, old: Option<&LogState>) -> LogState {
     let hash = numbers.iter().fold(Sha256::new_with_prefix(ledger.cluster), |hash, number| {
         hash.chain_update(number.to_be_bytes())
     });
+    let digest: [u8; 32] = hash.finalize().into();
     let name = LogName {
-        id: hash.finalize().first_chunk().copied().unwrap_or_default(),
+        id: core::array::from_fn(|place| digest[place]),
         rehearsal: ledger.master_data.rehearsal.map(|rehearsal| rehearsal.index),
     };
     let tree = kept.cloned().unwrap_or_default();
