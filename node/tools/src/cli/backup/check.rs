@@ -10,7 +10,7 @@ use store::RocksDisk;
 use store::backup::{BackupDirectory, BackupManifest, Fault, VerifiedBackup};
 
 use super::place::Place;
-use super::scratch::Scratch;
+use super::scratch;
 use crate::data;
 
 /// A backup that was verified, and the directory it is in.
@@ -74,8 +74,8 @@ pub fn check(place: &mut Place, id: Option<&str>) -> Result<BackupCheck, Failure
     if !faults.is_empty() {
         return Err(damaged(&faults));
     }
-    let scratch = Scratch::make()?;
-    let verified = directory.verify_rows(&manifest, &RocksDisk::new(&scratch.0));
+    let scratch = scratch::create()?;
+    let verified = directory.verify_rows(&manifest, &RocksDisk::new(scratch.path()));
     let verified = verified.map_err(|error| Failure::failed(error.to_string()))?;
     Ok(BackupCheck { directory, verified })
 }

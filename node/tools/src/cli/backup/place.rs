@@ -14,7 +14,7 @@ use store::backup::{BackupManifest, BackupObject};
 use tally::ids::hex;
 
 use super::lock::{LOCKS, Lock};
-use super::scratch::Scratch;
+use super::scratch;
 
 pub(super) const FORMAT: &str = "FORMAT";
 /// Size limit for a downloaded manifest. A larger one is truncated, and then counts as damaged.
@@ -24,7 +24,7 @@ const MANIFEST_BYTES_MAX: u64 = 128 * 1024 * 1024;
 pub struct Place {
     /// The path or URL as the operator typed it.
     pub(super) name: PathBuf,
-    remote: Option<(settings::Bucket, Scratch)>,
+    remote: Option<(settings::Bucket, tempfile::TempDir)>,
     /// Hashes of the objects that were downloaded from the bucket and found intact.
     intact: BTreeSet<[u8; 32]>,
 }
@@ -62,7 +62,7 @@ impl Place {
         let remote = bucket_address(name)
             .map(node_setup::bucket::settings_for)
             .transpose()?
-            .map(|settings| Scratch::make().map(|scratch| (settings, scratch)));
+            .map(|settings| scratch::create().map(|scratch| (settings, scratch)));
         let mut place = Self { name: name.to_owned(), remote: remote.transpose()?, intact: BTreeSet::new() };
         command(&mut place).map_err(|Failure { exit, text }| Failure {
             exit,
@@ -71,7 +71,7 @@ impl Place {
     }
 
     pub fn dir(&self) -> &Path {
-        self.remote.as_ref().map_or(&self.name, |(_, scratch)| &scratch.0)
+        self.remote.as_ref().map_or(&self.name, |(_, scratch)| scratch.path())
     }
 
     /// A bucket client on the current Tokio runtime; `None` if the backups are in a directory.
