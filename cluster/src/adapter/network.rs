@@ -39,7 +39,7 @@ use crate::rpc::wire::vote::VoteFrame;
 use crate::rpc::wire::{self, Codec, Field};
 use crate::rpc::{hello, snapshot};
 use crate::runtime;
-use crate::types::{RaftVote, TypeConfig};
+use crate::types::{RaftVote, TypeConfig, store_vote};
 
 /// Heartbeat timeout, as a multiple of `Session::deadline`. It is long because a round trip may take longer than the
 /// heartbeat interval.
@@ -166,6 +166,10 @@ impl<E: Engine> Client<E> {
             // Another node is already sending the peer a snapshot. That snapshot may be older than this node's, so keep
             // all remaining log entries for the peer.
             progressed(self.log.state().purged.map_or(0, |id| id.index));
+        }
+        if sent.as_ref().is_ok_and(|response| response.vote <= vote) {
+            // openraft now takes the peer's log to match up to the snapshot, as after an append.
+            self.bulk.fence.acknowledged(link.peer(), store_vote(&vote).term, last.index, last.index);
         }
         sent.map_err(failed)
     }

@@ -32,6 +32,8 @@ pub(super) struct Hub<E: Engine> {
     running: Mutex<BTreeMap<NodeId, Cluster<E>>>,
     /// Whether new connections for log entries are refused. Votes and heartbeats are still delivered.
     pub(super) no_appends: AtomicBool,
+    /// Whether only new connections for snapshots and attachments are accepted.
+    pub(super) only_bulk: AtomicBool,
     /// One-way network delay.
     pub(super) delay: Mutex<Duration>,
     /// One-way network delay for snapshots and attachments only.
@@ -43,6 +45,7 @@ impl<E: Engine> Hub<E> {
         Arc::new(Self {
             running: Mutex::new(BTreeMap::new()),
             no_appends: AtomicBool::default(),
+            only_bulk: AtomicBool::default(),
             delay: Mutex::default(),
             bulk_delay: Mutex::default(),
         })
@@ -68,13 +71,15 @@ impl<E: Engine> Dial for Pipes<E> {
     ) -> BoxFuture<'static, io::Result<BoxedIo>> {
         let found = self.hub.find(peer);
         let no_appends = purpose == Purpose::Append && self.hub.no_appends.load(Ordering::Relaxed);
+        let only_bulk = purpose != Purpose::Bulk && self.hub.only_bulk.load(Ordering::Relaxed);
         let from = self.from;
         let mut delay = *self.hub.delay.lock();
         if purpose == Purpose::Bulk {
             delay += *self.hub.bulk_delay.lock();
         }
         async move {
-            let cluster = found.filter(|_| !no_appends).ok_or(io::ErrorKind::ConnectionRefused)?;
+            let cluster =
+                found.filter(|_| !no_appends && !only_bulk).ok_or(io::ErrorKind::ConnectionRefused)?;
             let (ours, mut theirs) = tokio::io::duplex(PIPE_BYTES);
             if !delay.is_zero() {
                 let (near, far) = tokio::io::duplex(PIPE_BYTES);

@@ -1,5 +1,6 @@
 //! Snapshot transfers to a node that lags behind the purged log.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use store::{MemoryDisk, MemoryEngine};
@@ -103,6 +104,30 @@ async fn node_behind_purged_log_receives_snapshot() {
     world.agree().await;
     write(&back, world.item()).await;
     world.agree().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn peer_that_loses_an_installed_snapshot_is_fenced_and_stops() {
+    let mut world = World::of(3).await;
+    let (settings, _) = leave_behind(&world).await;
+    let id = settings.node.0;
+    let old = world.disk(id).copy();
+    let leader = world.node(world.leader().await);
+    let purged = leader.status().purged;
+    // The peer acknowledges the snapshot, but no heartbeat or entry after it.
+    world.hub.only_bulk.store(true, Ordering::Relaxed);
+    drop(world.start(settings.clone()).await);
+    until("the leader has the acknowledgement", || {
+        leader.status().members.iter().any(|peer| peer.member.id.0 == id && peer.index >= Some(purged))
+    })
+    .await;
+    world.kill(id).await;
+
+    world.add_disk(id, old);
+    world.hub.only_bulk.store(false, Ordering::Relaxed);
+    let node = world.start(settings).await;
+    until("it ends", || node.failure().is_some_and(|why| why.contains("rejoin"))).await;
+    write(&leader, world.item()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
